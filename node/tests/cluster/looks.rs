@@ -93,7 +93,18 @@ async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of(
             ends_us: SystemClock.now_us() + AHEAD_US - 500_000,
             grant: Grant::Reading,
         };
-        let act = change(&router, operator(olga), &AccountAction::Audit(ask)).await.unwrap().act;
+        let act = match change(&router, operator(olga), &AccountAction::Audit(ask)).await {
+            Ok(asked) => asked.act,
+            // On a busy machine the node that is ahead may have come to lead meta, and then the scope is over before it
+            // is asked for. Meta's time stands still until the other clocks have caught up.
+            Err(why) if status::has_reason(&why, "INVALID_CONTENT") => {
+                let wanted = MoveShard { shard: ShardId::META.to_string(), from_node: 0, to_node: meta };
+                drop(router.operate(Command::TransferLeader(wanted)).await);
+                tokio::time::sleep(Duration::from_secs(1)).await;
+                continue;
+            }
+            Err(why) => panic!("the scope is refused: {why:?}"),
+        };
         change(&router, operator(PETE), &AccountAction::ConfirmAct(act)).await.unwrap();
         let (request_id, case, reason) = (draw().to_vec().into(), case.clone(), reason.clone());
         let (what, seqs) = ("messages 2".to_owned(), vec![2]);
