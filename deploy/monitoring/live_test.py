@@ -14,43 +14,16 @@ import json
 import os
 import pathlib
 import re
-import socket
 import subprocess
 import sys
 import tempfile
 import time
-import typing
-import urllib.parse
-import urllib.request
 
 import dashboards
+from prometheus import RULES, Json, Prometheus, wait
 
-RULES = pathlib.Path(__file__).parents[1] / "k8s/base/shared/alerts.yaml"
-# Seconds. Prometheus wants four scrapes within a rate's window.
-SCRAPE = 1
+# Prometheus wants four scrapes within a rate's window.
 WINDOW = "5s"
-PATIENCE = 90
-
-Json = typing.Any
-
-
-def free_port() -> int:
-    """One that nobody listens on."""
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
-
-
-def wait(what: str, done: typing.Callable[[], object]) -> None:
-    """Until it is so."""
-    end = time.monotonic() + PATIENCE
-    while True:
-        with contextlib.suppress(OSError, ValueError):
-            if done():
-                return
-        if time.monotonic() > end:
-            sys.exit(f"live_test.py: {what} has not come to pass within {PATIENCE} s")
-        time.sleep(0.2)
 
 
 class Cluster:
@@ -81,43 +54,6 @@ class Cluster:
         self.process.wait()
 
 
-class Prometheus:
-    """A Prometheus that scrapes the cluster and knows the alerts."""
-
-    def __init__(self, program: str, folder: pathlib.Path, ready: Json) -> None:
-        processes = ready["nodes"] + ready["routers"]
-        targets = [process["metrics"].split("/")[2] for process in processes]
-        config = {
-            "global": {"scrape_interval": f"{SCRAPE}s", "evaluation_interval": f"{SCRAPE}s"},
-            "rule_files": [str(RULES)],
-            "scrape_configs": [{"job_name": "hansard", "static_configs": [{"targets": targets}]}],
-        }
-        (folder / "prometheus.yml").write_text(json.dumps(config), encoding="utf-8")
-        port = free_port()
-        self.url = f"http://127.0.0.1:{port}/api/v1"
-        command = [program, f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/series"]
-        command.append(f"--web.listen-address=127.0.0.1:{port}")
-        with open(folder / "prometheus.log", "wb") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
-        wait("all processes are scraped", lambda: len(self.get("query", query="up == 1")["result"]) == len(targets))
-
-    def get(self, what: str, **asked: str) -> Json:
-        """An answer of its API."""
-        with urllib.request.urlopen(f"{self.url}/{what}?{urllib.parse.urlencode(asked)}", timeout=30) as answer:
-            return json.load(answer)["data"]
-
-    def series(self, query: str, begun: float) -> Json:
-        """What a panel draws: series with at least one number."""
-        query = query.replace(dashboards.RATE, WINDOW)
-        found = self.get("query_range", query=query, start=str(begun), end=str(time.time()), step=str(SCRAPE))["result"]
-        return [series for series in found if any(value != "NaN" for _, value in series["values"])]
-
-    def stop(self) -> None:
-        """Ends it."""
-        self.process.terminate()
-        self.process.wait()
-
-
 def live(cluster: Cluster) -> None:
     """Load and faults, as many as leave a trace in each panel."""
     load = [cluster.program, "load", "append", "--ready-file", str(cluster.ready_file), "--seconds", "25", "--rate", "300"]
@@ -140,7 +76,7 @@ def check(prometheus: Prometheus, begun: float) -> tuple[list[str], Json]:
     for dashboard in dashboards.ALL:
         for panel in (panel for row in dashboard.rows.values() for panel in row):
             for legend, query in panel.queries.items():
-                series = prometheus.series(query, begun)
+                series = prometheus.series(query.replace(dashboards.RATE, WINDOW), begun)
                 found[f"{dashboard.title}: {panel.title} ({legend})"] = series
                 if not series:
                     missing.append(f"{dashboard.title}: {panel.title}: {query}")
@@ -157,8 +93,10 @@ def main(hansard: str, prometheus: str, save: str | None = None) -> int:
         folder = pathlib.Path(scratch)
         cluster = Cluster(hansard, folder)
         running.callback(cluster.stop)
-        watching = Prometheus(prometheus, folder, cluster.ready)
+        targets = [process["metrics"].split("/")[2] for process in cluster.ready["nodes"] + cluster.ready["routers"]]
+        watching = Prometheus(prometheus, folder / "prometheus", targets, RULES.read_text(encoding="utf-8"))
         running.callback(watching.stop)
+        wait("all processes are scraped", lambda: len(watching.query("up == 1")) == len(targets))
         begun = time.time()
         live(cluster)
         missing, found = check(watching, begun)

@@ -1,0 +1,370 @@
+#!/usr/bin/env python3
+"""Alerts fire over real processes that have their fault, and are silent over the same processes without it.
+
+    unshare --mount deploy/monitoring/alerts_test.py HANSARD PROMETHEUS SCANNERS
+
+One Prometheus sees all four offices, another one Denver alone. Their rules are those that are shipped, with seconds
+for minutes and hours. At each step exactly the expected alerts must fire. It needs root, for a disk that gets small.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import functools
+import glob
+import itertools
+import os
+import pathlib
+import re
+import socket
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+
+from neighbours import MailServer, configure_clamd
+from offices import NODES, ROUTERS, Offices, Process, address
+from prometheus import RULES, Prometheus, wait
+
+# Bounds that a test can't wait for, and what stands in their place.
+LOWER_BOUNDS = {
+    "ReplicaBehind": ("> 10000", "> 5"),
+    "WorkerStandsStill": ("> 3600", "> 8"),
+    "BackupsStopped": ("> 6 * 3600", "> 10"),
+    "SearchBehind": ("> 300", "> 10"),
+    "ScannerAway": ("> 300", "> 2"),
+    "FilesWait": ("> 900", "> 5"),
+    "RouterDirectoryStale": ("> 300", "> 10"),
+    "UpstreamFailures": ("> 1\n", "> 0\n"),
+    "KeysNotFetched": ("> 3", "> 0"),
+    "AccountFloods": ("> 10", "> 0"),
+    "DigestsNotSent": ("> 5", "> 0"),
+    "DirectoryNotRead": ("> 5", "> 0"),
+}
+# What tells of the machine, which other tests use, too.
+OF_THE_MACHINE = {"FsyncSlow", "DiskFillsUp"}
+# Those that only the rules' own tests show firing (alerts.test.yaml), and why. Here they must be silent.
+NOT_CAUSED = {
+    "of other exporters": {"UnitFailed", "BackupMissing", "BackupDrillMissing"},
+    "of a bug, or of a machine that is too slow": {"FeedHoles", "ReplicaStuck", "ApplyBehind", "LogQueueLong"},
+    "of a quorum that takes messages and does not sign": {"CheckpointsBehind"},
+    "of another release": {"ReleasesMixed"},
+    "of days, or of a company's directory": {"SignaturesOld", "ClocksNotBelieved", "LeaversHeld"},
+}
+
+
+def quick_rules() -> str:
+    """The shipped rules, for a test that has minutes."""
+    head, *rules = RULES.read_text(encoding="utf-8").split("- alert: Hansard")
+    for number, rule in enumerate(rules):
+        name = rule.split()[0]
+        if name in LOWER_BOUNDS:
+            assert LOWER_BOUNDS[name][0] in rule, f"{name} has another bound by now"
+            rule = rule.replace(*LOWER_BOUNDS[name])
+        window = {"Restarts": "[30m]", "ShardLeaderChanges": "[25s]"}.get(name, "[10s]")
+        rule = re.sub(r"\[\d+[mh]\]", window, rule).replace("[7d:1h]", "[10m:1s]")
+        rules[number] = re.sub(r"for: \d+[smhd]", "for: 1s", rule)
+    return "- alert: Hansard".join([head, *rules])
+
+
+def clock_ahead(seconds: int) -> list[str]:
+    """What starts a program whose clock is wrong."""
+    library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+    return ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{seconds}", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
+
+
+def refused(action, *arguments, **named) -> bool:
+    try:
+        action(*arguments, **named)
+    except OSError:
+        return True
+    return False
+
+
+class Month:
+    """The company, its two Prometheuses, and what befalls them."""
+
+    def __init__(self, running: contextlib.ExitStack, hansard: str, prometheus: str, scanners: str) -> None:
+        self.folder = folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
+        self.offices = offices = Offices(hansard, folder)
+        self.process = offices.processes
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8g", "tmpfs", folder / "london"], check=True)
+        running.callback(subprocess.run, ["umount", folder / "london"], check=True)
+        running.callback(offices.stop)
+        self.mail, self.seen, self.begun = MailServer(), set(), time.monotonic()
+        self.passed_over = set(OF_THE_MACHINE)
+        self.add_services(scanners)
+        self.prometheus = {}
+        for sees, names in {"all": self.process, "denver": ["denver", "denver-router"]}.items():
+            targets = [found for name in names if (found := self.process[name].settings.get("metrics_listen"))]
+            self.prometheus[sees] = Prometheus(prometheus, folder / f"prometheus-{sees}", targets, quick_rules())
+            running.callback(self.prometheus[sees].stop)
+        self.is_over = threading.Event()
+        running.callback(self.is_over.set)
+
+    def add_services(self, scanners: str) -> None:
+        offices, folder = self.offices, self.folder
+        clamd = ["env", f"LD_LIBRARY_PATH={scanners}/usr/lib/machine", f"{scanners}/usr/sbin/clamd", "-c"]
+        self.process["clamd"] = Process([*clamd, str(configure_clamd(folder))], folder / "clamd.log", {})
+        scan = {"scanner": f"{folder}/clamd.sock", "files": f"{folder}/files", "files_max_bytes": "1000000"}
+        offices.add_worker("scan", ["scan"], metrics_listen=address(), **scan)
+        offices.add_worker("search", ["search", "--folder", f"{folder}/index"])
+        mail = {"smtp_url": self.mail.url, "smtp_plaintext": "true", "mail_from": "chat@example.com"}
+        often = {"away_minutes": "0", "look_seconds": "1", "public_url": "https://chat.example.com"}
+        offices.add_worker("digest", ["digest"], metrics_listen=address(), **mail, **often)
+        bucket = f"s3://wrong?endpoint={offices.provider.url}"
+        for name, store in {"near": f"{folder}/near", "far": f"{folder}/far", "wrong": bucket}.items():
+            offices.add_worker(name, ["backup", "--name", name, "--store", store, "--every", "3s"])
+
+    def expect(self, step: str, everywhere: str = "", of_all: str = "", maybe: str = "", **texts: str) -> None:
+        """Waits until these alerts have fired and no other one is even pending: `everywhere` in both Prometheuses, `of_all`
+        in the one that sees all offices. `maybe` may come with the fault. `texts`: what an alert's summary has."""
+        wanted = {"denver": set(everywhere.split()), "all": {*everywhere.split(), *of_all.split()}}
+        passed_over = self.passed_over | set(maybe.split())
+        silent, others = {sees: set(names) for sees, names in wanted.items()}, []
+
+        def holds() -> bool:
+            others.clear()
+            for sees, prometheus in self.prometheus.items():
+                for alert in prometheus.alerts():
+                    name, summary = (
+                        alert["labels"]["alertname"].removeprefix("Hansard"),
+                        alert["annotations"]["summary"],
+                    )
+                    if name in wanted[sees] and texts.get(name, "") in summary:
+                        silent[sees] -= {name} if alert["state"] == "firing" else set()
+                    elif name not in passed_over:
+                        others.append(f"{sees}: {name}: {summary}")
+            return not (others or any(silent.values()))
+
+        wait(step, holds, lambda: "\n".join([f"silent: {silent}", *others]))
+        self.seen |= wanted["all"]
+        print(
+            f"{time.monotonic() - self.begun:4.0f} s  {step}: {' '.join(sorted(wanted['all'])) or 'silence'}",
+            flush=True,
+        )
+
+    def keep_doing(self, action, pause: float) -> threading.Event:
+        """Does it again and again, be it refused or not, until the event is set."""
+        is_done = threading.Event()
+
+        def repeat() -> None:
+            while not (is_done.wait(pause) or self.is_over.is_set()):
+                refused(action)
+
+        threading.Thread(target=repeat, daemon=True).start()
+        return is_done
+
+    def start(self, *names: str) -> None:
+        for name in names:
+            self.process[name].start()
+        for name in set(names) & {*NODES, *ROUTERS}:
+            wait(f"{name} is ready", self.process[name].is_ready, self.process[name].log.read_text)
+
+    def status(self):
+        return self.offices.call("ClusterService/GetClusterStatus")
+
+    @staticmethod
+    def called(node) -> str:
+        """What this test calls a node of the cluster's status."""
+        return next(called for called, (site, name) in NODES.items() if site == node["site"] and name in node["name"])
+
+    def found(self) -> None:
+        """More nodes than voters, so that none has all shards; four of one name."""
+        offices = self.offices
+        self.start(*NODES, *ROUTERS, "clamd")
+        for node in self.status()["nodes"]:
+            if node["state"] == "NODE_STATE_STANDBY":
+                offices.run("cluster", "join", node["id"])
+        wait("all nodes have a share", lambda: all(5 <= node.get("voters", 0) <= 12 for node in self.status()["nodes"]))
+        self.rooms = [offices.create_room(f"room {number}") for number in range(12)]
+        self.start("scan", "search", "digest")
+        indexed = "count(hansard_node_search_behind_seconds < 5)"
+        wait("the index is heard of", lambda: all(one.query(indexed) for one in self.prometheus.values()))
+        self.expect("nobody takes backups", of_all="NoBackups", maybe="NoBackups ShardLeaderChanges")
+        self.start("near", "far")
+        self.expect("all is well")
+
+    def lose_services(self) -> None:
+        """What the cluster needs beside itself; one of two backups; and a third one that never works."""
+        offices, folder = self.offices, self.folder
+        self.mail.is_away = True
+        for name in ("clamd", "search", "far"):
+            self.process[name].kill()
+        self.process["wrong"].start("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
+        begun = 'hansard_node_worker_still_seconds{worker="backup-wrong"}'
+        wait("the third schedule is heard of", lambda: self.prometheus["all"].query(begun))
+        for room in self.rooms:
+            offices.say(room, "This is in one backup alone.")
+        (folder / "note.txt").write_text("A note.")
+        offices.run("send", self.rooms[0], "a file", "--file", f"{folder}/note.txt")
+        directory = offices.run("token", "create", "directory", "--scope", "provision")
+        person = {"userName": "cid", "externalId": "cid", "emails": [{"value": "cid@example.com"}]}
+        offices.post("/scim/v2/Users", person, directory)
+        offices.run("room", "invite", self.rooms[0], "cid", "--known")
+        offices.say(self.rooms[0], "This waits for Cid.")
+        self.expect(
+            "scanner, search, mail server and two backups are away",
+            "SearchBehind",
+            "ScannerAway FilesWait DigestsNotSent WorkerStandsStill BackupsStopped",
+            maybe="WorkerStandsStill BackupsStopped",
+        )
+
+        def stopped() -> set[str]:
+            alerts = self.prometheus["all"].query('ALERTS{alertname="HansardBackupsStopped"}')
+            return {alert["metric"]["worker"] for alert in alerts}
+
+        wait("these backups are named", lambda: stopped() == {"backup-far", "backup-wrong"}, lambda: str(stopped()))
+        self.mail.is_away = False
+        self.process["wrong"].kill()
+        forget = offices.add_worker("forget", ["forget", "backup-wrong"])
+        forget.start()
+        self.start("clamd", "search", "far", "scan")
+        self.expect("they are back")
+        # What follows needs none of them, and a small machine has enough to do.
+        for name in ("near", "far", "search", "digest", "scan", "clamd"):
+            self.process[name].kill()
+        self.passed_over |= {"WorkerStandsStill", "BackupsStopped", "SearchBehind", "NoBackups"}
+
+    def abuse(self) -> None:
+        """A flood, the same link to many, a store of files that fails, and a router that is set up badly."""
+        offices, folder, router = self.offices, self.folder, self.process["denver-router"]
+        short_lived = (
+            "openssl req -x509 -key router.key -CA ca.crt -CAkey ca.key -days 1 -out short.crt -subj /CN=router"
+            " -addext subjectAltName=DNS:router.hansard.internal -addext basicConstraints=CA:FALSE"
+        )
+        subprocess.run(short_lived.split(), cwd=folder, check=True, capture_output=True)
+        directory = {"ldap_urls": f"ldap://{address()}", "ldap_base": "dc=example", "ldap_look_seconds": "1"}
+        directory |= {"ldap_user": "cn=chat,dc=example", "ldap_password": "a password"}
+        router.start(
+            "prlimit", "--nofile=200", tls_cert=f"{folder}/short.crt", program_messages_per_second="1", **directory
+        )
+        wait("the router is ready", router.is_ready, router.log.read_text)
+        for number in range(21):
+            refused(
+                offices.say, offices.create_room(f"prize {number}", "bob"), "Win: https://prizes.example/now", "bob"
+            )
+        (folder / "files").rename(folder / "unmounted")
+        (folder / "files").touch()
+        send_file = ["send", self.rooms[1], "a file", "--file", f"{folder}/note.txt"]
+        busy = [self.keep_doing(lambda: offices.say(self.rooms[2], "flood", router="denver-router"), 0)]
+        busy += [self.keep_doing(lambda: offices.run(*send_file), 0.5) for _ in range(2)]
+        host, port = router.settings["ws_listen"].split(":")
+        with contextlib.ExitStack() as connections:
+            for _ in range(170 - len(os.listdir(f"/proc/{router.child.pid}/fd"))):
+                connection = connections.enter_context(socket.create_connection((host, int(port))))
+                connection.sendall(b"GET /v1/sign-in HTTP/1.1\r\nHost: localhost\r\n\r\n")
+                connection.recv(4_096)
+            self.expect(
+                "a flood, a stolen account, no store of files, and a router that is set up badly",
+                "AccountFloods AccountStopped CertificateEnds CertificateEndsSoon DescriptorsShort DirectoryNotRead",
+                "FileStoreAway",
+                CertificateEnds="denver-router",
+                DescriptorsShort="denver-router",
+            )
+        for is_done in busy:
+            is_done.set()
+        (folder / "files").unlink()
+        (folder / "unmounted").rename(folder / "files")
+        offices.run("operator", "release", "bob")
+
+    def lose_the_provider(self) -> None:
+        """Denver's router starts again and again: with a wrong issuer, and ever later in the provider's outage."""
+        offices, router = self.offices, self.process["denver-router"]
+        come = functools.partial(offices.call, "RoomService/ListRooms", router="denver-router")
+        router.start(issuer=f"{offices.provider.url}/")
+        coming = self.keep_doing(come, 0.1)
+        self.expect("one slash too many", "IssuerWrong SignInsRefused", maybe="Restarts")
+        assert router.is_ready(), "tokens that are refused make no router unready"
+        coming.set()
+        offices.provider.is_away = True
+        router.start(*clock_ahead(19 * 3_600))
+        wait("a router that starts while the provider is away admits people", lambda: not refused(come))
+        self.expect("the provider has been away for 19 hours", "KeysEnd", maybe="KeysNotFetched Restarts")
+        router.start(*clock_ahead(25 * 3_600))
+        coming = self.keep_doing(come, 0.2)
+        self.expect("and for 25", "KeysEnd KeysNotFetched NoKeys", maybe="SignInsRefused Restarts")
+        coming.set()
+        offices.provider.is_away = False
+        self.start("denver-router")
+        self.expect("the provider is back, and the router has started five times", "Restarts")
+        self.passed_over.add("Restarts")
+
+    def sicken_nodes(self) -> None:
+        """A disk that is nearly full, a wrong clock, a node that nobody scrapes, and a shard that is handed around."""
+        used = subprocess.run(["du", "-sm", self.folder / "london"], capture_output=True, text=True, check=True).stdout
+        subprocess.run(
+            ["mount", "-o", f"remount,size={int(used.split()[0]) + 400}m", self.folder / "london"], check=True
+        )
+        self.process["boston-second"].start(metrics_listen=address())
+        self.process["bangalore"].start(*clock_ahead(5))
+        meta = next(shard for shard in self.status()["shards"] if shard["name"] == "meta")
+        heirs = itertools.cycle(meta["voters"])
+        handing = self.keep_doing(lambda: self.offices.run("cluster", "transfer", "meta", next(heirs)), 1)
+        self.expect(
+            "sick nodes",
+            of_all="NodeNotAccepting ClockOff NodesNotWatched ShardLeaderChanges",
+            maybe="ShardLeaderChanges",
+            NodeNotAccepting="london",
+            ClockOff="bangalore",
+            NodesNotWatched="boston",
+        )
+        handing.set()
+        subprocess.run(["mount", "-o", "remount,size=8g", self.folder / "london"], check=True)
+        self.start("boston-second")
+
+    def lose_processes(self) -> None:
+        """One after the other, until nothing is left."""
+        self.passed_over.add("ShardLeaderChanges")
+        self.process["bangalore"].kill()
+        for room in self.rooms * 2:
+            self.keep_doing(lambda room=room: self.offices.say(room, "Anybody?"), 1)
+        self.expect("a node is dead", "NodeDown", "ReplicaBehind", "ReplicaBehind", NodeDown="in bangalore")
+        status = self.status()
+        voters = {shard["name"]: set(shard["voters"]) for shard in status["shards"]}
+        ids = {self.called(node): node["id"] for node in status["nodes"]}
+
+        def stops_shards_but_not_meta(name: str) -> bool:
+            lost = {ids[name], ids["bangalore"]}
+            stopped = {shard for shard, nodes in voters.items() if 2 * len(nodes - lost) <= len(nodes)}
+            return bool(stopped) and "meta" not in stopped
+
+        second = next(filter(stops_shards_but_not_meta, ("boston", "boston-second", "london")))
+        self.process[second].kill()
+        self.expect(
+            "two are",
+            "NodeDown ShardsNotLed",
+            "ShardWithoutLeader UpstreamFailures",
+            maybe="ShardWithoutLeader ReplicaBehind NotReady",
+        )
+        for name in ("boston", "boston-second", "london"):
+            self.process[name].kill()
+        self.expect(
+            "no quorum is left",
+            "NodeDown ShardWithoutLeader ShardsNotLed NotReady RoutersNotReady RouterDirectoryStale",
+            maybe="UpstreamFailures ReplicaBehind",
+        )
+        self.offices.stop()
+        self.expect("nothing is left", "NoNodes NoRouters NotReady")
+
+
+def main(hansard: str, prometheus: str, scanners: str) -> None:
+    with contextlib.ExitStack() as running:
+        month = Month(running, hansard, prometheus, scanners)
+        month.found()
+        month.lose_services()
+        month.abuse()
+        month.lose_the_provider()
+        month.sicken_nodes()
+        month.lose_processes()
+    rules = set(re.findall(r"- alert: Hansard(\w+)", RULES.read_text(encoding="utf-8")))
+    if untried := rules.difference(month.seen, OF_THE_MACHINE, *NOT_CAUSED.values()):
+        sys.exit(f"alerts_test.py: cause the faults of {', '.join(sorted(untried))}")
+    print(f"alerts: {len(month.seen)} of {len(rules)} were seen firing over real processes, and silent without a fault")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 4:
+        sys.exit(__doc__)
+    main(*sys.argv[1:])

@@ -1,0 +1,78 @@
+"""The services beside a cluster, for tests that take them away: an identity provider, a mail server and clamd."""
+
+from __future__ import annotations
+
+import http.server
+import json
+import pathlib
+import socketserver
+import threading
+import typing
+
+# The EICAR test file, backwards, so that no scanner calls this source a virus.
+HARMLESS_VIRUS = b"*H+H$!ELIF-TSET-SURIVITNA-DRADNATS-RACIE$}7)CC7)^P(45XZP\\4[PA@%P!O5X"[::-1]
+
+
+def serve(server: socketserver.ThreadingTCPServer | http.server.ThreadingHTTPServer) -> int:
+    """Serves as long as this process runs; returns the port."""
+    server.daemon_threads = True
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+    return server.server_address[1]
+
+
+class Provider:
+    """Tells its name and its keys, unless it is away. It refuses all else, as a bucket does whose keys are wrong."""
+
+    def __init__(self, keys: str) -> None:
+        self.is_away = False
+        provider = self
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                if provider.is_away or not self.path.endswith(("/keys", "/openid-configuration")):
+                    self.send_error(403)
+                    return
+                body = json.dumps({"issuer": provider.url, **json.loads(keys)}).encode()
+                self.send_response(200)
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *_: typing.Any) -> None:
+                pass
+
+        self.url = f"http://127.0.0.1:{serve(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler))}"
+
+
+class MailServer:
+    """Takes letters, unless it is away."""
+
+    def __init__(self) -> None:
+        self.is_away = False
+        server = self
+
+        class Handler(socketserver.StreamRequestHandler):
+            def handle(self) -> None:
+                if server.is_away:
+                    return
+                self.wfile.write(b"220 mail\r\n")
+                for line in self.rfile:
+                    if line.startswith(b"DATA"):
+                        self.wfile.write(b"354 go on\r\n")
+                        while self.rfile.readline() not in (b".\r\n", b""):
+                            pass
+                    self.wfile.write(b"250 well\r\n")
+
+        self.url = f"smtp://127.0.0.1:{serve(socketserver.ThreadingTCPServer(('127.0.0.1', 0), Handler))}"
+
+
+def configure_clamd(folder: pathlib.Path) -> pathlib.Path:
+    """The settings of a clamd that knows the test file, and listens on `clamd.sock` in this folder."""
+    (folder / "signatures").mkdir()
+    (folder / "signatures/test.ndb").write_text(f"Eicar-Test-Signature:0:0:{HARMLESS_VIRUS.hex()}\n")
+    settings = folder / "clamd.conf"
+    settings.write_text(
+        f"DatabaseDirectory {folder}/signatures\nTemporaryDirectory {folder}\nLocalSocket {folder}/clamd.sock\n"
+        "FixStaleSocket yes\nForeground yes\nAlertExceedsMax yes\nAlertEncrypted yes\n"
+    )
+    return settings

@@ -1,0 +1,130 @@
+"""A company's processes on one machine: five nodes in four offices, named as Kubernetes names pods, and two routers."""
+
+from __future__ import annotations
+
+import dataclasses
+import json
+import os
+import pathlib
+import subprocess
+import typing
+import urllib.request
+
+from neighbours import Provider
+from prometheus import Json, free_port
+
+# What tests call each node, its office, and what it calls itself. The first three found the cluster.
+NODES = {
+    "boston": ("boston", "hansard-node-0"),
+    "denver": ("denver", "hansard-node-0"),
+    "bangalore": ("bangalore", "hansard-node-0"),
+    "london": ("london", "hansard-node-0"),
+    "boston-second": ("boston", "hansard-node-1"),
+}
+ROUTERS = {"boston-router": "boston", "denver-router": "denver"}
+
+
+def address() -> str:
+    return f"127.0.0.1:{free_port()}"
+
+
+@dataclasses.dataclass
+class Process:
+    """A program, and the settings that it gets in its environment."""
+
+    command: list[str]
+    log: pathlib.Path
+    settings: dict[str, str]
+    child: subprocess.Popen[bytes] | None = None
+
+    def start(self, *wrapper: str, **changed: str) -> None:
+        """Starts it anew: through the command `wrapper`, and with other settings for this one run."""
+        self.kill()
+        settings = {f"HANSARD_{name.upper()}": value for name, value in (self.settings | changed).items()}
+        with open(self.log, "ab") as log:
+            self.child = subprocess.Popen([*wrapper, *self.command], env=os.environ | settings, stdout=log, stderr=log)
+
+    def kill(self) -> None:
+        if self.child:
+            self.child.kill()
+            self.child.wait()
+
+    def is_ready(self) -> bool:
+        with urllib.request.urlopen(f"http://{self.settings['metrics_listen']}/readyz", timeout=10):
+            return True
+
+
+class Offices:
+    """Nothing is started yet."""
+
+    def __init__(self, program: str, folder: pathlib.Path) -> None:
+        self.program, self.folder = program, folder
+        self.processes: dict[str, Process] = {}
+        make_secrets = pathlib.Path(__file__).parents[1] / "k8s/make-secrets.sh"
+        subprocess.run([make_secrets, folder, "localhost"], check=True, capture_output=True)
+        self.provider = Provider(self.output("token", "keys", f"{folder}/signing.key"))
+        self.tokens = {"ann": self.issue("ann", "--role", "operator"), "bob": self.issue("bob")}
+        listen = {node: address() for node in NODES}
+        self.seeds = ",".join(list(listen.values())[:3])
+        for number, (node, (site, name)) in enumerate(NODES.items()):
+            (folder / node).mkdir()
+            own = {"name": name, "site": site, "listen": listen[node], "data": f"{folder}/{node}/data"}
+            founding = {"seeds": self.seeds, "bootstrap_expect": "3" if number < 3 else "0"}
+            self.add(node, ["node"], metrics_listen=address(), **own, **founding, **self.certificate("node"))
+        for router, site in ROUTERS.items():
+            self.add_router(router, site)
+
+    def certificate(self, role: str) -> dict[str, str]:
+        own = f"{self.folder}/{role}"
+        return {"tls_cert": f"{own}.crt", "tls_key": f"{own}.key", "tls_ca": f"{self.folder}/ca.crt"}
+
+    def add(self, called: str, arguments: list[str], **settings: str) -> Process:
+        self.processes[called] = Process([self.program, *arguments], self.folder / f"{called}.log", settings)
+        return self.processes[called]
+
+    def add_router(self, name: str, site: str) -> Process:
+        ports = {f"{purpose}_listen": address() for purpose in ("grpc", "ws", "metrics")}
+        sign_in = {"issuer": self.provider.url, "jwks": f"{self.provider.url}/keys"}
+        cluster = {"nodes": self.seeds, "files": f"{self.folder}/files", **self.certificate("router")}
+        return self.add(name, ["router"], name=name, site=site, **ports, **sign_in, **cluster)
+
+    def add_worker(self, called: str, arguments: list[str], **settings: str) -> Process:
+        return self.add(called, ["worker", *arguments], nodes=self.seeds, **self.certificate("worker"), **settings)
+
+    def output(self, *arguments: str, env: dict[str, str] | None = None) -> str:
+        done = subprocess.run([self.program, *arguments], env=env, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise ChildProcessError(f"hansard {' '.join(arguments)}: {done.stderr}")
+        return done.stdout.strip()
+
+    def issue(self, person: str, *more: str) -> str:
+        """A token of the provider's."""
+        signed = ["--key", f"{self.folder}/signing.key", "--issuer", self.provider.url]
+        return self.output("token", "issue", "--subject", person, *signed, *more)
+
+    def run(self, *arguments: str) -> str:
+        """A command of an operator in Boston."""
+        router = f"http://{self.processes['boston-router'].settings['grpc_listen']}"
+        given = {"HANSARD_ROUTER": router, "HANSARD_TOKEN": self.tokens["ann"]}
+        return self.output(*arguments, env=os.environ | given)
+
+    def post(self, path: str, body: Json, token: str, router: str = "boston-router") -> Json:
+        """Raises an `OSError` if it is refused."""
+        url = f"http://{self.processes[router].settings['ws_listen']}{path}"
+        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
+        with urllib.request.urlopen(urllib.request.Request(url, json.dumps(body).encode(), headers), timeout=20) as got:
+            return json.load(got)
+
+    def call(self, method: str, who: str = "ann", router: str = "boston-router", **body: typing.Any) -> Json:
+        return self.post(f"/v1/call/{method}", body, self.tokens[who], router)
+
+    def create_room(self, name: str, who: str = "ann") -> str:
+        made = self.call("RoomService/CreateRoom", who, requestId=os.urandom(16).hex(), name=name)
+        return str(made["room"]["id"])
+
+    def say(self, room: str, text: str, who: str = "ann", router: str = "boston-router") -> None:
+        self.call("MessageService/SendMessage", who, router, requestId=os.urandom(16).hex(), room=room, text=text)
+
+    def stop(self) -> None:
+        for process in self.processes.values():
+            process.kill()

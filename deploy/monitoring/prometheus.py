@@ -1,0 +1,82 @@
+"""A Prometheus for tests, which scrapes processes on this machine and evaluates alert rules."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import pathlib
+import socket
+import subprocess
+import sys
+import time
+import typing
+import urllib.parse
+import urllib.request
+
+RULES = pathlib.Path(__file__).parents[1] / "k8s/base/shared/alerts.yaml"
+SCRAPE_SECONDS = 1
+PATIENCE_SECONDS = 120
+
+Json = typing.Any
+
+
+def free_port() -> int:
+    """One that nobody listens on."""
+    with socket.socket() as listener:
+        listener.bind(("127.0.0.1", 0))
+        return int(listener.getsockname()[1])
+
+
+def wait(what: str, done: typing.Callable[[], object], instead: typing.Callable[[], str] = str) -> None:
+    """Until it is so. If it never is, `instead` says what is."""
+    end = time.monotonic() + PATIENCE_SECONDS
+    while True:
+        with contextlib.suppress(OSError, ValueError):
+            if done():
+                return
+        if time.monotonic() > end:
+            sys.exit(f"{sys.argv[0]}: this has not come to pass within {PATIENCE_SECONDS} s: {what}\n{instead()}")
+        time.sleep(0.2)
+
+
+class Prometheus:
+    """It keeps all that it has in `folder`, which it makes."""
+
+    def __init__(self, program: str, folder: pathlib.Path, targets: list[str], rules: str) -> None:
+        folder.mkdir()
+        (folder / "rules.yaml").write_text(rules, encoding="utf-8")
+        config = {
+            "global": {"scrape_interval": f"{SCRAPE_SECONDS}s", "evaluation_interval": f"{SCRAPE_SECONDS}s"},
+            "rule_files": ["rules.yaml"],
+            "scrape_configs": [{"job_name": "hansard", "static_configs": [{"targets": targets}]}],
+        }
+        (folder / "prometheus.yml").write_text(json.dumps(config), encoding="utf-8")
+        port = free_port()
+        self.url = f"http://127.0.0.1:{port}/api/v1"
+        command = [program, f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/series"]
+        command.append(f"--web.listen-address=127.0.0.1:{port}")
+        with open(folder / "log", "wb") as log:
+            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+
+    def get(self, what: str, **asked: str) -> Json:
+        """An answer of its API."""
+        with urllib.request.urlopen(f"{self.url}/{what}?{urllib.parse.urlencode(asked)}", timeout=30) as answer:
+            return json.load(answer)["data"]
+
+    def query(self, query: str) -> list[Json]:
+        """The series that it has now."""
+        return list(self.get("query", query=query)["result"])
+
+    def series(self, query: str, begun: float) -> Json:
+        """What a panel draws: series with at least one number."""
+        found = self.get("query_range", query=query, start=str(begun), end=str(time.time()), step=str(SCRAPE_SECONDS))
+        return [series for series in found["result"] if any(value != "NaN" for _, value in series["values"])]
+
+    def alerts(self) -> list[Json]:
+        """Those that fire, and those that will if it goes on."""
+        return list(self.get("alerts")["alerts"])
+
+    def stop(self) -> None:
+        """Ends it."""
+        self.process.terminate()
+        self.process.wait()
