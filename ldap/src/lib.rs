@@ -4,6 +4,7 @@
 //! have changed since the look before; [`Directory::groups`] does the same for groups. What the servers send is read within bounds, and what
 //! ldap3 panics at ends a question, not the process.
 
+mod ber;
 mod config;
 mod entry;
 mod groups;
@@ -11,6 +12,7 @@ mod link;
 mod look;
 mod person;
 mod sign_in;
+mod wire;
 
 pub use config::{Config, DirectoryError, Secret};
 pub use groups::{Group, KnownGroups};

@@ -8,17 +8,17 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use ldap3::controls::{ControlType, PagedResults};
-use ldap3::{Ldap, LdapConnAsync, LdapConnSettings, LdapError, Scope, SearchOptions};
+use ldap3::{Ldap, LdapError, Scope, SearchOptions};
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 use rustls::{ClientConfig, RootCertStore};
-use tokio::task::JoinHandle;
 
 use crate::config::{DirectoryError, said};
 use crate::entry::Entry;
 use crate::person::Kind;
-use crate::{Config, Directory};
+use crate::wire::{self, Driver};
+use crate::{Config, Directory, ber};
 
 /// How long a server may take to be reached, encryption included: the next one may do better.
 const CONNECT: Duration = Duration::from_secs(5);
@@ -36,8 +36,6 @@ pub(crate) struct Link {
     /// The task that speaks with the server; none once a question came to nothing.
     driver: Option<Driver>,
 }
-
-type Driver = JoinHandle<Result<(), LdapError>>;
 
 impl Directory {
     /// A connection on which the directory can be read.
@@ -67,16 +65,11 @@ impl Directory {
 
 impl Link {
     async fn open(config: &Config, url: &str, tls: Arc<ClientConfig>) -> Result<Self, DirectoryError> {
-        let starts_tls = url.starts_with("ldap://") && !config.plaintext;
-        let settings = LdapConnSettings::new().set_config(tls).set_starttls(starts_tls);
-        let opened = AssertUnwindSafe(LdapConnAsync::with_settings(settings, url)).catch_unwind();
-        let (connection, ldap) = match tokio::time::timeout(CONNECT, opened).await {
-            // The answer to StartTLS is read by a task of its own, which has ended.
-            Ok(Err(_) | Ok(Err(LdapError::ResultRecv { .. }))) => return Err(DirectoryError::NotLdap),
-            Ok(Ok(opened)) => opened.map_err(|error| DirectoryError::Broken(error.to_string()))?,
+        let (ldap, driver) = match tokio::time::timeout(CONNECT, wire::open(url, config.plaintext, tls)).await {
+            Ok(opened) => opened.map_err(line_error)?,
             Err(_) => return Err(DirectoryError::Broken(format!("no answer within {} s", CONNECT.as_secs()))),
         };
-        Ok(Self { url: url.to_owned(), ldap, driver: Some(tokio::spawn(connection.drive())) })
+        Ok(Self { url: url.to_owned(), ldap, driver: Some(driver) })
     }
 
     /// Which server it leads to: behind one name there may be several controllers of Active Directory.
@@ -140,6 +133,10 @@ impl Link {
                 let done = found.finish().await.success()?;
                 let page = done.ctrls.iter().find(|control| matches!(control.0, Some(ControlType::PagedResults)));
                 cookie = match page {
+                    // A control's value is a text to the message, and ldap3 descends into it only now.
+                    Some(control) if control.1.val.as_deref().is_some_and(|value| !ber::is_shallow(value)) => {
+                        return Err(DirectoryError::NotLdap);
+                    }
                     Some(control) if control.1.val.is_some() => control.1.parse::<PagedResults>().cookie,
                     _ => Vec::new(),
                 };
@@ -204,12 +201,18 @@ async fn heard<T>(
     driver.abort();
     Err(match driver.await {
         Err(ended) if ended.is_panic() => DirectoryError::NotLdap,
-        // So it calls what can't be decoded; all that befalls the connection has a kind of its own.
-        Ok(Err(LdapError::Io { source })) if source.kind() == ErrorKind::Other => DirectoryError::NotLdap,
-        Ok(Err(error)) => error.into(),
+        Ok(Err(error)) => line_error(error),
         Ok(Ok(())) => DirectoryError::Broken("it has closed the connection".to_owned()),
         Err(_) => DirectoryError::Broken(why),
     })
+}
+
+fn line_error(error: LdapError) -> DirectoryError {
+    match error {
+        // So it is called what can't be decoded; all that befalls the connection has a kind of its own.
+        LdapError::Io { source } if source.kind() == ErrorKind::Other => DirectoryError::NotLdap,
+        other => other.into(),
+    }
 }
 
 /// Read for each connection, as authorities are renewed while routers run.
