@@ -144,6 +144,7 @@ fn may_keep(principal: &Principal, action: &AccountAction) -> Result<RuleId, Ref
         AccountAction::AcceptInvitation { person, .. } if own(*person) => Ok(RuleId::InvitedEnter),
         // Who is a records officer, and which acts are theirs, is judged where it is applied.
         AccountAction::AskAct(deed) if deed.is_of_record() => operate.or(Ok(RuleId::OfficersKeepRecords)),
+        AccountAction::AskAct(deed) if deed.is_of_directory() => provision,
         AccountAction::AskAct(_) => operate,
         AccountAction::ConfirmAct(_) | AccountAction::RefuseAct(_) => operate.or(Ok(RuleId::OfficersKeepRecords)),
         AccountAction::Audit(

@@ -173,7 +173,7 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
     let whom = |act: &Act| match deed(act) {
         Some(Deed::SetOperator(set)) => Some(set.person),
         Some(Deed::SetOfficer(set)) => Some(set.person),
-        Some(Deed::ResetPassword(person) | Deed::EndTokens(person)) => Some(person),
+        Some(Deed::ResetPassword(person) | Deed::EndTokens(person) | Deed::LockOut(person)) => Some(person),
         _ => None,
     };
     let mut names = Names::default();
@@ -195,6 +195,8 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
             Some(Deed::EraseEarly(id)) => format!("erase before its time {id}"),
             Some(Deed::ResetPassword(person)) => format!("another password for {}", names.show(&person)),
             Some(Deed::EndTokens(person)) => format!("end the tokens of operator {}", names.show(&person)),
+            Some(Deed::LockOut(person)) => format!("lock out {}, whom the directory switched off", names.show(&person)),
+            Some(Deed::ChangeSignIns(_)) => "let the directory change for a day how people sign in".to_owned(),
             Some(Deed::PutUpBook(book)) => format!("put up rule book {}", book.version),
             Some(Deed::BelieveTime(clocks)) => {
                 format!("believe the clocks, which said {}", time(clocks.time.as_ref().map(|at| at.seconds)))

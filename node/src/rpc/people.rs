@@ -59,9 +59,20 @@ pub(super) async fn resolve(
     let found = if wanted.confirmed { replica.read(look).await } else { replica.read_applied(look).await };
     match found.map_err(reply::reading)? {
         (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
+            let signs_in = by.is_none() && !wanted.only_known;
+            if signs_in && known.account.attributes.has(Attribute::Awaited) {
+                // Before they are let in: from then on no directory alone has somebody else come in as them.
+                let (person, changes) = (known.person, accounts::arrival());
+                let arrives = AccountAction::ChangeAccount { person, revision: 0, changes };
+                return known_after(node, &replica, wanted, arrives).await;
+            }
             return Ok(view(known));
         }
-        (_, Some(before)) => return join(node, &replica, wanted, before.person).await,
+        (_, Some(before)) => {
+            // The person was known by another subject before.
+            let link = AccountAction::LinkSubject { person: before.person, issuer, subject };
+            return known_after(node, &replica, wanted, link).await;
+        }
         (_, None) => {}
     }
     if wanted.only_known {
@@ -87,16 +98,14 @@ pub(super) async fn resolve(
     }
 }
 
-/// A subject is a person who was known by another one before.
-async fn join(
+/// Who a subject is once the cluster itself has changed an account.
+async fn known_after(
     node: &Node,
     replica: &MetaShard,
     wanted: &wire::ResolvePerson,
-    person: PersonId,
+    change: AccountAction,
 ) -> Result<wire::PersonView, Status> {
-    let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
-    let link = MetaAction::Account(AccountAction::LinkSubject { person, issuer, subject });
-    match replica.propose(meta::by_system(node, link)).await.map_err(reply::proposing)? {
+    match replica.propose(meta::by_system(node, MetaAction::Account(change))).await.map_err(reply::proposing)? {
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
         _ => known(replica, wanted).await,
     }

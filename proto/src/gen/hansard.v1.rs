@@ -7037,7 +7037,10 @@ impl ::prost::Name for BelieveTime {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Deed {
     /// One of them.
-    #[prost(oneof = "deed::Deed", tags = "1, 45, 50, 51, 52, 53, 54, 55, 56, 60, 61")]
+    #[prost(
+        oneof = "deed::Deed",
+        tags = "1, 45, 50, 51, 52, 53, 54, 55, 56, 60, 61, 62, 63"
+    )]
     pub deed: ::core::option::Option<deed::Deed>,
 }
 /// Nested message and enum types in `Deed`.
@@ -7078,6 +7081,12 @@ pub mod deed {
         /// Ends all tokens of this person, an id, who is an operator too. ClusterService.RevokeToken asks for it.
         #[prost(string, tag = "61")]
         EndTokens(::prost::alloc::string::String),
+        /// Locks out this operator or records officer, an id, whom the company's directory has switched off by SCIM.
+        #[prost(string, tag = "62")]
+        LockOut(::prost::alloc::string::String),
+        /// Lets the directory with this account, an id, change for a day by what names people sign in. It asks for that by SCIM.
+        #[prost(string, tag = "63")]
+        ChangeSignIns(::prost::alloc::string::String),
     }
 }
 impl ::prost::Name for Deed {

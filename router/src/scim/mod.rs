@@ -11,6 +11,7 @@ mod path;
 mod places;
 mod query;
 mod schema;
+mod second;
 mod ties;
 mod users;
 

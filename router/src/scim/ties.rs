@@ -1,7 +1,8 @@
 //! Who a person of the company's directory is at the company's sign-in, and whether they may be locked out.
 
-use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::{PersonId, Refusal};
+use hansard_proto::status;
 
 use super::Scim;
 use super::error::Refused;
@@ -15,7 +16,9 @@ pub(super) const REFUSED_ID: &str = "urn:hansard:refused-external-id";
 impl Scim<'_> {
     /// Whoever comes by the company's sign-in under the id that the directory has for somebody is that person, also once it has another one: Entra
     /// ID's change as soon as its mapping is right. `id`: from now on; empty for who has none.
-    pub(super) async fn tie(&self, user: &User, id: &str, inactive: bool) -> Result<(), Refused> {
+    ///
+    /// Whether the account takes the id. Who is switched off is out even if it does not.
+    pub(super) async fn tie(&self, user: &User, id: &str, inactive: bool) -> Result<bool, Refused> {
         let before = user.account.attributes.text(Attribute::ExternalId);
         if inactive != user.account.attributes.has(Attribute::Inactive) {
             for known in [before, user.refused_id().unwrap_or_default(), id] {
@@ -23,18 +26,18 @@ impl Scim<'_> {
             }
         }
         if id.is_empty() {
-            return Ok(());
+            return Ok(true);
         }
         match self.signs_in_by(id).await? {
-            Some(holder) if holder.person == user.person => Ok(()),
+            Some(holder) if holder.person == user.person => Ok(true),
             Some(other) if id != before && !inactive => Err(self.refuse_id(user, id, &other).await?),
-            Some(_) => Ok(()),
-            None => self.link(user.person, id, id != before).await,
+            Some(_) => Ok(id == before),
+            None => self.link(user.person, id, id != before, inactive).await,
         }
     }
 
     /// Who comes by the company's sign-in under this id.
-    async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
+    pub(super) async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),
             false => Ok(self.edge.accounts().known(self.edge.auth.issuer(), id).await?),
@@ -42,19 +45,20 @@ impl Scim<'_> {
     }
 
     /// Has a person come by the company's sign-in under an id that nobody has yet.
-    async fn link(&self, person: PersonId, id: &str, is_new: bool) -> Result<(), Refused> {
+    async fn link(&self, person: PersonId, id: &str, is_new: bool, inactive: bool) -> Result<bool, Refused> {
         let (issuer, subject) = (self.edge.auth.issuer().to_owned(), id.to_owned());
-        match self.change(self.draw(), &AccountAction::LinkSubject { person, issuer, subject }).await {
+        let link = AccountAction::LinkSubject { person, issuer, subject };
+        let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
+        if !is_new {
             // It was so before, and something else is to be changed.
-            Err(refused) if !is_new => {
-                tracing::warn!(
-                    why = refused.message,
-                    "somebody can't come in by the id that the directory has for them"
-                );
-                Ok(())
-            }
-            linked => Ok(linked.map(drop)?),
+            tracing::warn!(why = refused.message, "somebody can't come in by the id that the directory has for them");
+            return Ok(true);
         }
+        let not_alone = [Refusal::SecondPerson, Refusal::IsOperator];
+        if inactive && not_alone.iter().any(|refusal| status::has_reason(&refused, refusal.reason())) {
+            return Ok(false);
+        }
+        Err(self.ask_if_needed(refused).await.into())
     }
 
     /// Somebody has signed in by an id before the directory had it for a person of its own: it still says whether they are in.
@@ -66,8 +70,7 @@ impl Scim<'_> {
         }
         let mut changes = Attributes::default();
         changes.set_flag(Attribute::Inactive, inactive);
-        let change = AccountAction::ChangeAccount { person: other.person, revision: 0, changes };
-        Ok(self.change(self.draw(), &change).await.map(drop)?)
+        Ok(self.change_account(other.person, 0, changes).await?)
     }
 
     /// Why somebody's id can't be another person's. It is kept which one it was: if that person leaves, so does whoever signs in by it.

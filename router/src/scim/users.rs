@@ -150,7 +150,7 @@ impl Scim<'_> {
                 if is(&refused, Refusal::NameTaken) {
                     return Err(refused.into());
                 }
-                let known = self.edge.accounts().person(issuer, subject, "").await?;
+                let known = self.signs_in_by(subject).await?.ok_or_else(super::wrong_answer)?;
                 if known.account.attributes.has(Attribute::UserName) {
                     return Err(Refused::taken("this externalId or userName"));
                 }
@@ -160,9 +160,7 @@ impl Scim<'_> {
                     self.change(self.draw(), &make).await?;
                     person
                 } else {
-                    let change =
-                        AccountAction::ChangeAccount { person: known.person, revision: 0, changes: attributes.clone() };
-                    self.change(self.draw(), &change).await?;
+                    self.change_account(known.person, 0, attributes.clone()).await?;
                     known.person
                 }
             }
@@ -223,14 +221,17 @@ impl Scim<'_> {
                 if inactive && !known.has(Attribute::Inactive) {
                     self.check_leaver(user.person).await?;
                 }
-                self.tie(&user, changes.text(Attribute::ExternalId), inactive).await?;
-                let (person, revision) = (user.person, user.account.revision);
-                let change = AccountAction::ChangeAccount { person, revision, changes: changes.clone() };
-                match self.change(self.draw(), &change).await {
+                let (mut taken, external_id) = (changes.clone(), changes.text(Attribute::ExternalId));
+                if !self.tie(&user, external_id, inactive).await? {
+                    // LDAP finds people by it: its holder there would come in as this person, once they are let in again.
+                    taken.set(Attribute::ExternalId, known.get(Attribute::ExternalId));
+                    said.insert(REFUSED_ID.to_owned(), external_id.into());
+                }
+                match self.change_account(user.person, user.account.revision, taken).await {
                     Err(refused) if tried < TRIES && status::has_reason(&refused, Refusal::RevisionStale.reason()) => {
                         continue;
                     }
-                    changed => drop(changed?),
+                    changed => changed?,
                 }
             }
             if known.text(Attribute::ExternalId) == changes.text(Attribute::ExternalId) {
@@ -258,8 +259,7 @@ impl Scim<'_> {
         let mut changes = Attributes::default().with(Attribute::UserName, []).with(Attribute::ExternalId, []);
         changes.set_flag(Attribute::Inactive, true);
         changes.set_flag(Attribute::Managed, false);
-        let change = AccountAction::ChangeAccount { person: user.person, revision: 0, changes };
-        self.change(self.draw(), &change).await?;
+        self.change_account(user.person, 0, changes).await?;
         self.keep(user.person, &Map::new()).await
     }
 

@@ -256,9 +256,12 @@ fn deed(row: Bytes) -> Result<v1::RecordDeed, Fault> {
     })
 }
 
-/// What an operator has done to somebody's account.
+/// What an operator or a directory has done to somebody's account.
 fn account_words(entry: &RecordEntry) -> Option<String> {
     let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
+    if let AccountAction::LinkSubject { person, subject, .. } = action {
+        return Some(format!("{person} signs in as {subject}, too"));
+    }
     let AccountAction::ChangeAccount { person, changes, .. } = action else { return None };
     Some(if changes.has(Attribute::Cut) {
         format!("cut off {person}")
@@ -281,6 +284,8 @@ fn act_words(act: Deed) -> String {
         Deed::SetLeast { of, least } => least_words(of, least),
         Deed::EraseEarly(erasure) => format!("early erasure {erasure}"),
         Deed::ResetPassword(person) => format!("a link for another password of {person}"),
+        Deed::LockOut(person) => format!("locking out {person}, whom the directory has switched off"),
+        Deed::ChangeSignIns(directory) => format!("{directory} changes for a day by what names people sign in"),
         Deed::SetOperator { .. }
         | Deed::SetOfficer { .. }
         | Deed::PutUpBook { .. }

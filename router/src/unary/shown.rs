@@ -141,6 +141,8 @@ fn deed(deed: Deed) -> v1::deed::Deed {
         }
         Deed::ResetPassword(person) => v1::deed::Deed::ResetPassword(person.to_string()),
         Deed::EndTokens(person) => v1::deed::Deed::EndTokens(person.to_string()),
+        Deed::LockOut(person) => v1::deed::Deed::LockOut(person.to_string()),
+        Deed::ChangeSignIns(directory) => v1::deed::Deed::ChangeSignIns(directory.to_string()),
         Deed::PutUpBook { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
         Deed::SetLeast { of, least } => {
             let (of, group) = match of {

@@ -4,13 +4,13 @@ use std::borrow::Cow;
 
 use bytes::Bytes;
 
-use super::acts::Deed;
 use super::attributes::{Attribute, Attributes};
 use super::audit::{AuditAction, Grant};
 use super::credentials::{CredentialKind, OWN_ISSUER};
+use super::deed::Deed;
 use crate::ids::{CredentialId, GroupId, PersonId};
 use crate::kind::Kind;
-use crate::level::{ACCOUNTS, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE};
+use crate::level::{ACCOUNTS, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE, SECOND_PEOPLE};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 use crate::wire::{CodecError, Reader, Write};
 
@@ -187,7 +187,10 @@ impl AccountAction {
             | Self::MakeCredential { person, .. }
             | Self::AcceptInvitation { person, .. }
             | Self::AskAct(
-                Deed::SetOperator { person, .. } | Deed::SetOfficer { person, .. } | Deed::ResetPassword(person),
+                Deed::SetOperator { person, .. }
+                | Deed::SetOfficer { person, .. }
+                | Deed::ResetPassword(person)
+                | Deed::LockOut(person),
             ) => Some(*person),
             Self::Audit(action) => action.person(),
             _ => None,
@@ -198,6 +201,7 @@ impl AccountAction {
     pub const fn since(&self) -> u64 {
         match self {
             Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
+            Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,
             Self::Audit(AuditAction::AskScope { grant: Grant::Reviews | Grant::Figures, .. }) => REVIEWS_ALONE,
             _ => ACCOUNTS,
@@ -232,6 +236,7 @@ impl AccountAction {
             | Self::MakeCredential { .. }
             | Self::EndCredential(_)
             | Self::AcceptInvitation { .. }
+            | Self::AskAct(Deed::LockOut(_))
             | Self::ConfirmAct(_)
             | Self::Audit(AuditAction::PublishNotice { .. }) => true,
             _ => false,

@@ -1,14 +1,13 @@
 //! Acts of two people: what one operator asks for waits for another's yes, or, where there is no other, for a day that all see.
 
 use super::attributes::Attribute;
-use super::audit::{self, Kept, LeastTime};
+use super::deed::Deed;
 use super::people::{account, is_claimed, is_known, joined, set_role};
 use super::rows::{Account, Board};
-use super::{Checked, Cx, credentials, second};
+use super::{Checked, Cx, audit, credentials, directory, second};
 use crate::authorize::RuleId;
 use crate::erased::Unread;
-use crate::field::Field;
-use crate::ids::{ErasureId, HoldId, PersonId, ScopeId};
+use crate::ids::PersonId;
 use crate::keys;
 use crate::kind::Kind;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
@@ -16,166 +15,6 @@ use crate::meta::{book, people as revocations};
 use crate::refusal::Refusal;
 use crate::rows::{Rows, Table};
 use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
-
-/// What an act does.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Deed {
-    /// Gives somebody the operator's role, or takes it.
-    SetOperator {
-        /// Whom.
-        person: PersonId,
-        /// Whether the person shall be an operator.
-        operator: bool,
-    },
-    /// Makes somebody a records officer, or takes the role.
-    SetOfficer {
-        /// Whom.
-        person: PersonId,
-        /// Whether the person shall be one.
-        officer: bool,
-    },
-    /// Gives an auditor a scope.
-    GiveScope(ScopeId),
-    /// Lifts a hold.
-    LiftHold(HoldId),
-    /// Keeps contents for less time.
-    KeepLess {
-        /// Which.
-        of: Kept,
-        /// Seconds; none: as another rule says.
-        rule: Option<u64>,
-    },
-    /// Puts a rule book up, in the place of the one before.
-    PutUpBook {
-        /// Its version.
-        version: u64,
-    },
-    /// Says for how long contents must be kept at least.
-    SetLeast {
-        /// Which.
-        of: Kept,
-        /// None: for no longer than another rule says.
-        least: Option<LeastTime>,
-    },
-    /// Erases contents that must still be kept.
-    EraseEarly(ErasureId),
-    /// Believes the clocks, whose time has leapt.
-    BelieveTime {
-        /// What time it is when this is asked for, microseconds UTC.
-        time_us: i64,
-    },
-    /// Since the third feature level: lets who asks make a link by which somebody chooses another password.
-    ResetPassword(PersonId),
-    /// Likewise: ends an operator's tokens, again within a day.
-    EndTokens(PersonId),
-}
-
-impl Deed {
-    /// The role that it gives or takes, if it does.
-    const fn role(&self) -> Option<(PersonId, Attribute, bool)> {
-        match *self {
-            Self::SetOperator { person, operator } => Some((person, Attribute::Operator, operator)),
-            Self::SetOfficer { person, officer } => Some((person, Attribute::Officer, officer)),
-            _ => None,
-        }
-    }
-
-    /// Whether records officers ask for it and say yes to it, besides operators.
-    pub const fn is_of_record(&self) -> bool {
-        matches!(
-            self,
-            Self::GiveScope(_)
-                | Self::LiftHold(_)
-                | Self::KeepLess { .. }
-                | Self::SetLeast { .. }
-                | Self::EraseEarly(_)
-        )
-    }
-
-    /// Whether those who answer for the record see it among what was done: it is theirs, or somebody is read by it.
-    const fn is_noted(&self) -> bool {
-        self.is_of_record() || matches!(self, Self::ResetPassword(_))
-    }
-
-    pub(super) fn encode_to(&self, out: &mut Vec<u8>) {
-        match self {
-            Self::SetOperator { person, operator } => {
-                out.put_u8(1);
-                out.put_array(person.as_bytes());
-                out.put_u8(u8::from(*operator));
-            }
-            Self::SetOfficer { person, officer } => {
-                out.put_u8(7);
-                person.put(out);
-                officer.put(out);
-            }
-            Self::GiveScope(scope) => {
-                out.put_u8(8);
-                scope.put(out);
-            }
-            Self::LiftHold(hold) => {
-                out.put_u8(9);
-                hold.put(out);
-            }
-            Self::KeepLess { of, rule } => {
-                out.put_u8(10);
-                of.put(out);
-                rule.put(out);
-            }
-            Self::PutUpBook { version } => {
-                out.put_u8(3);
-                out.put_varint(*version);
-            }
-            Self::BelieveTime { time_us } => {
-                out.put_u8(11);
-                time_us.put(out);
-            }
-            Self::SetLeast { of, least } => {
-                out.put_u8(12);
-                of.put(out);
-                least.put(out);
-            }
-            Self::EraseEarly(erasure) => {
-                out.put_u8(13);
-                erasure.put(out);
-            }
-            Self::ResetPassword(person) => {
-                out.put_u8(14);
-                person.put(out);
-            }
-            Self::EndTokens(person) => {
-                out.put_u8(15);
-                person.put(out);
-            }
-        }
-    }
-
-    pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
-        match r.u8()? {
-            1 => {
-                let person = PersonId::from_bytes(r.array()?);
-                let operator = match r.u8()? {
-                    0 => false,
-                    1 => true,
-                    _ => return Err(r.malformed()),
-                };
-                Ok(Self::SetOperator { person, operator })
-            }
-            3 => Ok(Self::PutUpBook { version: r.varint()? }),
-            7 => Ok(Self::SetOfficer { person: Field::read(r)?, officer: Field::read(r)? }),
-            8 => Ok(Self::GiveScope(Field::read(r)?)),
-            9 => Ok(Self::LiftHold(Field::read(r)?)),
-            10 => Ok(Self::KeepLess { of: Field::read(r)?, rule: Field::read(r)? }),
-            11 => Ok(Self::BelieveTime { time_us: Field::read(r)? }),
-            12 => Ok(Self::SetLeast { of: Field::read(r)?, least: Field::read(r)? }),
-            13 => Ok(Self::EraseEarly(Field::read(r)?)),
-            14 => Ok(Self::ResetPassword(Field::read(r)?)),
-            15 => Ok(Self::EndTokens(Field::read(r)?)),
-            _ => Err(r.malformed()),
-        }
-    }
-}
 
 /// How an act stands; the numbers are those of `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -248,6 +87,10 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     } else if let Deed::EndTokens(_) = deed {
         // It is asked for by ending them.
         return Ok(Err(Refusal::InvalidAction));
+    } else if deed.is_of_directory() {
+        if let Err(refusal) = directory::check_asks(cx, deed)? {
+            return Ok(Err(refusal));
+        }
     } else if let Deed::PutUpBook { version } = deed {
         if !book::can_be_put_up(cx.stage, version)? {
             return Ok(Err(Refusal::InvalidAction));
@@ -263,10 +106,16 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     let actor = std::mem::replace(&mut cx.actor, asked_by);
     let entered = enter(cx, deed);
     cx.actor = actor;
-    if deed.is_noted() && matches!(entered, Ok(Ok(()))) {
+    if let Err(refusal) = entered? {
+        return Ok(Err(refusal));
+    }
+    if deed.is_noted() {
         audit::note(cx, Kind::ActAsked);
     }
-    entered
+    match deed {
+        Deed::LockOut(person) => directory::sign_out(cx, person),
+        _ => Ok(Ok(())),
+    }
 }
 
 /// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the other's. Neither is a
@@ -299,12 +148,14 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
     if board.open.len() >= MAX_OPEN_ACTS {
         return Ok(Err(Refusal::TooMany));
     }
-    if matches!(deed, Deed::ResetPassword(_) | Deed::EndTokens(_)) && is_asked(cx, &board, &deed)? {
+    // These are asked for by a try that is refused, and repeated.
+    let by_tries = deed.is_of_directory() || matches!(deed, Deed::ResetPassword(_) | Deed::EndTokens(_));
+    if by_tries && is_asked(cx, &board, &deed)? {
         return Ok(Err(Refusal::SecondPerson));
     }
     // Nobody is asked whether they shall lose the role.
     let loser = match deed {
-        Deed::SetOperator { person, operator: false } | Deed::EndTokens(person) => Some(person),
+        Deed::SetOperator { person, operator: false } | Deed::EndTokens(person) | Deed::LockOut(person) => Some(person),
         _ => None,
     };
     // What the record's keepers do always asks for two people.
@@ -384,6 +235,11 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
             Ok(())
         }
         (_, Deed::EndTokens(person)) if yes => revocations::revoke(cx.stage, cx.view, person, 0, cx.time_us)?,
+        (_, Deed::LockOut(person)) if yes => directory::lock_out(cx, person)?,
+        (_, Deed::ChangeSignIns(of)) if yes => {
+            directory::open_sign_ins(cx, of)?;
+            Ok(())
+        }
         (_, deed) if deed.is_of_record() => audit::settle(cx, &deed, yes)?,
         _ => Ok(()),
     };

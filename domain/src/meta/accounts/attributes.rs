@@ -126,6 +126,12 @@ attributes! {
     Joined = 67, Form::Id;
     /// Since when the account has its e-mail address, seconds since 1970; not said if it is older than the third feature level.
     EmailSince = 70, Form::Number;
+    /// Who put the e-mail address into the account of somebody who had come in before, if it was not that person.
+    EmailBy = 71, Form::Id;
+    /// A directory's token has made the account, and nobody has come in by it yet: the key of the one subject that leads to it.
+    Awaited = 72, Form::Bytes(32);
+    /// Until when a directory may change by what names people sign in, microseconds UTC.
+    SignInsOpenUntil = 73, Form::Number;
 }
 
 impl Attribute {

@@ -7,7 +7,7 @@ use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
-use super::{Checked, Cx, acts, audit, second};
+use super::{Checked, Cx, acts, audit, directory, second};
 use crate::authorize::RuleId;
 use crate::erased::Unread;
 use crate::ids::{CredentialId, PersonId};
@@ -134,7 +134,7 @@ fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
 }
 
 /// Whether it takes two people to give somebody what they may: whoever alone can set their password would have it, too.
-fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, Unread> {
+pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, Unread> {
     Ok(people::is_second(known) || audit::is_auditor(cx, person)?)
 }
 
@@ -241,6 +241,7 @@ pub(super) fn make(
     if kind == CredentialKind::Browser && attributes.has(Attribute::Operator) {
         people::note_claim(cx, person)?;
     }
+    directory::note_arrival(cx, person)?;
     ring.push((id, kind, expires_s.unwrap_or(i64::MAX)));
     let row = Credential { kind, person, created_us, attributes, data: data.clone() };
     cx.stage.put(Table::Credential, id.as_bytes(), Some(row.encode()));

@@ -1,8 +1,9 @@
 //! A link for another password that goes to the person's own e-mail address: nobody else gets it, so it waits for no second person.
 
-use super::acts::{self, Act, ActState, Deed};
+use super::acts::{self, Act, ActState};
 use super::attributes::{Attribute, Attributes};
 use super::credentials::{CredentialKind, check_guest, id_of_hash, make};
+use super::deed::Deed;
 use super::people::account;
 use super::{Checked, Cx, audit, second};
 use crate::ids::PersonId;
@@ -40,7 +41,9 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
     if known.attributes.has(Attribute::Inactive) {
         return Ok(Err(Refusal::PersonInactive));
     }
-    if !is_settled(cx, &known.attributes, known.created_us) {
+    // Whoever has put an address there may be the one who reads it.
+    let by_asker = known.attributes.id(Attribute::EmailBy) == Some(acts::voice(cx.stage, act.asked_by)?);
+    if by_asker || !is_settled(cx, &known.attributes, known.created_us) {
         return Ok(Err(Refusal::SecondPerson));
     }
     if let Err(refusal) = check_guest(cx, guest)? {

@@ -8,7 +8,11 @@ mod acts;
 mod attributes;
 pub mod audit;
 mod credentials;
+mod deed;
 mod digest;
+mod directory;
+#[cfg(test)]
+mod directory_tests;
 mod groups;
 #[cfg(test)]
 mod joined_tests;
@@ -24,10 +28,12 @@ mod second_tests;
 mod tests;
 
 pub use action::{AccountAction, NotesKind};
-pub use acts::{Act, ActState, Deed, voice_of};
+pub use acts::{Act, ActState, voice_of};
 pub use attributes::{Attribute, Attributes};
 pub use credentials::{Credential, CredentialKind, OWN_ISSUER, id_of_hash, passkey_id, password_id};
+pub use deed::Deed;
 pub use digest::{DigestWish, MAX_AFTER_HOURS};
+pub use directory::arrival;
 pub use read::{
     Found, Group, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of, find_group,
     find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, person_by_external_id,

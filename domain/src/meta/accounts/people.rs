@@ -3,7 +3,7 @@
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, second};
+use super::{Checked, Cx, NotesKind, acts, directory, second};
 use crate::authorize::RuleId;
 use crate::erased::Unread;
 use crate::ids::PersonId;
@@ -13,6 +13,7 @@ use crate::limits::MAX_NOTES_BYTES;
 use crate::made::{self, Made};
 use crate::meta::book::Zone;
 use crate::meta::people;
+use crate::meta::rows::subject_key;
 use crate::refusal::Refusal;
 use crate::rows::Table;
 use crate::stage::{Stage, sound};
@@ -121,7 +122,11 @@ pub(super) fn make(
         return Ok(Err(refusal));
     }
     let nothing = Account::default();
-    put(cx, id, &nothing, &nothing.attributes.changed(attributes))?;
+    let mut first = nothing.attributes.changed(attributes);
+    if known.is_none() && directory::is_token(cx)? {
+        first.set(Attribute::Awaited, subject_key(issuer, subject));
+    }
+    put(cx, id, &nothing, &first)?;
     if attributes.has(Attribute::Inactive) {
         return people::revoke(cx.stage, cx.view, id, 0, cx.time_us);
     }
@@ -140,6 +145,10 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     let before = account(cx.stage, person)?;
     if revision != 0 && revision != before.revision {
         return Ok(Err(Refusal::RevisionStale));
+    }
+    if cx.actor == PersonId::SYSTEM && *changes == directory::arrival() {
+        directory::note_arrival(cx, person)?;
+        return Ok(Ok(()));
     }
     let allowed = match cx.rule == RuleId::PeopleKeepAccounts.number() {
         false => changes.fits(OF_PERSON),
@@ -179,8 +188,19 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
     }
+    // People from outside sign in at the routers of the DMZ alone, which a company need not have.
+    let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);
+    if is_outside(&after) && !is_outside(&before.attributes) && second::is_protected(cx, person)? {
+        return Ok(Err(Refusal::IsOperator));
+    }
     if let Err(refusal) = check_unique(cx.stage, person, &after)? {
         return Ok(Err(refusal));
+    }
+    if let Err(refusal) = directory::check_change(cx, person, &before.attributes, &after)? {
+        return Ok(Err(refusal));
+    }
+    if cx.level >= SECOND_PEOPLE && after.get(Attribute::Email) != before.attributes.get(Attribute::Email) {
+        after = after.changed(&email_by(cx, person, &before.attributes)?);
     }
     put(cx, person, &before, &after)?;
     if changes.speaks_of(Attribute::Claimed) && is_claimed(&after, cx.time_us) {
@@ -195,6 +215,13 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
         people::renew(cx.stage, cx.view, person);
     }
     Ok(Ok(()))
+}
+
+/// What is noted of who gives somebody another e-mail address.
+fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, Unread> {
+    let by = acts::voice(cx.stage, cx.actor)?;
+    let by_other = by != person && !before.has(Attribute::Awaited);
+    Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
 }
 
 /// Whether somebody else says what only operators say of a person.
@@ -231,6 +258,9 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
         if is_second(&account(cx.stage, person)?.attributes) {
             return Ok(Err(Refusal::IsOperator));
         }
+        if let Err(refusal) = directory::prepare_link(cx, person, issuer, subject)? {
+            return Ok(Err(refusal));
+        }
     }
     if let Some(other) = other {
         let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
@@ -248,6 +278,10 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
         if let Err(refusal) = people::revoke(cx.stage, cx.view, other, 0, cx.time_us)? {
             return Ok(Err(refusal));
         }
+    }
+    if cx.actor == PersonId::SYSTEM {
+        // The cluster links subjects when somebody signs in by them.
+        directory::note_arrival(cx, person)?;
     }
     people::link(cx.stage, person, issuer, subject);
     Ok(Ok(()))
@@ -339,7 +373,7 @@ pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, h
 }
 
 /// Writes an account in the place of the one before, with the rows by which it is found.
-fn put(cx: &mut Cx<'_, '_>, person: PersonId, before: &Account, after: &Attributes) -> Result<(), Unread> {
+pub(super) fn put(cx: &mut Cx<'_, '_>, person: PersonId, before: &Account, after: &Attributes) -> Result<(), Unread> {
     let stage = &mut *cx.stage;
     let is_user = |account: &Attributes| account.has(Attribute::UserName) && !account.has(Attribute::Bot);
     if is_user(&before.attributes) != is_user(after) {

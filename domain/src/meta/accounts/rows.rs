@@ -2,10 +2,11 @@
 
 use bytes::Bytes;
 
-use super::acts::{Act, ActState, Deed};
+use super::acts::{Act, ActState};
 use super::attributes::Attributes;
 use super::audit;
 use super::credentials::{Credential, CredentialKind};
+use super::deed::Deed;
 use crate::ids::{CredentialId, PersonId};
 use crate::limits::{MAX_CREDENTIALS, MAX_DATA_BYTES, MAX_NOTES_BYTES, MAX_OPEN_ACTS, MAX_OPERATORS, MAX_SEALED_BYTES};
 use crate::rows::Table;

@@ -1,8 +1,9 @@
 //! Who decides, since the third feature level: nobody ends what is about themselves, nobody's word counts whose role is over, and one operator
 //! alone comes in as nobody else.
 
-use super::acts::{self, Act, ActState, Deed, voice};
+use super::acts::{self, Act, ActState, voice};
 use super::attributes::{Attribute, Attributes};
+use super::deed::Deed;
 use super::people::{self, account};
 use super::{Checked, Cx, audit, credentials};
 use crate::authorize::RuleId;
@@ -26,7 +27,7 @@ pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {
         Deed::SetOperator { person, operator: false } | Deed::SetOfficer { person, officer: false } if !yes => {
             is_same(cx, person)?
         }
-        Deed::EndTokens(person) if !yes => is_same(cx, person)?,
+        Deed::EndTokens(person) | Deed::LockOut(person) if !yes => is_same(cx, person)?,
         Deed::GiveScope(scope) => audit::is_about_actor(cx, scope, yes)?,
         Deed::LiftHold(hold) if yes => audit::holds_of_actor(cx, hold)?,
         _ => false,
@@ -43,6 +44,10 @@ pub(super) fn is_same(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread>
 pub(super) fn still_counts(cx: &Cx<'_, '_>, act: &Act) -> Result<bool, Unread> {
     if cx.level < SECOND_PEOPLE || act.asked_by == PersonId::SYSTEM {
         return Ok(true);
+    }
+    if act.deed.is_of_directory() {
+        // A directory's bot works on when its owner has left.
+        return Ok(!account(cx.stage, act.asked_by)?.attributes.has(Attribute::Inactive));
     }
     let known = account(cx.stage, voice(cx.stage, act.asked_by)?)?.attributes;
     let officer = act.deed.is_of_record() && known.has(Attribute::Officer);
@@ -76,7 +81,7 @@ pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
 }
 
 /// Whether one operator alone can't keep somebody out: who says yes and no to what others ask for.
-fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+pub(super) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
     if cx.level < SECOND_PEOPLE || cx.actor == PersonId::SYSTEM || is_same(cx, person)? {
         return Ok(false);
     }
@@ -84,10 +89,14 @@ fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
     Ok(people::is_second(&known) || people::is_claimed(&known, cx.time_us))
 }
 
+/// Whether all tokens of a person were ended within the last day.
+pub(super) fn were_ended_lately(cx: &Cx<'_, '_>, person: PersonId) -> bool {
+    cx.view.epoch_of(person).not_before_s > cx.time_us.div_euclid(1_000_000) - END_TOKENS_AGAIN_S
+}
+
 /// Ends all tokens of a person. Of another operator one does it once a day: again it waits for a second person, or one could keep them out.
 pub(in crate::meta) fn end_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_before_s: i64) -> Checked {
-    let lately_s = cx.time_us.div_euclid(1_000_000) - END_TOKENS_AGAIN_S;
-    if cx.view.epoch_of(person).not_before_s > lately_s && is_protected(cx, person)? {
+    if were_ended_lately(cx, person) && is_protected(cx, person)? {
         return match acts::enter(cx, Deed::EndTokens(person))? {
             // It waits already.
             Err(Refusal::SecondPerson) => Ok(Ok(())),

@@ -13,7 +13,7 @@ const GROUP: GroupId = GroupId::from_bytes([6; 16]);
 const HOLD: HoldId = HoldId::from_bytes([4; 16]);
 
 /// Olga and Ben are operators, at the third level; the acts that made them so are over.
-fn two_operators() -> World {
+pub(super) fn two_operators() -> World {
     let mut world = World::with_operator();
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: BEN, operator: true }));
     world.ok(CID, OPERATE, AccountAction::ConfirmAct(1));
@@ -168,13 +168,9 @@ fn such_a_link_goes_by_itself_to_an_address_that_is_settled() {
     };
     let system = RuleId::ClusterKeepsItself;
     let mail = |act, hash: u8| AccountAction::MailReset { act, hash: [hash; 32] };
-    world.ok(OLGA, OPERATE, email("olga@example.com"));
+    world.ok(BEN, OPERATE, email("ann@example.com"));
     world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
-    assert_eq!(
-        world.refused(PersonId::SYSTEM, system, mail(2, 1)),
-        Refusal::SecondPerson,
-        "she has put it there today"
-    );
+    assert_eq!(world.refused(PersonId::SYSTEM, system, mail(2, 1)), Refusal::SecondPerson, "it was put there today");
     world.now_us += EMAIL_SETTLED_S * 1_000_000;
     assert_eq!(world.refused(OLGA, OPERATE, mail(2, 1)), Refusal::NotAllowed);
     world.ok(PersonId::SYSTEM, system, mail(2, 1));

@@ -44,6 +44,8 @@ function textOf(what: DeedJson = {}, askedBy: string): string {
   if (putUpBook) return t('act-put-up-book', { who, version: putUpBook.version ?? '' });
   if (resetPassword) return t('act-reset-password', { who, whom: name(resetPassword) });
   if (endTokens) return t('act-end-tokens', { who, whom: name(endTokens) });
+  if (what.lockOut) return t('act-lock-out', { who, whom: name(what.lockOut) });
+  if (what.changeSignIns) return t('act-change-sign-ins', { who });
   if (giveScope) return t('act-give-scope', { who });
   if (liftHold) return t('act-lift-hold', { who });
   if (keepLess) return t('act-keep-less', { who, days: Math.round(Number.parseFloat(keepLess.keep ?? '0') / DAY_S) });

@@ -21,6 +21,7 @@ import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { Acts } from './acts.tsx';
 import { Invite } from './invite.tsx';
+import { Ownerless } from './ownerless.tsx';
 import { ChangeZone } from './zone.tsx';
 
 const MOST = 200;
@@ -30,6 +31,7 @@ export function People(): VNode {
   return (
     <Page title={t('people')}>
       <Acts />
+      {isOperator.value && <Ownerless />}
       {isOperator.value && <Everybody />}
     </Page>
   );

@@ -41,6 +41,8 @@ act-look = Zeigen
 act-put-up-book = { $who } möchte neue Regeln, wer mit wem sprechen darf: Fassung { $version }
 act-reset-password = { $who } möchte einen Link, mit dem { $whom } ein anderes Passwort wählt. Wer ihn öffnet, liest, was { $whom } liest
 act-end-tokens = { $who } möchte { $whom } noch einmal überall abmelden
+act-lock-out = { $who } meldet, dass { $whom } das Unternehmen verlassen hat, und möchte das Konto sperren
+act-change-sign-ins = { $who } möchte einen Tag lang ändern, unter welchen Namen sich Personen anmelden; wer den neuen Namen hat, kommt als diese Person herein
 act-other = { $who } möchte etwas, das diese Seite noch nicht kennt
 act-alone = Tritt von selbst in Kraft: { $time }
 act-waits = Wartet auf eine zweite Zustimmung.
@@ -105,6 +107,12 @@ contact-choose = Wählen, wer gemeint ist
 contact-who = Mit wem möchte { $who } sprechen?
 contact-until = Ende ändern
 contact-last-day = Der letzte Tag
+
+## Bots ohne Besitzer
+ownerless = Bots, deren Besitzer gegangen ist
+ownerless-text = Er gehörte { $name }. Er schreibt weiter und liest nichts.
+ownerless-give = Besitzer wählen
+ownerless-whose = Wem gehört { $name } von jetzt an?
 
 ## Wohin Personen gehören
 zone = { $zone ->

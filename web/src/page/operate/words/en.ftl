@@ -41,6 +41,8 @@ act-look = Show it
 act-put-up-book = { $who } wants new rules on who may talk to whom: version { $version }
 act-reset-password = { $who } wants a link by which { $whom } chooses another password. Whoever opens it reads what { $whom } reads
 act-end-tokens = { $who } wants to sign { $whom } out everywhere, again
+act-lock-out = { $who } says that { $whom } has left the company, and wants to lock them out
+act-change-sign-ins = { $who } wants to change for a day by what names people sign in; whoever has the new name comes in as that person
 act-other = { $who } wants something that this page does not know yet
 act-alone = It takes effect by itself: { $time }
 act-waits = It waits for another operator's yes.
@@ -105,6 +107,12 @@ contact-choose = Choose who is meant
 contact-who = Whom does { $who } want to talk to?
 contact-until = Change the end
 contact-last-day = The last day
+
+## Bots without an owner
+ownerless = Bots whose owner has left
+ownerless-text = It belonged to { $name }. It goes on posting, and reads nothing.
+ownerless-give = Choose an owner
+ownerless-whose = Who owns { $name } from now on?
 
 ## Where people belong
 zone = { $zone ->

@@ -1,0 +1,132 @@
+//! What a directory's token can't do alone, since the third feature level. One operator makes such a token and knows
+//! its secret, so it is that operator's word: it neither lets anybody in as somebody else nor keeps out those who say
+//! yes and no to acts. A directory that routers read by LDAP is not concerned, as no operator speaks for it.
+
+use super::attributes::{Attribute, Attributes};
+use super::credentials::{self, password_id};
+use super::deed::Deed;
+use super::people::{self, account};
+use super::rows::Account;
+use super::{Checked, Cx, acts, audit, second};
+use crate::authorize::RuleId;
+use crate::erased::Unread;
+use crate::ids::PersonId;
+use crate::kind::Kind;
+use crate::level::SECOND_PEOPLE;
+use crate::meta::people::{enrolled, revoke};
+use crate::meta::rows::subject_key;
+use crate::refusal::Refusal;
+use crate::rows::Table;
+
+/// Microseconds for which a directory changes by what names people sign in, once two people let it: a day, within
+/// which providers try again.
+pub(super) const SIGN_INS_OPEN_US: i64 = 24 * 3_600 * 1_000_000;
+
+/// Whether the command comes by a directory's token. The account by which LDAP speaks is a bot that nobody owns.
+pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+    if cx.level < SECOND_PEOPLE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
+        return Ok(false);
+    }
+    Ok(!account(cx.stage, acts::voice(cx.stage, cx.actor)?)?.attributes.has(Attribute::Bot))
+}
+
+/// The change by which the cluster notes that somebody has come in for the first time.
+pub fn arrival() -> Attributes {
+    Attributes::default().with(Attribute::Awaited, [])
+}
+
+/// Somebody comes in. From now on there is something to read as them.
+pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+    let known = account(cx.stage, person)?;
+    if known.attributes.has(Attribute::Awaited) {
+        amend(cx, person, known, &arrival());
+    }
+    Ok(())
+}
+
+/// Changes what no directory is shown. The revision stays, or the version that the directory has read would be stale.
+fn amend(cx: &mut Cx<'_, '_>, person: PersonId, known: Account, changes: &Attributes) {
+    let amended = Account { attributes: known.attributes.changed(changes), ..known };
+    cx.stage.put(Table::Account, person.as_bytes(), Some(amended.encode()));
+}
+
+/// Whether two people have let the actor change by what names people sign in.
+fn check_sign_ins_open(cx: &Cx<'_, '_>) -> Checked {
+    let until_us = account(cx.stage, cx.actor)?.attributes.number(Attribute::SignInsOpenUntil);
+    Ok(if until_us.is_some_and(|until_us| cx.time_us < until_us) { Ok(()) } else { Err(Refusal::SecondPerson) })
+}
+
+/// Whether one more subject may lead to a person: whoever has it at the company's sign-in comes in as them. Of somebody
+/// who has never come it takes the place of the one before, so that no way in is left that nobody sees.
+pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject: &str) -> Checked {
+    if !is_token(cx)? || enrolled(cx.stage, issuer, subject)? == Some(person) {
+        return Ok(Ok(()));
+    }
+    let known = account(cx.stage, person)?;
+    if credentials::has_power(cx, person, &known.attributes)? {
+        return Ok(Err(Refusal::IsOperator));
+    }
+    if known.attributes.has(Attribute::Awaited) {
+        cx.stage.put(Table::Subject, known.attributes.get(Attribute::Awaited), None);
+        amend(cx, person, known, &Attributes::default().with(Attribute::Awaited, subject_key(issuer, subject)));
+        return Ok(Ok(()));
+    }
+    let open = check_sign_ins_open(cx)?;
+    if open.is_ok() {
+        audit::note(cx, Kind::SubjectLinked);
+    }
+    Ok(open)
+}
+
+/// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking
+/// the name away by which their password is found.
+pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes, after: &Attributes) -> Checked {
+    if before.has(Attribute::Inactive) || !is_token(cx)? || !second::is_protected(cx, person)? {
+        return Ok(Ok(()));
+    }
+    if after.has(Attribute::Inactive) {
+        return Ok(Err(Refusal::IsOperator));
+    }
+    let loses = |name| before.has(name) && before.get(name) != after.get(name);
+    let by_own_password = credentials::credential(cx.stage, password_id(person))?.is_some();
+    let by_ldap = before.has(Attribute::Ldap);
+    if (by_own_password && loses(Attribute::UserName)) || (by_ldap && loses(Attribute::ExternalId)) {
+        return check_sign_ins_open(cx);
+    }
+    Ok(Ok(()))
+}
+
+/// Whether the actor may ask for one of a directory's deeds.
+pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
+    let is_needed = match deed {
+        Deed::LockOut(person) => {
+            second::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
+        }
+        _ => deed == Deed::ChangeSignIns(cx.actor),
+    };
+    Ok(if is_needed && is_token(cx)? { Ok(()) } else { Err(Refusal::InvalidAction) })
+}
+
+/// Ends the tokens of somebody who waits to be locked out. Who has really left can't sign in at the company any more,
+/// and is out by this; anybody else signs in again. It is done once a day, as by any single operator.
+pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
+    if second::were_ended_lately(cx, person) {
+        return Ok(Ok(()));
+    }
+    revoke(cx.stage, cx.view, person, 0, cx.time_us)
+}
+
+/// A second person agrees that somebody has left.
+pub(super) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
+    let known = account(cx.stage, person)?;
+    people::put(cx, person, &known, &known.attributes.clone().with(Attribute::Inactive, [1]))?;
+    revoke(cx.stage, cx.view, person, 0, cx.time_us)
+}
+
+/// A second person agrees that a directory changes by what names people sign in.
+pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), Unread> {
+    let known = account(cx.stage, directory)?;
+    let mut allowed = known.attributes.clone();
+    allowed.set_number(Attribute::SignInsOpenUntil, Some(cx.time_us + SIGN_INS_OPEN_US));
+    people::put(cx, directory, &known, &allowed)
+}

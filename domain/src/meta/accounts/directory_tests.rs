@@ -1,0 +1,126 @@
+//! What the operator who has a directory's token can do by it, and what waits for a second person.
+
+use super::audit::{AuditAction, Extent, Grant};
+use super::directory::SIGN_INS_OPEN_US;
+use super::second_tests::two_operators;
+use super::tests::{ANN, BEN, CID, OLGA, World};
+use super::*;
+use crate::ids::ScopeId;
+use crate::limits::EMAIL_SETTLED_S;
+use crate::meta::find_person;
+
+const DIRECTORY: RuleId = RuleId::DirectoryKeepsPeople;
+const OPERATE: RuleId = RuleId::OperatorsOperate;
+const ISSUER: &str = "https://id";
+const BOT: PersonId = PersonId::from_bytes([0xd1; 16]);
+const NEW: PersonId = PersonId::from_bytes([0xe1; 16]);
+
+/// Olga and Ben are operators, and the directory's bot is Ben's.
+fn with_directory() -> World {
+    let mut world = two_operators();
+    let attributes = Attributes::default().with(Attribute::Bot, [1]).with(Attribute::Owner, BEN.as_bytes());
+    world.ok(BEN, RuleId::PeopleKeepAccounts, make(BOT, "bot", attributes));
+    world
+}
+
+fn make(person: PersonId, subject: &str, attributes: Attributes) -> AccountAction {
+    AccountAction::MakeAccount { person, issuer: ISSUER.into(), subject: subject.into(), attributes }
+}
+
+fn link(person: PersonId, subject: &str) -> AccountAction {
+    AccountAction::LinkSubject { person, issuer: ISSUER.into(), subject: subject.into() }
+}
+
+fn change(person: PersonId, attribute: Attribute, value: impl AsRef<[u8]>) -> AccountAction {
+    AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default().with(attribute, value) }
+}
+
+fn comes_by(world: &World, subject: &str) -> Option<PersonId> {
+    let Ok(found) = find_person(&world.rows, ISSUER, subject);
+    found.map(|found| found.person)
+}
+
+#[test]
+fn who_has_never_come_has_one_subject_and_keeps_the_one_that_they_came_by() {
+    let mut world = with_directory();
+    world.ok(BOT, DIRECTORY, make(NEW, "nickname", Attributes::default().with(Attribute::UserName, "new")));
+    world.ok(BOT, DIRECTORY, link(NEW, "spare"));
+    world.ok(BOT, DIRECTORY, link(NEW, "oid"));
+    assert_eq!(["nickname", "spare", "oid"].map(|subject| comes_by(&world, subject)), [None, None, Some(NEW)]);
+    let arrives = AccountAction::ChangeAccount { person: NEW, revision: 0, changes: arrival() };
+    world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, arrives);
+    assert_eq!(world.account(NEW).revision, 1, "the directory sees no change");
+    assert_eq!(world.refused(BOT, DIRECTORY, link(NEW, "spare")), Refusal::SecondPerson);
+    assert_eq!(world.refused(BOT, DIRECTORY, change(NEW, Attribute::Awaited, [1; 32])), Refusal::InvalidContent);
+}
+
+#[test]
+fn another_subject_for_somebody_who_has_come_takes_two_people_and_no_auditor_gets_one() {
+    let mut world = with_directory();
+    assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson);
+    let ask = AccountAction::AskAct(Deed::ChangeSignIns(BOT));
+    assert_eq!(world.refused(OLGA, OPERATE, ask.clone()), Refusal::InvalidAction, "Ben would be the second person");
+    world.ok(BOT, DIRECTORY, ask.clone());
+    assert_eq!(world.refused(BOT, DIRECTORY, ask), Refusal::SecondPerson, "it waits");
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(2)), Refusal::OwnAct);
+    world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(2));
+    assert_eq!(world.refused(BEN, DIRECTORY, link(ANN, "spare")), Refusal::SecondPerson, "it is another directory");
+    world.ok(BOT, DIRECTORY, link(ANN, "spare"));
+    assert_eq!(comes_by(&world, "spare"), Some(ANN));
+
+    let case = "7".to_owned();
+    let save = AuditAction::SaveCase { number: case.clone(), title: "Ann".into(), closed: false };
+    world.ok(OLGA, OPERATE, AccountAction::Audit(save));
+    let (scope, ends_us) = (ScopeId::from_bytes([3; 16]), world.now_us + 3_600_000_000);
+    let extent = Extent { people: vec![ANN], ..Extent::default() };
+    let ask = AuditAction::AskScope { scope, case, auditor: CID, extent, ends_us, grant: Grant::Reading };
+    world.ok(OLGA, OPERATE, AccountAction::Audit(ask));
+    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(3));
+    assert_eq!(world.refused(BOT, DIRECTORY, link(CID, "another")), Refusal::IsOperator);
+
+    world.now_us += SIGN_INS_OPEN_US;
+    assert_eq!(world.refused(BOT, DIRECTORY, link(ANN, "another")), Refusal::SecondPerson, "for a day");
+}
+
+#[test]
+fn an_operator_whom_a_token_switches_off_is_signed_out_once_and_locked_out_by_a_second_person() {
+    let mut world = with_directory();
+    world.ok(OLGA, OPERATE, AccountAction::AskAct(Deed::SetOperator { person: CID, operator: true }));
+    world.ok(BEN, OPERATE, AccountAction::ConfirmAct(2));
+    world.ok(BOT, DIRECTORY, change(ANN, Attribute::Inactive, [1]));
+    assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::Inactive, [1])), Refusal::IsOperator);
+    assert_eq!(world.refused(BOT, DIRECTORY, change(OLGA, Attribute::UserName, "nobody")), Refusal::SecondPerson);
+    world.ok(BOT, DIRECTORY, change(CID, Attribute::UserName, "who has no password types no name"));
+
+    let epoch = |world: &World| world.meta.view().epoch_of(OLGA).epoch;
+    let (before, ask) = (epoch(&world), AccountAction::AskAct(Deed::LockOut(OLGA)));
+    world.ok(BOT, DIRECTORY, ask.clone());
+    world.ok(BEN, OPERATE, AccountAction::RefuseAct(3));
+    world.ok(BOT, DIRECTORY, ask);
+    assert_eq!(epoch(&world), before + 1, "asking again and again keeps nobody out");
+    assert_eq!(world.refused(OLGA, OPERATE, AccountAction::RefuseAct(4)), Refusal::AboutYou);
+    assert_eq!(world.refused(BEN, OPERATE, AccountAction::ConfirmAct(4)), Refusal::OwnAct);
+    assert!(!world.account(OLGA).attributes.has(Attribute::Inactive));
+    world.ok(CID, OPERATE, AccountAction::ConfirmAct(4));
+    assert!(world.account(OLGA).attributes.has(Attribute::Inactive));
+    assert_eq!(epoch(&world), before + 2);
+    world.ok(BOT, DIRECTORY, change(OLGA, Attribute::UserName, ""));
+}
+
+#[test]
+fn the_directory_that_routers_read_locks_an_operator_out_at_once() {
+    let mut world = with_directory();
+    let by_ldap = make(NEW, "directory by LDAP", Attributes::default().with(Attribute::Bot, [1]));
+    world.ok(PersonId::SYSTEM, DIRECTORY, by_ldap);
+    world.ok(NEW, DIRECTORY, change(OLGA, Attribute::Inactive, [1]));
+}
+
+#[test]
+fn no_link_for_a_password_goes_to_an_address_that_the_asker_has_put_there() {
+    let mut world = with_directory();
+    world.ok(BOT, DIRECTORY, change(ANN, Attribute::Email, "ben@example.com"));
+    world.now_us += EMAIL_SETTLED_S * 1_000_000;
+    world.ok(BEN, OPERATE, AccountAction::AskAct(Deed::ResetPassword(ANN)));
+    let mail = AccountAction::MailReset { act: 2, hash: [1; 32] };
+    assert_eq!(world.refused(PersonId::SYSTEM, RuleId::ClusterKeepsItself, mail), Refusal::SecondPerson);
+}

@@ -1,0 +1,50 @@
+//! What a directory's token may not do alone. It is asked of a second operator, and the directory is told to try again.
+
+use hansard_domain::meta::accounts::{AccountAction, Attributes, Deed};
+use hansard_domain::{PersonId, Refusal};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use tonic::Code;
+
+use super::Scim;
+
+impl Scim<'_> {
+    /// Changes an account. `revision`: the one that was read; 0 for any.
+    pub(super) async fn change_account(
+        &self,
+        person: PersonId,
+        revision: u64,
+        changes: Attributes,
+    ) -> Result<(), Status> {
+        let change = AccountAction::ChangeAccount { person, revision, changes };
+        let Err(refused) = self.change(self.draw(), &change).await else { return Ok(()) };
+        if status::has_reason(&refused, Refusal::IsOperator.reason()) {
+            let what = "this person is an operator or a records officer, and is not locked out";
+            return Err(self.ask_operators(Deed::LockOut(person), what).await);
+        }
+        Err(self.ask_if_needed(refused).await)
+    }
+
+    /// What the directory is told of a refusal. If it is about the name by which somebody signs in, operators are asked.
+    pub(super) async fn ask_if_needed(&self, refused: Status) -> Status {
+        if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
+            return refused;
+        }
+        let what = "this changes by what name somebody signs in who has been here, and waits";
+        self.ask_operators(Deed::ChangeSignIns(self.who.person), what).await
+    }
+
+    async fn ask_operators(&self, deed: Deed, what: &str) -> Status {
+        let waits = Refusal::SecondPerson.reason();
+        match self.change(self.draw(), &AccountAction::AskAct(deed)).await {
+            Err(refused) if !status::has_reason(&refused, waits) => refused,
+            _ => {
+                let text = format!(
+                    "{what} until an operator agrees who does not own this token: see `hansard operator acts`. The next \
+                     try works then"
+                );
+                status::new(Code::Unavailable, waits, text)
+            }
+        }
+    }
+}

@@ -1,0 +1,54 @@
+// Bots whose owner has left: they post on, and read nothing until an operator gives them to somebody else.
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { readEverybody } from '../directory.ts';
+import { tell } from '../room/actions.ts';
+import { personOf, request } from '../session.ts';
+import { Avatar } from '../ui/avatar.tsx';
+import { Dialog } from '../ui/dialog.tsx';
+import { nameOf } from '../ui/name.ts';
+import { PersonPicker } from '../ui/person-picker.tsx';
+import { t } from '../words.ts';
+
+async function readOwnerless(): Promise<PersonJson[]> {
+  const all = await readEverybody();
+  const gone = new Set(all.filter(({ inactive }) => inactive).map(({ id }) => id));
+  return all.filter(({ bot, inactive, owner }) => bot && !inactive && gone.has(owner));
+}
+
+export function Ownerless(): VNode | null {
+  const [bots, setBots] = useState<PersonJson[]>([]);
+  const [chosen, choose] = useState<PersonJson>();
+  const read = (): void => void readOwnerless().then(setBots, tell);
+  useEffect(read, []);
+  if (!bots.length) return null;
+  const give = (owner: string): void => {
+    choose(undefined);
+    request('AccountService/SetBotOwner', { bot: chosen?.id, owner }).then(read, tell);
+  };
+  return (
+    <section>
+      <h2>{t('ownerless')}</h2>
+      <ul class="lines">
+        {bots.map(bot => (
+          <li key={bot.id}>
+            <Avatar id={bot.id ?? ''} />
+            <div>
+              <strong>{nameOf(bot)}</strong>
+              <small>{t('ownerless-text', { name: nameOf(personOf(bot.owner ?? '').value) })}</small>
+            </div>
+            <button type="button" class="button" onClick={() => choose(bot)}>
+              {t('ownerless-give')}
+            </button>
+          </li>
+        ))}
+      </ul>
+      {chosen && (
+        <Dialog title={t('ownerless-whose', { name: nameOf(chosen) })} onClose={() => choose(undefined)}>
+          <PersonPicker onPick={give} />
+        </Dialog>
+      )}
+    </section>
+  );
+}
