@@ -4,6 +4,7 @@ use crate::field::Field;
 use crate::ids::RequestId;
 use crate::limits::MAX_INTERVALS;
 use crate::room::{Notify, Role};
+use crate::sight;
 use crate::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
@@ -84,7 +85,7 @@ impl Member {
 
     /// Whether the person may see this seq.
     pub fn sees(&self, seq: u64) -> bool {
-        self.intervals.iter().any(|i| i.from <= seq && i.to.is_none_or(|to| seq <= to))
+        sight::within(&self.intervals, seq, seq)
     }
 
     /// The newest seq that the person may know of, in a room with this head.

@@ -48,12 +48,17 @@ impl Sight {
 
     /// Whether the person may see all entries from one to another.
     pub fn covers_all(&self, from: u64, to: u64) -> bool {
-        self.intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
+        within(&self.intervals, from, to)
     }
 
     fn covers(&self, seq: u64) -> bool {
-        self.intervals.iter().any(|i| i.from <= seq && i.to.is_none_or(|to| seq <= to))
+        self.covers_all(seq, seq)
     }
+}
+
+/// The one rule of sight: entries are seen that lie within a stretch of the membership.
+pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
+    intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }
 
 impl From<&Member> for Sight {

@@ -1,18 +1,14 @@
 //! Who learns what by which call: a private room, asked about by all methods that there are, by people of whom each may know another part of it.
 
-use std::{collections::BTreeMap, path::Path, time::Duration};
+use std::fmt::Write;
 
 use data_encoding::BASE64;
-use hansard_client::{
-    Client,
-    v1::{Role, Visibility},
-};
-use serde_json::Value;
+use serde_json::json;
 
 use crate::{
-    harness::{Cluster, request_id, shared},
-    people::http,
-    talk::client,
+    caller::{Caller, METHODS, in_days},
+    harness::{Cluster, ExtraRouter, eventually, request_id},
+    policy::{WALL, put_up, staff},
 };
 
 /// What each method is asked. Words in capitals stand for the room, a message in it, somebody who is there, and the like.
@@ -57,7 +53,7 @@ const CALLS: &[(&str, &str)] = &[
     ("AuditService/GetNotice", r#"{}"#),
     ("AuditService/AcceptNotice", r#"{"version":"1"}"#),
     ("AuditService/ListAcceptances", r#"{}"#),
-    ("AuditService/SearchRecord", r#"{"look":LOOK,"search":{"text":"falcon"}}"#),
+    ("AuditService/SearchRecord", r#"{"look":LOOK,"search":{"text":"bird"}}"#),
     ("AuditService/SaveCollection", r#"{"case":"x","name":"x"}"#),
     ("AuditService/ListCollections", r#"{}"#),
     ("AuditService/CollectMessages", r#"{"look":LOOK,"collection":"x","messages":[{"room":"ROOM","seq":"SEQ"}]}"#),
@@ -66,7 +62,7 @@ const CALLS: &[(&str, &str)] = &[
     ("AuditService/ListRecordHashes", r#"{"shard":"0"}"#),
     ("AuditService/ListSigners", r#"{}"#),
     ("AuditService/ListReviews", r#"{"look":LOOK}"#),
-    ("AuditService/DecideReview", r#"{"case":"x","id":"x","decision":"REVIEW_DECISION_RELEASE"}"#),
+    ("AuditService/DecideReview", r#"{"case":"x","id":"ITEM","note":"x","decision":"REVIEW_DECISION_RELEASED"}"#),
     ("ClusterService/GetClusterStatus", r#"{}"#),
     ("ClusterService/JoinNode", r#"{"node":"9"}"#),
     ("ClusterService/DecommissionNode", r#"{"node":"9"}"#),
@@ -99,7 +95,7 @@ const CALLS: &[(&str, &str)] = &[
     ("PersonService/GetPeople", r#"{"ids":["BOB"]}"#),
     ("PersonService/ResolvePerson", r#"{"subject":"nobody-has-this-name","onlyKnown":true}"#),
     ("PersonService/ListPeople", r#"{}"#),
-    ("PersonService/FindPeople", r#"{"query":"falcon"}"#),
+    ("PersonService/FindPeople", r#"{"query":"bird"}"#),
     ("PersonService/SetAbsence", r#"{}"#),
     ("PersonService/SetProfile", r#"{"office":"x"}"#),
     ("PersonService/ListGroups", r#"{}"#),
@@ -127,119 +123,153 @@ const CALLS: &[(&str, &str)] = &[
     ("RoomService/CloseRoom", r#"{"room":"ROOM"}"#),
     ("RoomService/NameRoomOwner", r#"{"room":"ROOM","person":"BOB"}"#),
     ("RoomService/SetRoomNotify", r#"{"room":"ROOM","notify":"ROOM_NOTIFY_NOTHING"}"#),
-    ("SearchService/SearchMessages", r#"{"text":"falcon"}"#),
+    ("SearchService/SearchMessages", r#"{"text":"bird"}"#),
 ];
 
-/// What was said in the room while Carl was there, and after he had been removed; a reaction to the first of it, which came then as well; and
-/// what the room is called.
-const SAID: &str = "falcon";
-const LATER: &str = "kestrel";
-const REACTION: &str = "osprey";
-const NAME: &str = "heron";
+/// What can be learned, and the word by which it is recognised. What is `later` came after some people had gone.
+const SECRETS: [(&str, &str); 8] = [
+    ("name", "heron"),
+    ("text", "falcon"),
+    ("reply", "plover"),
+    ("later-text", "kestrel"),
+    ("later-reply", "curlew"),
+    ("later-edit", "merlin"),
+    ("later-reaction", "osprey"),
+    ("later-topic", "puffin"),
+];
 
-/// The methods of all services with the fields of their requests, as the protocol's files have them.
-fn methods() -> BTreeMap<String, String> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/proto/hansard/v1");
-    let files = std::fs::read_dir(folder).unwrap().map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());
-    let text: String = files.collect();
-    let mut found = BTreeMap::new();
-    for service in text.split("\nservice ").skip(1) {
-        let (name, rest) = service.split_once(" {").unwrap();
-        for method in rest.split("\n}").next().unwrap().split("  rpc ").skip(1) {
-            let (method, request) = method.split_once('(').unwrap();
-            let request = request.split(')').next().unwrap();
-            // A session is no call: it carries them.
-            if let Some(fields) = text.split_once(&format!("\nmessage {request} {{")).filter(|_| !request.contains(' '))
-            {
-                let fields = fields.1.split("\n}").next().unwrap().to_owned();
-                found.insert(format!("{name}/{method}"), fields);
-            }
-        }
-    }
-    found
-}
+/// Who learns what by which method. Whoever is not named learns nothing by any: a stranger, somebody behind a wall, a
+/// guest, a member's bot, a member who is locked out. `id`: the answer names the room, though the request did not.
+const MATRIX: &str = "\
+member, ListHistory: text reply later-text later-reply later-edit later-reaction later-topic
+member, ListThread: text reply later-reply later-reaction
+member, ListPins: text
+member, ListMentions: id later-text
+member, GetRoom: name later-topic
+member, ListRooms: id name later-topic
+member, SearchMessages: id text reply later-text later-reply later-edit
+leaver's bot, GetRoom: name
+leaver's bot, ListRooms: id name
+operator, ListDeeds: id
+operator, ListRetention: id
+removed, ListHistory: text reply
+removed, ListThread: text reply
+left, ListHistory: text reply
+left, ListThread: text reply
+";
 
-struct Room {
-    id: String,
-    seq: u64,
+/// What the words in capitals stand for.
+struct About {
+    room: String,
+    seq: String,
     bob: String,
 }
 
 /// What somebody is answered: all of it, as text.
-async fn ask(cluster: &Cluster, token: &str, method: &str, body: &str, takes_id: bool, about: &Room) -> String {
-    let now = chrono::Utc::now();
-    let day = |days| (now + chrono::Duration::days(days)).to_rfc3339_opts(chrono::SecondsFormat::Secs, true);
-    let secret: [u8; 32] = std::array::from_fn(|at| at as u8);
-    let mut body = body.to_owned();
+fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
+    let mut request = request.to_owned();
     for (word, value) in [
-        ("ROOM\"", format!("{}\"", about.id)),
+        ("ROOM\"", format!("{}\"", about.room)),
         ("SEQ\"", format!("{}\"", about.seq)),
+        ("ITEM", format!("{}.1", about.room)),
         ("BOB", about.bob.clone()),
         ("LOOK", r#"{"case":"x","reason":"x"}"#.to_owned()),
-        ("SOON", day(1)),
-        ("TODAY", day(0)),
-        ("HASH", BASE64.encode(&secret)),
+        ("SOON", in_days(1)),
+        ("TODAY", in_days(0)),
+        ("HASH", BASE64.encode(&[7; 32])),
     ] {
-        body = body.replace(word, &value);
+        request = request.replace(word, &value);
     }
-    let mut body: Value = serde_json::from_str(&body).unwrap();
-    if takes_id {
-        body["requestId"] = request_id().into();
-    }
-    loop {
-        let (status, answer) = http(cluster, "POST", &format!("/v1/call/{method}"), token, &body);
-        let answer = answer.to_string();
-        assert!(status < 500 || status == 503, "{method}: {status} {answer}");
-        assert!(!answer.contains("unknown field"), "{method}: {answer}");
-        if status != 429 {
-            return format!("{status} {answer}");
-        }
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
+    let (status, answer) = who.ask(method, serde_json::from_str(&request).unwrap());
+    let answer = answer.to_string();
+    assert!(status < 500 && !answer.contains("unknown field"), "{method}: {status} {answer}");
+    format!("{status} {answer}")
+}
+
+/// Whether a method changes nothing.
+fn only_looks(method: &str) -> bool {
+    let name = method.split('/').nth(1).unwrap();
+    ["Get", "List", "Find", "Search", "Check", "Explain", "Measure"].iter().any(|verb| name.starts_with(verb))
+}
+
+/// How somebody stands to the room.
+#[derive(Clone, Copy, PartialEq)]
+enum Standing {
+    /// They could change it, so they only look.
+    Inside,
+    /// They know that it is there.
+    Gone,
+    /// To them it must be as one that is not there.
+    Outside,
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_method_says_who_learns_what() {
-    let methods = methods();
-    let known: Vec<&str> = CALLS.iter().map(|(method, _)| *method).collect();
-    let new: Vec<&String> = methods.keys().filter(|method| !known.contains(&method.as_str())).collect();
-    assert!(new.is_empty() && known.len() == methods.len(), "say in CALLS how {new:?} are asked about a room");
+    let new: Vec<&String> = METHODS.keys().filter(|method| CALLS.iter().all(|(known, _)| known != method)).collect();
+    assert!(new.is_empty() && CALLS.len() == METHODS.len(), "say in CALLS how {new:?} are asked about a room");
 
-    let cluster = shared();
-    let names = ["ann", "bob", "carl", "eli"].map(|name| format!("{name}-{}", request_id()));
-    let people: Vec<Client> = futures_util::future::join_all(names.iter().map(|name| client(cluster, name))).await;
-    let [ann, bob, carl, _eli] = &people[..] else { unreachable!("there are four") };
-    let id = ann.create_room(NAME, "", Visibility::Private).await.unwrap().id;
-    for who in [bob, carl] {
-        ann.invite(&id, &who.person(), Role::Member).await.unwrap();
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
+    staff(&cluster, &[("Research", &["ann"]), ("Sales", &["sam"])]);
+    let [alice, ann, bob, carl, dora, eli, sam, mut gil, sue, lea] =
+        ["alice", "ann", "bob", "carl", "dora", "eli", "sam", "gil", "sue", "lea"]
+            .map(|name| Caller::new(&cluster, name));
+    let [bobs_bot, leas_bot] = ["bob", "lea"].map(|owner| Caller::bot(&cluster, owner));
+    put_up(&cluster, WALL);
+    alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
+    let dmz = ExtraRouter::start(&cluster, &["--zone", "dmz"]);
+    gil.router = dmz.router.clone();
+
+    let room = ann.room("heron", "PRIVATE", &[&bob, &carl, &dora, &sue, &leas_bot]);
+    let (seq, edited) = (ann.say(&room, "bird falcon"), ann.say(&room, "bird"));
+    let reply =
+        |text: &str| ann.ok("MessageService/SendMessage", json!({"room": room, "text": text, "threadSeq": seq}));
+    reply("bird plover");
+    ann.ok("MessageService/PinMessage", json!({"room": room, "targetSeq": seq}));
+    ann.ok("RoomService/RemoveMember", json!({"room": room, "person": carl.id}));
+    dora.ok("RoomService/LeaveRoom", json!({"room": room}));
+    for gone in [&sue, &lea] {
+        alice.ok("AccountService/SetPersonActive", json!({"person": gone.id, "active": false}));
     }
-    let seq = ann.send(&id, SAID).await.unwrap().seq;
-    ann.remove(&id, &carl.person(), "").await.unwrap();
-    ann.react(&id, seq, REACTION, false).await.unwrap();
-    ann.send(&id, LATER).await.unwrap();
-    let (room, bob) = (Room { id, seq, bob: bob.person() }, bob.person());
-    let nowhere = Room { id: request_id(), seq, bob };
-    let [carl, eli, alice] = [&names[2], &names[3], "alice"].map(|name| cluster.token(name));
-    for (method, body) in CALLS {
-        let takes_id = methods[*method].contains(" request_id = ");
-        let here = ask(cluster, &eli, method, body, takes_id, &room).await;
-        let learned = |answer: &str, secrets: &[&str]| secrets.iter().any(|secret| answer.contains(secret));
-        assert!(!learned(&here, &[LATER, REACTION, NAME]), "a stranger, {method}: {here}");
-        if body.contains("ROOM") && !method.ends_with("CreateRoom") {
-            let there = ask(cluster, &eli, method, body, takes_id, &nowhere).await;
-            assert_eq!(
-                here.replace(&room.id, ""),
-                there.replace(&nowhere.id, ""),
-                "{method} tells that there is a room"
-            );
-        }
-        let left = ask(cluster, &carl, method, body, takes_id, &room).await;
-        assert!(!learned(&left, &[LATER, REACTION]), "who was removed, {method}: {left}");
-        // What operators do is tried elsewhere; here they look.
-        let name = method.split('/').nth(1).unwrap();
-        if ["Get", "List", "Find", "Search", "Check", "Explain", "Measure"].iter().any(|verb| name.starts_with(verb)) {
-            let seen = ask(cluster, &alice, method, body, takes_id, &room).await;
-            assert!(!learned(&seen, &[LATER, REACTION, NAME]), "an operator, {method}: {seen}");
+    let rule = json!({"room": room, "keep": "8640000s"});
+    alice.ok("AuditService/SetLeastTime", json!({"least": rule}));
+    ann.ok("MessageService/React", json!({"room": room, "targetSeq": seq, "reaction": "osprey"}));
+    ann.ok("MessageService/EditMessage", json!({"room": room, "targetSeq": edited, "text": "bird merlin"}));
+    ann.ok("RoomService/SetRoomTopic", json!({"room": room, "topic": "puffin"}));
+    reply("bird curlew");
+    ann.ok("MessageService/SendMessage", json!({"room": room, "text": "bird kestrel", "mentionAll": true}));
+    eventually("all of it is found", || {
+        bob.ask("SearchService/SearchMessages", json!({"text": "bird"})).1.to_string().contains("kestrel")
+    })
+    .await;
+
+    let nowhere = About { room: request_id(), seq: seq.clone(), bob: bob.id.clone() };
+    let here = About { room, seq, bob: bob.id.clone() };
+    let mut matrix = String::new();
+    for (name, who, standing) in [
+        ("member", &bob, Standing::Inside),
+        ("leaver's bot", &leas_bot, Standing::Inside),
+        ("operator", &alice, Standing::Inside),
+        ("removed", &carl, Standing::Gone),
+        ("left", &dora, Standing::Gone),
+        ("locked out", &sue, Standing::Gone),
+        ("stranger", &eli, Standing::Outside),
+        ("behind a wall", &sam, Standing::Outside),
+        ("guest", &gil, Standing::Outside),
+        ("member's bot", &bobs_bot, Standing::Outside),
+    ] {
+        for &call in CALLS.iter().filter(|(method, _)| standing != Standing::Inside || only_looks(method)) {
+            let (answer, names_room) = (ask(who, call, &here), call.1.contains("ROOM\""));
+            if standing == Standing::Outside && names_room {
+                let of_none = ask(who, call, &nowhere).replace(&nowhere.room, &here.room);
+                assert_eq!(answer, of_none, "{} tells a {name} that there is a room", call.0);
+            }
+            let id = (!names_room && answer.contains(&here.room)).then_some("id");
+            let told = SECRETS.iter().filter(|(_, word)| answer.contains(word)).map(|(what, _)| *what);
+            let learned: Vec<&str> = id.into_iter().chain(told).collect();
+            if !learned.is_empty() {
+                writeln!(matrix, "{name}, {}: {}", call.0.split('/').nth(1).unwrap(), learned.join(" ")).unwrap();
+            }
         }
     }
+    assert!(matrix == MATRIX, "people learn other things than they may:\n{matrix}");
 }

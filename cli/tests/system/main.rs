@@ -9,11 +9,13 @@
 #![allow(clippy::result_large_err)]
 
 mod access;
+mod alone;
 mod antivirus;
 mod audit;
 mod backup;
 mod bad_input;
 mod brake;
+mod caller;
 mod client_tls;
 mod commands;
 mod content;
@@ -28,6 +30,7 @@ mod full_disk;
 mod harness;
 mod http;
 mod identity;
+mod kept_back;
 mod keys;
 mod ldap;
 mod looks;
@@ -35,6 +38,7 @@ mod manual;
 mod metrics;
 mod operations;
 mod own_wish;
+mod passkeys;
 mod patience;
 mod people;
 mod policy;

@@ -8,13 +8,18 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::harness::{Cluster, Conn, Over, Person, hansard, request_id, shared};
+use crate::harness::{Cluster, Conn, Over, Person, Router, hansard, request_id, shared};
 
 const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
 
 /// A request to a router's HTTP front; the answer's status and JSON.
 pub(crate) fn http(cluster: &Cluster, method: &str, path: &str, token: &str, body: &Value) -> (u16, Value) {
-    let address = cluster.ready.routers[0].ws.trim_start_matches("ws://").split('/').next().unwrap();
+    http_at(&cluster.ready.routers[0], method, path, token, body)
+}
+
+/// The same at any router.
+pub(crate) fn http_at(router: &Router, method: &str, path: &str, token: &str, body: &Value) -> (u16, Value) {
+    let address = router.ws.trim_start_matches("ws://").split('/').next().unwrap();
     let mut stream = TcpStream::connect(address).unwrap();
     stream.set_read_timeout(Some(Duration::from_secs(30))).unwrap();
     let body = if body.is_null() { String::new() } else { body.to_string() };

@@ -67,7 +67,7 @@ async fn called(who: &mut Person, subject: &str) -> Result<ResolvePersonResponse
     who.call("PersonService/ResolvePerson", &ResolvePersonRequest { request_id, subject, only_known: false }).await
 }
 
-const WALL: &str = r#"
+pub const WALL: &str = r#"
 [segments.research]
 groups = ["Research"]
 

@@ -4,7 +4,10 @@ use std::{process::Command, time::Instant};
 
 use serde_json::{Value, json};
 
-use crate::harness::{Browser, ExtraRouter, PATIENCE, Page, Provider, TlsRouter, hansard, request_id, shared};
+use crate::{
+    harness::{Browser, ExtraRouter, PATIENCE, Page, Provider, TlsRouter, hansard, request_id, shared},
+    people::http_at,
+};
 
 /// Signs in as one of the demonstration's people.
 fn sign_in(browser: &Browser, site: &str, name: &str) -> Page {
@@ -169,6 +172,27 @@ fn people_sign_in_at_the_companys_provider_and_the_provider_signs_them_out() {
     let since = Instant::now();
     while browser.token(&site).is_ok() || list().status.success() {
         assert!(since.elapsed() < PATIENCE, "the session goes on");
+    }
+}
+
+#[test]
+fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
+    // Beside each, what docs/sign-in.md has set for it.
+    for (vendor, settings, operator) in [
+        ("google", ["--oidc-require", "hd=example.com"], false),
+        ("entra", ["--person-claim", "oid"], true),
+        ("okta", ["--operator-claim", "groups"], true),
+        ("keycloak", ["--operator-claim", "realm_access.roles"], true),
+    ] {
+        let (provider, [client, secret]) = Provider::of_vendor(vendor);
+        let args = [&["--issuer", &provider.issuer, "--jwks", "", "--oidc-client-id", &client], &settings[..]].concat();
+        let extra = ExtraRouter::start_with(shared(), &args, &[("HANSARD_OIDC_CLIENT_SECRET", &secret)]);
+        let (site, browser) = (extra.router.url.replace("127.0.0.1", "localhost"), Browser::new());
+        let page = browser.visit(&format!("{site}/v1/sign-in/oidc"));
+        let token = browser.token(&site).unwrap_or_else(|_| panic!("{vendor}: {page:?}"));
+        let (_, zoe) = http_at(&extra.router, "POST", "/v1/call/AccountService/GetAccount", &token, &json!({}));
+        let known = (&zoe["person"]["name"], &zoe["person"]["email"], zoe["operator"] == true);
+        assert_eq!(known, (&json!("Zoe Ott"), &json!("zoe@example.com"), operator), "{vendor}");
     }
 }
 

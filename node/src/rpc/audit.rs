@@ -81,10 +81,13 @@ pub(super) async fn scan(
             Listed::Holds | Listed::Acceptances | Listed::Deeds => return Ok(Err(Refusal::NotOfficer)),
         }
         let (mut found, next) = audit::list(rows, listed, &filter, &after, limit)?;
-        if listed == Listed::Retention && !officer {
-            // Who does not know a private room does not learn here that there is one.
-            found.retain(|(key, row)| !matches!(Kept::read(key, row), Some((Kept::Room(_), _))));
-        }
+        // Who does not know a private room does not learn here that there is one.
+        let names_room = |(key, row): &(Vec<u8>, Vec<u8>)| match listed {
+            Listed::Retention => matches!(Kept::read(key, row), Some((Kept::Room(_), _))),
+            Listed::LeastTimes => matches!(audit::read_least(key, row), Some((Kept::Room(_), _))),
+            _ => false,
+        };
+        found.retain(|row| officer || !names_room(row));
         Ok(Ok((found, next)))
     };
     let found = replica(node)?.read(look).await.map_err(reply::reading)?;

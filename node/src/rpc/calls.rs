@@ -191,7 +191,11 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         return operate::operate(node, principal, command).await.map(Outcome::Done);
     }
     let shard = addressed(node, &view, &call)?;
-    in_shard(node, &shard, principal, asked).await
+    let mut told = in_shard(node, &shard, principal, asked).await?;
+    if let Some(who) = &call.principal {
+        ownerless::hide_topics(node, who, &mut told).await?;
+    }
+    Ok(told)
 }
 
 /// The shard that a call is for, if it is here.

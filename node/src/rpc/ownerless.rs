@@ -19,7 +19,9 @@ use crate::state::Node;
 
 /// What a bot without an owner is answered; none if the call is answered as everybody's.
 pub(super) async fn answer(node: &Arc<Node>, who: &wire::Principal, call: &Call) -> Result<Option<Outcome>, Status> {
-    let Some(owner) = optional_id_of_bytes::<PersonId>("owner", &who.owner)? else { return Ok(None) };
+    if who.owner.is_empty() {
+        return Ok(None);
+    }
     let answer = match call {
         // As if it had left: so whoever follows a room for it hears nothing more either.
         Call::ReadHistory(wanted) => {
@@ -38,10 +40,25 @@ pub(super) async fn answer(node: &Arc<Node>, who: &wire::Principal, call: &Call)
         | Call::ExportMessages(_) => Err(status::from_refusal(Refusal::OwnerGone)),
         _ => return Ok(None),
     };
+    if is_ownerless(node, who).await? { answer.map(Some) } else { Ok(None) }
+}
+
+/// Takes the topics out of what a bot without an owner is told of rooms. It needs their names to post there.
+pub(super) async fn hide_topics(node: &Arc<Node>, who: &wire::Principal, told: &mut Outcome) -> Result<(), Status> {
+    let rooms = match told {
+        Outcome::Room(room) => std::slice::from_mut(room),
+        Outcome::Rooms(page) => &mut page.rooms[..],
+        _ => return Ok(()),
+    };
+    if is_ownerless(node, who).await? {
+        rooms.iter_mut().for_each(|room| room.topic.clear());
+    }
+    Ok(())
+}
+
+async fn is_ownerless(node: &Arc<Node>, who: &wire::Principal) -> Result<bool, Status> {
+    let Some(owner) = optional_id_of_bytes::<PersonId>("owner", &who.owner)? else { return Ok(false) };
     let look = move |rows: &ShardRows| person(rows, owner);
     let owner = replica(node)?.read_applied(look).await.map_err(reply::reading)?;
-    match owner.is_some_and(|owner| owner.account.attributes.has(Attribute::Inactive)) {
-        true => answer.map(Some),
-        false => Ok(None),
-    }
+    Ok(owner.is_some_and(|owner| owner.account.attributes.has(Attribute::Inactive)))
 }

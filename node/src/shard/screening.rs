@@ -136,6 +136,12 @@ impl ShardHandle {
         }
         let wanted = ProposeRequest { actor: writer, operator: false, request, action, content: content.encode() };
         let mut item = permitted(&permit, wanted);
+        // A reviewer overrules what holds a text, and not what refuses it for those who would read it now.
+        let told = self.screen(era, &rows, &mut item, &content).map_err(unreadable)?;
+        if let Some(note) = told.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
+            return Err(ProposeError::Told { refusal: Refusal::ContentRefused, note });
+        }
+        item.rule = permit.rule().number();
         item.review = Some(Box::new(Review::Release { item: number, by, note }));
         if let Some(room) = action.place().filter(|_| content.mentions_somebody()) {
             item.mentioned = self.company().mentioned(&rows, room, &content).map_err(unreadable)?;

@@ -25,13 +25,25 @@ impl Provider {
     /// Starts it.
     pub fn start() -> Provider {
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/oidc/provider.sh");
-        let mut command = Command::new(script);
+        Provider::run(&mut Command::new(script)).0
+    }
+
+    /// Starts the stand-in for a vendor's, as `tests/oidc/vendors.mjs` names them; its application's id and secret.
+    pub fn of_vendor(vendor: &str) -> (Provider, [String; 2]) {
+        let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/oidc/vendors.mjs");
+        let (provider, client) = Provider::run(Command::new("node").arg(script).arg(vendor));
+        (provider, client.try_into().expect("an id and a secret"))
+    }
+
+    /// Starts a program whose first line is its issuer, and the words that follow.
+    fn run(command: &mut Command) -> (Provider, Vec<String>) {
         let mut child = command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
-        let mut issuer = String::new();
+        let mut line = String::new();
         let mut said = BufReader::new(child.stdout.take().unwrap());
-        said.read_line(&mut issuer).unwrap();
-        assert!(issuer.starts_with("http://127.0.0.1:"), "the provider does not start: {issuer:?}");
-        Provider { child, _said: said, issuer: issuer.trim().to_owned() }
+        said.read_line(&mut line).unwrap();
+        assert!(line.starts_with("http://127.0.0.1:"), "the provider does not start: {line:?}");
+        let mut words = line.split_whitespace().map(str::to_owned);
+        (Provider { child, _said: said, issuer: words.next().unwrap() }, words.collect())
     }
 
     /// Who signs in there from now on.

@@ -1,0 +1,135 @@
+//! Somebody who calls methods by their names, as JSON over HTTP.
+
+use std::{
+    collections::BTreeMap,
+    path::Path,
+    sync::LazyLock,
+    time::{Duration, Instant},
+};
+
+use serde_json::{Value, json};
+
+use crate::{
+    harness::{Cluster, PATIENCE, Router, request_id},
+    people::http_at,
+};
+
+/// The methods of all services with the fields of their requests, as the protocol's files have them.
+pub static METHODS: LazyLock<BTreeMap<String, String>> = LazyLock::new(methods);
+
+fn methods() -> BTreeMap<String, String> {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../proto/proto/hansard/v1");
+    let files = std::fs::read_dir(folder).unwrap().map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap());
+    let text: String = files.collect();
+    let mut found = BTreeMap::new();
+    for service in text.split("\nservice ").skip(1) {
+        let (name, rest) = service.split_once(" {").unwrap();
+        for method in rest.split("\n}").next().unwrap().split("  rpc ").skip(1) {
+            let (method, request) = method.split_once('(').unwrap();
+            let request = request.split(')').next().unwrap();
+            // A session is no call: it carries them.
+            if let Some(fields) = text.split_once(&format!("\nmessage {request} {{")).filter(|_| !request.contains(' '))
+            {
+                let fields = fields.1.split("\n}").next().unwrap().to_owned();
+                found.insert(format!("{name}/{method}"), fields);
+            }
+        }
+    }
+    found
+}
+
+/// See the module.
+pub struct Caller {
+    pub id: String,
+    pub router: Router,
+    pub token: String,
+}
+
+impl Caller {
+    /// Somebody who has come in at the first router.
+    pub fn new(cluster: &Cluster, subject: &str) -> Caller {
+        Caller::by(cluster, cluster.token(subject))
+    }
+
+    /// Likewise an operator by the company's word.
+    pub fn operator(cluster: &Cluster, subject: &str) -> Caller {
+        Caller::by(cluster, cluster.issue(&["--subject", subject, "--role", "operator"]))
+    }
+
+    /// A new bot of somebody's.
+    pub fn bot(cluster: &Cluster, owner: &str) -> Caller {
+        let made = Caller::new(cluster, owner).ok("AccountService/CreateBot", json!({"name": "Notes"}));
+        let token = cluster.run(owner, 0, &["token", "create", "notes", "--for", &text(&made["person"]["id"])]);
+        Caller::by(cluster, token.trim().to_owned())
+    }
+
+    fn by(cluster: &Cluster, token: String) -> Caller {
+        let mut caller = Caller { id: String::new(), router: cluster.ready.routers[0].clone(), token };
+        caller.id = text(&caller.ok("AccountService/GetAccount", json!({}))["person"]["id"]);
+        caller
+    }
+
+    /// The status and all of the answer. Who is told to wait does.
+    pub fn ask(&self, method: &str, mut request: Value) -> (u16, Value) {
+        if METHODS[method].contains(" request_id = ") {
+            request["requestId"] = request_id().into();
+        }
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let answer = http_at(&self.router, "POST", &format!("/v1/call/{method}"), &self.token, &request);
+            if answer.0 != 429 || Instant::now() > deadline {
+                return answer;
+            }
+            std::thread::sleep(Duration::from_millis(100));
+        }
+    }
+
+    /// The answer to what must be done.
+    #[track_caller]
+    pub fn ok(&self, method: &str, request: Value) -> Value {
+        let (status, answer) = self.ask(method, request);
+        assert_eq!(status, 200, "{method}: {answer}");
+        answer
+    }
+
+    /// Why it is refused; empty if it is done.
+    pub fn refusal(&self, method: &str, request: Value) -> String {
+        match self.ask(method, request) {
+            (200, _) => String::new(),
+            (_, refused) => text(&refused["details"][0]["reason"]),
+        }
+    }
+
+    /// A new room with these members besides. `visibility`: `PUBLIC` or `PRIVATE`.
+    pub fn room(&self, name: &str, visibility: &str, members: &[&Caller]) -> String {
+        let request = json!({"name": name, "visibility": format!("VISIBILITY_{visibility}")});
+        let room = text(&self.ok("RoomService/CreateRoom", request)["room"]["id"]);
+        for member in members {
+            self.ok("RoomService/InviteMember", json!({"room": room, "person": member.id}));
+        }
+        room
+    }
+
+    /// The seq of what is said.
+    #[track_caller]
+    pub fn say(&self, room: &str, said: &str) -> String {
+        text(&self.ok("MessageService/SendMessage", json!({"room": room, "text": said}))["commit"]["seq"])
+    }
+
+    /// Whether a room's history has these words.
+    #[track_caller]
+    pub fn reads(&self, room: &str, words: &str) -> bool {
+        self.ok("MessageService/ListHistory", json!({"room": room})).to_string().contains(words)
+    }
+}
+
+/// A value that must be a text.
+#[track_caller]
+pub fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_else(|| panic!("{value} is no text")).to_owned()
+}
+
+/// The time in so many days, as requests have it.
+pub fn in_days(days: i64) -> String {
+    (chrono::Utc::now() + chrono::Duration::days(days)).to_rfc3339_opts(chrono::SecondsFormat::Secs, true)
+}

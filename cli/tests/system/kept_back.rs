@@ -1,0 +1,126 @@
+//! What was said before a wall, a rule or somebody's leaving does not come through by a side door.
+
+use serde_json::json;
+
+use crate::{
+    audit::by_two,
+    caller::{Caller, text},
+    harness::{Cluster, Conn, Over, Person, eventually},
+    policy::{put_up, staff},
+};
+
+const BOOK: &str = r#"
+outside_talks_to = ["sales"]
+
+[segments.research]
+groups = ["Research"]
+
+[segments.sales]
+groups = ["Sales"]
+
+[[wall]]
+name = "Research and sales"
+between = ["research"]
+and = ["sales"]
+
+[[content]]
+name = "Prices"
+words = ["discount"]
+answer = "hold"
+
+[[content]]
+name = "Deals"
+words = ["falcon"]
+between = ["inside"]
+and = ["outside"]
+answer = "refuse"
+note = "Customers hear nothing of it."
+"#;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    let [alice, rita, sam, eli, gil, dana] =
+        ["alice", "rita", "sam", "eli", "gil", "dana"].map(|name| Caller::new(&cluster, name));
+    let (lobby, offer) = (eli.room("lobby", "PUBLIC", &[&sam]), sam.room("offer", "PUBLIC", &[]));
+    let mixed = sam.room("mixed", "PRIVATE", &[&gil, &eli]);
+    sam.say(&lobby, "buy before noon");
+    sam.ok("RoomService/LeaveRoom", json!({"room": lobby}));
+    put_up(&cluster, BOOK);
+    let send =
+        |who: &Caller, said: &str| who.refusal("MessageService/SendMessage", json!({"room": offer, "text": said}));
+    eventually("the book is in force", || send(&sam, "a discount on falcon") == "HELD_FOR_REVIEW").await;
+
+    rita.ok("RoomService/JoinRoom", json!({"room": lobby}));
+    assert!(eli.reads(&lobby, "before noon") && !rita.reads(&lobby, "before noon"));
+    let from = |name: &str| rita.refusal("SearchService/SearchMessages", json!({"text": format!("from:{name}")}));
+    assert_eq!([from("sam@example.com"), from("nobody@example.com")], ["PERSON_UNKNOWN"; 2]);
+
+    alice.ok("AccountService/SetPersonZone", json!({"person": gil.id, "zone": "ZONE_OUTSIDE"}));
+    eventually("whom nobody approved has left the customer's room", || {
+        !eli.refusal("MessageService/SendMessage", json!({"room": mixed, "text": "still here"})).is_empty()
+    })
+    .await;
+    sam.ok("RoomService/InviteMember", json!({"room": offer, "person": gil.id}));
+    let join = json!({"room": offer});
+    assert_eq!(eli.refusal("RoomService/JoinRoom", join.clone()), "CONTACT_NEEDED");
+    alice.ok("PolicyService/AllowContact", json!({"person": eli.id, "room": offer}));
+    eli.ok("RoomService/JoinRoom", join);
+
+    // What was held before the customer came is refused now, and nothing is said in the name of who was cut off.
+    assert_eq!(send(&eli, "a discount for all"), "HELD_FOR_REVIEW");
+    eli.ok(
+        "PersonService/SetAbsence",
+        json!({"absence": {"availability": "AVAILABILITY_AWAY", "answer": "click here"}}),
+    );
+    let talk = text(&rita.ok("RoomService/OpenDirectRoom", json!({"person": eli.id}))["room"]["id"]);
+    alice.ok("OperatorService/CutPerson", json!({"person": eli.id, "reason": "stolen"}));
+    rita.say(&talk, "are you there?");
+    rita.say(&talk, "hello?");
+    assert!(!rita.reads(&talk, "click here"));
+    cluster.run("alice", 0, &["audit", "case", "open", "7", "Supervision"]);
+    by_two(&cluster, &["audit", "scope", "give", "dana", "--case", "7", "--room", &offer]);
+    let held = dana.ok("AuditService/ListReviews", json!({"look": {"case": "7", "reason": "every morning"}}));
+    for (writer, refusal) in [(&sam, "CONTENT_REFUSED"), (&eli, "PERSON_INACTIVE")] {
+        let item = held["items"].as_array().unwrap().iter().find(|item| item["writer"] == *writer.id).expect("held");
+        let release = json!({"case": "7", "id": item["id"], "note": "fine", "decision": "REVIEW_DECISION_RELEASED"});
+        assert_eq!(dana.refusal("AuditService/DecideReview", release), refusal);
+    }
+
+    let moved = alice.ok("AccountService/SetPersonZone", json!({"person": sam.id, "zone": "ZONE_DMZ"}));
+    assert_eq!(moved["endedRules"], json!(["Deals"]), "{moved}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_leavers_bot_posts_on_and_hears_nothing_until_it_has_another_owner() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
+    let [alice, ann, lea] = ["alice", "ann", "lea"].map(|name| Caller::new(&cluster, name));
+    let bot = Caller::bot(&cluster, "lea");
+    let room = ann.room("plans", "PRIVATE", &[&bot]);
+    let connect = async || {
+        let conn = Conn::open(Over::Grpc, &cluster.ready.routers[0]).await;
+        Person::hello(conn, bot.token.clone(), &[]).await.expect("the bot comes in")
+    };
+    let mut live = connect().await;
+    live.follow(&room, 0).await;
+    live.next_item(&room).await;
+
+    alice.ok("AccountService/SetPersonActive", json!({"person": lea.id, "active": false}));
+    live.conn.ended().await;
+    bot.say(&room, "the build is green");
+    ann.say(&room, "we buy falcon");
+    assert!(!bot.reads(&room, "falcon"));
+    let mut again = connect().await;
+    again.follow(&room, 0).await;
+    again.unfollowed(&room).await;
+    assert!(again.heard(&room).await.is_empty());
+
+    assert!(cluster.run("alice", 0, &["people", "ownerless", "--output", "json"]).contains(&bot.id));
+    let give = |owner: &Caller| alice.refusal("AccountService/SetBotOwner", json!({"bot": bot.id, "owner": owner.id}));
+    assert_eq!((give(&alice), give(&ann)), ("ABOUT_YOU".to_owned(), String::new()));
+    eventually("it reads again", || {
+        bot.ask("MessageService/ListHistory", json!({"room": room})).1.to_string().contains("falcon")
+    })
+    .await;
+}
