@@ -43,6 +43,19 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
+  test('operators see who wrote most in the last hour', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('flood', ['pia'], { visibility: 'VISIBILITY_PRIVATE' });
+    await Promise.all(Array.from({ length: 10 }, (_, at) => cluster.say('pia', room, `line ${at}`)));
+    const alice = await people.sit('alice', { path: '/cluster' });
+    await alice.getByRole('button', { name: 'Count now' }).click();
+    await alice
+      .locator('.lines li', { hasText: /[\d,]{2,} messages/ })
+      .first()
+      .waitFor();
+    await alice.context().close();
+  });
+
   test('the rule book is a table of who may talk to whom, and says which rule it is', async () => {
     const { people } = world();
     const alice = await people.sit('alice', { path: '/rules' });

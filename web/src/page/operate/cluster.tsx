@@ -4,6 +4,8 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetClusterStatusResponseJson, NodeJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import { sizeOf } from '../../model/size.ts';
+import { Busiest } from '../busiest/busiest.tsx';
+import { isOperator } from '../server.ts';
 import { call } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Page } from '../ui/page.tsx';
@@ -56,6 +58,7 @@ export function Cluster(): VNode {
           <code>{status.cluster}</code>
         </dd>
       </dl>
+      {isOperator.value && <Busiest />}
     </Page>
   );
 }

@@ -10,3 +10,4 @@ export { Waits } from './waits.tsx';
 
 await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
 await learnWords(import.meta.glob<string>('../rules/words/*.ftl', { query: '?raw', import: 'default' }));
+await learnWords(import.meta.glob<string>('../busiest/words/*.ftl', { query: '?raw', import: 'default' }));
