@@ -27,7 +27,6 @@ mod upload;
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use hansard_objects::{Credentials, Location, Objects};
 use tokio::sync::OnceCell;
 
@@ -67,18 +66,7 @@ impl Files {
     pub async fn prove(&self) -> Result<(), ObjectsError> {
         let prove = async || {
             let name = format!("tried/{}", ticket::hex(&Ticket::draw().id));
-            self.objects.create(&name, Bytes::from_static(b"one")).await?;
-            let again = self.objects.create(&name, Bytes::from_static(b"another")).await;
-            self.objects.delete(&name).await?;
-            match again {
-                Err(ObjectsError::Exists(_)) => Ok(()),
-                Err(error) => Err(error),
-                Ok(()) => Err(ObjectsError::Location(format!(
-                    "{} replaces objects although it is asked not to (If-None-Match), so two messages could take one file: keep files in a \
-                     store that does, or in a directory",
-                    self.location()
-                ))),
-            }
+            self.objects.check_conditions(&name).await
         };
         self.proven.get_or_try_init(prove).await.copied()
     }

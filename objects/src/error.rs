@@ -51,6 +51,10 @@ impl ObjectsError {
             NotFound { .. } => Self::Missing(name),
             AlreadyExists { .. } | Precondition { .. } => Self::Exists(name),
             PermissionDenied { .. } | Unauthenticated { .. } => Self::Refused { place, name, why },
+            _ if why.contains("x-amz-checksum") => {
+                let why = format!("{why}; for a store that knows no such checksums add &checksums=false to its place");
+                Self::Refused { place, name, why }
+            }
             _ => Self::Failed { place, name, why, silent },
         }
     }

@@ -25,7 +25,7 @@ use futures_util::TryStreamExt;
 use object_store::aws::{AmazonS3Builder, Checksum};
 use object_store::local::LocalFileSystem;
 use object_store::path::Path;
-use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload, WriteMultipart};
+use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload};
 
 pub use credentials::Credentials;
 pub use error::ObjectsError;
@@ -43,12 +43,6 @@ const WRITES: usize = 4;
 
 /// Before it is written again.
 const PAUSE: Duration = Duration::from_secs(1);
-
-/// Bytes of a part of an object that is written in parts: S3 takes no less than 5 MiB, and 10,000 parts at most.
-const PART: usize = 8 << 20;
-
-/// Parts under way.
-const PARTS: usize = 4;
 
 /// An object that is there.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -125,18 +119,20 @@ impl Objects {
                 // What is written is durable when the call returns, as S3 promises it.
                 (Arc::new(store.with_fsync(true).with_automatic_cleanup(is_tidy)), Path::default())
             }
-            Location::Bucket { bucket, prefix, region, endpoint } => {
+            Location::Bucket { bucket, prefix, region, endpoint, checksums } => {
                 let Credentials { id, secret, session } = credentials()?;
                 let mut builder = AmazonS3Builder::new()
                     .with_bucket_name(bucket)
                     .with_region(region)
                     .with_access_key_id(id)
                     .with_secret_access_key(secret)
-                    // The store refuses what arrives damaged; buckets with object lock ask for it.
-                    .with_checksum_algorithm(Checksum::SHA256)
                     // Google's and others' S3 knows single deletions only.
                     .with_disable_bulk_delete(true)
                     .with_http_connector(http::Connector::default());
+                if *checksums {
+                    // The store refuses what arrives damaged; buckets with object lock ask for it.
+                    builder = builder.with_checksum_algorithm(Checksum::SHA256);
+                }
                 if let Some(session) = session {
                     builder = builder.with_token(session);
                 }
@@ -213,16 +209,27 @@ impl Objects {
         self.within(WRITE, name, put).await.map(drop)
     }
 
-    /// Begins an object of any size. Its name must be new, and random where others write too: stores don't refuse to replace an object
-    /// that is written in parts.
+    /// Finds out whether the store keeps to `If-None-Match: *`, on which [`Objects::create`] relies: some replace the
+    /// object, and say nothing. `name` must be one that nobody else uses; nothing is left under it.
     ///
     /// # Errors
-    /// The store failed.
-    pub async fn begin(&self, name: &str) -> Result<Upload, ObjectsError> {
-        let path = self.path(name)?;
-        let upload = self.within(CALL, name, self.store.put_multipart(&path)).await?;
-        let parts = WriteMultipart::new_with_chunk_size(upload, PART);
-        Ok(Upload { objects: self.clone(), name: name.to_owned(), parts })
+    /// It does not, or it failed.
+    pub async fn check_conditions(&self, name: &str) -> Result<(), ObjectsError> {
+        self.create(name, Bytes::from_static(b"one")).await?;
+        let again = self.create(name, Bytes::from_static(b"another")).await;
+        self.delete(name).await?;
+        match again {
+            Err(ObjectsError::Exists(_)) => Ok(()),
+            Err(error) => Err(error),
+            Ok(()) => {
+                self.troubles.add();
+                Err(ObjectsError::Location(format!(
+                    "{} replaces objects although it is asked not to (If-None-Match): take a store that keeps to \
+                     that, or a directory",
+                    self.shown
+                )))
+            }
+        }
     }
 
     /// Reads a whole object.
@@ -355,43 +362,8 @@ impl std::fmt::Debug for Objects {
     }
 }
 
-/// An object that is being written. Dropped unfinished it never is there, but may take space until the store tidies up.
-pub struct Upload {
-    objects: Objects,
-    name: String,
-    parts: WriteMultipart,
-}
-
-impl Upload {
-    /// Adds bytes. Waits while enough is under way.
-    ///
-    /// # Errors
-    /// The store failed: the object will not be there.
-    pub async fn write(&mut self, bytes: Bytes) -> Result<(), ObjectsError> {
-        let objects = self.objects.clone();
-        objects.within(CALL, &self.name, self.parts.wait_for_capacity(PARTS)).await?;
-        self.parts.put(bytes);
-        Ok(())
-    }
-
-    /// Ends it: from now on the object is there, whole and durable.
-    ///
-    /// # Errors
-    /// The store failed: the object may be there or not.
-    pub async fn finish(self) -> Result<(), ObjectsError> {
-        let Self { objects, name, parts } = self;
-        objects.within(CALL, &name, parts.finish()).await.map(drop)
-    }
-
-    /// Gives it up.
-    ///
-    /// # Errors
-    /// The store failed: it may keep what came.
-    pub async fn abort(self) -> Result<(), ObjectsError> {
-        let Self { objects, name, parts } = self;
-        objects.within(CALL, &name, parts.abort()).await
-    }
-}
+#[cfg(test)]
+mod bucket_tests;
 
 #[cfg(test)]
 mod tests {
@@ -415,17 +387,11 @@ mod tests {
         assert!(matches!(taken, Err(ObjectsError::Exists(_))), "{taken:?}");
         assert_eq!(objects.read("a/one").await.unwrap(), "0123456789");
         assert_eq!(objects.read_range("a/one", 2..5).await.unwrap(), "234");
-        let mut upload = objects.begin("a/two").await.unwrap();
-        let part = Bytes::from(vec![7; PART]);
-        for _ in 0..3 {
-            upload.write(part.clone()).await.unwrap();
-        }
-        assert_eq!(objects.list("a").await.unwrap().len(), 1, "not before it is whole");
-        upload.finish().await.unwrap();
+        objects.create("a/two", Bytes::from_static(b"abc")).await.unwrap();
         let found = objects.list("").await.unwrap();
         let found: Vec<_> = found.iter().map(|found| (&*found.name, found.bytes)).collect();
-        assert_eq!(found, [("a/one", 10), ("a/two", 3 * PART as u64)]);
-        let bytes = 10 + 3 * PART as u64;
+        assert_eq!(found, [("a/one", 10), ("a/two", 3)]);
+        let bytes = 13;
         assert_eq!(objects.size("", 0).await.unwrap(), Size { bytes, recent_bytes: bytes });
         assert_eq!(objects.size("a", i64::MAX).await.unwrap(), Size { bytes, recent_bytes: 0 });
         assert_eq!(objects.folders("").await.unwrap(), ["a"]);

@@ -23,6 +23,8 @@ pub enum Location {
         region: String,
         /// Where it is served, if not by AWS: `https://host:port`.
         endpoint: Option<String>,
+        /// Whether writes have the header `x-amz-checksum-sha256`, which some stores refuse.
+        checksums: bool,
     },
 }
 
@@ -52,14 +54,15 @@ fn bucket(rest: &str) -> Result<Location, String> {
     if bucket.is_empty() || !bucket.bytes().all(named) {
         return Err("a bucket's name has small letters, digits, dots and dashes".to_owned());
     }
-    let (mut region, mut endpoint, mut plaintext) = (None, None, false);
+    let (mut region, mut endpoint, mut plaintext, mut checksums) = (None, None, false, true);
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let (key, value) = pair.split_once('=').unwrap_or((pair, ""));
         match key {
             "region" => region = Some(decoded(value)?),
             "endpoint" => endpoint = Some(decoded(value)?.trim_end_matches('/').to_owned()),
             "plaintext" if value == "true" => plaintext = true,
-            _ => return Err(format!("{key:?} is not known; region, endpoint and plaintext=true are")),
+            "checksums" if value == "false" => checksums = false,
+            _ => return Err(format!("{key:?} is not known; region, endpoint, plaintext=true and checksums=false are")),
         }
     }
     if let Some(endpoint) = &endpoint {
@@ -74,7 +77,7 @@ fn bucket(rest: &str) -> Result<Location, String> {
     }
     let prefix = decoded(prefix)?.trim_matches('/').to_owned();
     let region = region.unwrap_or_else(|| "us-east-1".to_owned());
-    Ok(Location::Bucket { bucket: bucket.to_owned(), prefix, region, endpoint })
+    Ok(Location::Bucket { bucket: bucket.to_owned(), prefix, region, endpoint, checksums })
 }
 
 fn decoded(text: &str) -> Result<String, String> {
@@ -106,6 +109,7 @@ mod tests {
             prefix: prefix.into(),
             region: region.into(),
             endpoint: endpoint.map(str::to_owned),
+            checksums: true,
         };
         assert_eq!(read("s3://chat"), Ok(bucket("", "us-east-1", None)));
         let local = "s3://chat/a/b/?endpoint=http://127.0.0.1:9000/&region=eu";

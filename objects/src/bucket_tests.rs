@@ -1,0 +1,127 @@
+//! Buckets that behave as real ones do on a bad day, or always.
+
+use std::collections::{HashMap, VecDeque};
+use std::io::{BufRead, BufReader, Read, Write};
+use std::net::{TcpListener, TcpStream};
+use std::sync::Mutex;
+use std::thread;
+
+use super::*;
+
+/// What befalls a write.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Mishap {
+    /// The connection breaks before the object is stored, or before that is told.
+    BreaksBefore,
+    BreaksAfter,
+    /// Another write of the same name is under way, and comes to nothing.
+    Conflict,
+}
+
+/// Enough of S3 for single objects. Like Google's it knows no deletion of many.
+#[derive(Default)]
+struct Bucket {
+    objects: HashMap<String, Vec<u8>>,
+    mishaps: VecDeque<Mishap>,
+    ignores_conditions: bool,
+    refuses_checksums: bool,
+}
+
+impl Bucket {
+    /// The status and the body of an answer; none if the connection breaks. `head` is in small letters.
+    fn answer(&mut self, head: &str, body: Vec<u8>) -> Option<(u16, Vec<u8>)> {
+        let mut words = head.split(' ');
+        let (method, name) = (words.next()?, words.next()?.to_owned());
+        let status = match method {
+            "put" if self.refuses_checksums && head.contains("\nx-amz-checksum-sha256:") => {
+                return Some((400, b"Unsupported header 'x-amz-checksum-sha256' received".to_vec()));
+            }
+            "put" => match self.mishaps.pop_front() {
+                Some(Mishap::BreaksBefore) => return None,
+                Some(Mishap::Conflict) => 409,
+                _ if head.contains("if-none-match: *")
+                    && !self.ignores_conditions
+                    && self.objects.contains_key(&name) =>
+                {
+                    412
+                }
+                mishap => {
+                    self.objects.insert(name, body);
+                    mishap.is_none().then_some(200)?
+                }
+            },
+            "get" => return Some(self.objects.get(&name).map_or((404, Vec::new()), |object| (200, object.clone()))),
+            "delete" => self.objects.remove(&name).map_or(404, |_| 204),
+            _ => 400,
+        };
+        Some((status, Vec::new()))
+    }
+
+    /// Serves one request.
+    fn serve(bucket: &Mutex<Self>, mut stream: &TcpStream) -> Option<()> {
+        let (mut reader, mut head) = (BufReader::new(stream), String::new());
+        while reader.read_line(&mut head).ok()? > 2 {}
+        let head = head.to_lowercase();
+        let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+        let mut body = vec![0; length.unwrap_or(0)];
+        reader.read_exact(&mut body).ok()?;
+        let (status, body) = bucket.lock().unwrap().answer(&head, body)?;
+        let about = "connection: close\r\netag: \"1\"\r\nlast-modified: Mon, 01 Jan 2024 00:00:00 GMT";
+        write!(stream, "HTTP/1.1 {status} So\r\n{about}\r\ncontent-length: {}\r\n\r\n", body.len()).ok()?;
+        stream.write_all(&body).ok()
+    }
+
+    /// `options` are added to its location.
+    fn open(self, options: &str) -> Objects {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let place = format!("s3://chat?endpoint=http://{}{options}", listener.local_addr().unwrap());
+        let bucket = Mutex::new(self);
+        thread::spawn(move || {
+            for stream in listener.incoming().flatten() {
+                Self::serve(&bucket, &stream);
+            }
+        });
+        let credentials = Credentials { id: "id".to_owned(), secret: "secret".to_owned(), session: None };
+        Objects::open(&place.parse().unwrap(), || Ok(credentials)).unwrap()
+    }
+}
+
+const CONTENT: Bytes = Bytes::from_static(b"content");
+
+#[tokio::test]
+async fn a_write_outlives_a_broken_connection_and_a_conflict_and_replaces_nothing() {
+    for mishap in [Mishap::BreaksBefore, Mishap::BreaksAfter, Mishap::Conflict] {
+        let objects = Bucket { mishaps: [mishap].into(), ..Bucket::default() }.open("");
+        objects.create("a", CONTENT).await.unwrap_or_else(|error| panic!("{mishap:?}: {error}"));
+        let again = objects.create("a", Bytes::from_static(b"other")).await;
+        assert!(matches!(again, Err(ObjectsError::Exists(_))), "{mishap:?}: {again:?}");
+        assert_eq!(objects.read("a").await.unwrap(), CONTENT, "{mishap:?}");
+    }
+}
+
+#[tokio::test]
+async fn objects_are_deleted_where_that_is_known_of_single_ones_alone() {
+    let objects = Bucket::default().open("");
+    objects.create("a", CONTENT).await.unwrap();
+    objects.delete("a").await.unwrap();
+    assert!(matches!(objects.read("a").await, Err(ObjectsError::Missing(_))));
+}
+
+#[tokio::test]
+async fn a_store_that_replaces_objects_unasked_is_found_out_and_counted() {
+    let good = Bucket::default().open("");
+    good.check_conditions("tried").await.unwrap();
+    assert_eq!(good.troubles(), 0);
+    let bad = Bucket { ignores_conditions: true, ..Bucket::default() }.open("");
+    assert!(bad.check_conditions("tried").await.unwrap_err().to_string().contains("If-None-Match"));
+    assert_eq!(bad.troubles(), 1, "so that an alert tells of it");
+    assert!(matches!(bad.read("tried").await, Err(ObjectsError::Missing(_))));
+}
+
+#[tokio::test]
+async fn a_store_that_knows_no_checksums_is_named_with_the_remedy() {
+    let bucket = || Bucket { refuses_checksums: true, ..Bucket::default() };
+    let refused = bucket().open("").create("a", CONTENT).await.unwrap_err().to_string();
+    assert!(refused.contains("checksums=false"), "{refused}");
+    bucket().open("&checksums=false").create("a", CONTENT).await.unwrap();
+}
