@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use hansard_client::ClientError;
+use hansard_export::ExportError;
 use hansard_record::RecordError;
 
 /// The table at the end of `--help`.
@@ -54,6 +55,11 @@ impl Exit {
         match error.downcast_ref::<RecordError>() {
             Some(RecordError::Refused { .. } | RecordError::Restored { .. }) => return Self::Refused,
             Some(RecordError::Unreachable { .. }) => return Self::Unreachable,
+            _ => {}
+        }
+        match error.downcast_ref::<ExportError>() {
+            Some(ExportError::Refused(_)) => return Self::Refused,
+            Some(ExportError::NotFound(_)) => return Self::NotFound,
             _ => {}
         }
         match error.downcast_ref::<ClientError>() {

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tracing::Span;
 
 use crate::edge::Edge;
-use crate::limits::{UNARY_CALLS, UNARY_CALLS_PER_PERSON};
+use crate::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
 use crate::principal::Principal;
 use crate::shares::{Share, Shares};
 use crate::{reason, refuse};
@@ -22,11 +22,14 @@ use crate::{reason, refuse};
 pub(crate) struct Places {
     all: Arc<Semaphore>,
     of_people: Shares<PersonId>,
+    /// Collections that are made into archives, or sent as such.
+    archives: Arc<Semaphore>,
 }
 
 impl Default for Places {
     fn default() -> Self {
-        Self { all: Arc::new(Semaphore::new(UNARY_CALLS)), of_people: Shares::new(UNARY_CALLS_PER_PERSON) }
+        let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|most| Arc::new(Semaphore::new(most)));
+        Self { all, of_people: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
 }
 
@@ -34,6 +37,12 @@ impl Places {
     /// Whether no call is under way.
     pub(crate) fn are_free(&self) -> bool {
         self.all.available_permits() == UNARY_CALLS
+    }
+
+    /// The place of an archive.
+    pub(crate) fn take_archive(&self) -> Result<Share, Status> {
+        let full = |_| refuse::overloaded("archives of collections at this router", ARCHIVES);
+        self.archives.clone().try_acquire_owned().map_err(full)
     }
 
     fn take(&self) -> Result<Share, Status> {

@@ -182,6 +182,12 @@ pub const UNARY_CALLS: usize = 4_096;
 pub const UNARY_CALLS_PER_PERSON: usize = 64;
 /// How long a unary call's body may take to come, from the time when its head is admitted.
 pub const UNARY_BODY_TIMEOUT: Duration = Duration::from_secs(2);
+/// Bytes of a collection that is handed over as an archive. It is made in memory, where it takes some three times as much.
+pub const ARCHIVE_BYTES: u32 = 48_000_000;
+/// Archives that are made or sent at a time.
+pub const ARCHIVES: usize = 1;
+/// How long making one may take: it is a look for each message.
+pub const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Longest unary call.
 pub const UNARY_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long an HTTP/1 client may take to send its request's head.

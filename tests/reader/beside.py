@@ -98,6 +98,8 @@ def check(folder: pathlib.Path, manifest: dict[str, Any]) -> int:
                 lines[line["room"], line["seq"]] = line
     if manifest.get("person") is None and manifest.get("collection") is None and members(list(lines.values())) != manifest["members"]:
         raise Wrong("manifest.json: who was in rooms when is not what the lines say")
+    if dict(sorted(lines.keys())) != manifest["last_seqs"]:
+        raise Wrong("manifest.json: the newest seqs of rooms are not those of the lines")
     for (room, seq), line in lines.items():
         for place, file in enumerate(line.get("content", {}).get("files", "").split("\n"), 1):
             for path in (folder / "files" / room).glob(f"{seq:09}-{place}*"):

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use anyhow::Result;
 use hansard_domain::ShardId;
+use hansard_export::formats;
+use hansard_export::people::{Directory, NAME, People, named_in};
+use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
 
 use super::check::Report;
 use crate::export::changes::{self, Due};
-use crate::export::formats;
-use crate::export::people::{Directory, NAME, People, named_in};
-use crate::export::{Manifest, RELEASE, attached, file_of, sums};
 
 /// Compares it with the lines. `directory`: whom the cluster's own record knows, as far as it is there.
 pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, report: &mut Report) -> Result<()> {

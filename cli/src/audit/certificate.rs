@@ -8,12 +8,12 @@ use std::path::Path;
 
 use anyhow::{Context, Result};
 use chrono::Utc;
+use hansard_export::sums;
+use hansard_export::{Manifest, RELEASE};
 
 use super::check::Report;
 use crate::client::render;
 use crate::exit::Failure;
-use crate::export::sums;
-use crate::export::{Manifest, RELEASE};
 use crate::print;
 
 /// What is left open.
@@ -25,7 +25,7 @@ const OPEN: &str = "________________";
 /// There is such a file: somebody may have filled it in.
 pub(super) fn write(file: &Path, folder: &Path, report: &Report) -> Result<()> {
     let manifest = Manifest::read(folder)?;
-    let text = text(&folder.display().to_string(), &manifest, &sums::hash(&folder.join("manifest.json"))?, report)?;
+    let text = text(&folder.display().to_string(), &manifest, &sums::hash(folder, "manifest.json")?, report)?;
     let mut out = match File::create_new(file) {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             return Err(Failure::refused(format!("{} is there already: name another file", file.display())).into());

@@ -10,11 +10,11 @@ use anyhow::{Context, Result};
 use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_domain::{Header, Kind, ShardId};
 use hansard_evidence::{Checkpoint, Note, Origin, Tile};
+use hansard_export::{Manifest, file_of};
 
 use super::lines::place;
 use super::{said, tiles};
 use crate::client::render;
-use crate::export::{Manifest, file_of};
 
 /// Bytes of an entry of a witness that are its commitment.
 const COMMITMENT: usize = 32;
@@ -98,7 +98,7 @@ impl RecordCopy {
             return Ok(Vec::new());
         }
         let cluster = manifest.cluster.parse()?;
-        let copy = |(shard, part): (&String, &crate::export::Part)| {
+        let copy = |(shard, part): (&String, &hansard_export::Part)| {
             let shard: ShardId = shard.parse()?;
             let place = Place::Export(file_of(folder, shard));
             Ok(Self { origin: Origin { cluster, shard }, size: part.read_to, place })

@@ -9,6 +9,8 @@ use hansard_domain::meta::MetaAction;
 use hansard_domain::tree::Hash;
 use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
+use hansard_export::people::Directory;
+use hansard_export::{Manifest, file_of, proofs};
 
 use super::beside;
 use super::check::Report;
@@ -18,8 +20,6 @@ use super::lines::{self, Checked, Wanted, place};
 use super::restored;
 use super::said::Said;
 use crate::client::render;
-use crate::export::people::Directory;
-use crate::export::{Manifest, file_of, proofs};
 
 /// All records of an export are read up to where they end within this time, microseconds.
 const APART_US: i64 = 60_000_000;

@@ -8,10 +8,9 @@ use data_encoding::HEXLOWER;
 use hansard_domain::level::COMMITMENTS_ALONE;
 use hansard_domain::record::RefusedCount;
 use hansard_domain::{Body, Commitment, Content, Header, Kind, Refusal, Role, Salt, Sealed, ShardId, Visibility};
+use hansard_export::line::{role, visibility};
 use serde::de::{Error, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer};
-
-use crate::export::line::{role, visibility};
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]

@@ -17,10 +17,10 @@ use hansard_domain::{
     Body, ClusterId, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId,
 };
 use hansard_evidence::{Checkpoint, Note, Origin, Signer, node_name};
+use hansard_export::{Manifest, file_of, line, proofs};
 
 use super::known::{self, Known};
 use super::{check::Report, export as exports};
-use crate::export::{Manifest, file_of, line, proofs};
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([8; 16]);
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
@@ -93,7 +93,7 @@ fn write(folder: &Path, cluster: ClusterId, records: &Records, signers: &[u8]) {
 
 fn complete(begun: Manifest, folder: &Path, ends: &[(ShardId, u64)]) {
     let proved = ends.iter().map(|(shard, _)| *shard).collect();
-    begun.complete(folder, &BTreeMap::from_iter(ends.iter().copied()), &proved).unwrap();
+    begun.counted(folder, &BTreeMap::from_iter(ends.iter().copied())).unwrap().finish(folder, &proved).unwrap();
 }
 
 fn checked(folder: &Path, known: &Known) -> Report {
@@ -172,7 +172,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
     let complete = |ends: &[(ShardId, u64)]| {
         let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
         let ends = BTreeMap::from_iter(ends.iter().copied());
-        begun.complete(folder.path(), &ends, &BTreeSet::from([ShardId::META])).unwrap();
+        begun.counted(folder.path(), &ends).unwrap().finish(folder.path(), &BTreeSet::from([ShardId::META])).unwrap();
         let mut known = Known::default();
         (1..=3).for_each(|node| known.history.trust(signer(CLUSTER, node).verifier()));
         wrong(folder.path(), &known)

@@ -32,7 +32,7 @@ pub(crate) struct Names {
 impl Names {
     /// Learns the names of all people whom these events speak of.
     pub(crate) async fn learn_events(&mut self, client: &Client, events: &[Event]) {
-        let people = events.iter().flat_map(|event| [&event.sender, &event.person]);
+        let people = events.iter().flat_map(|event| [&event.sender, &event.person, &event.released_by]);
         self.learn(client, people.map(String::as_str)).await;
     }
 

@@ -81,6 +81,8 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
 
 /// The same with its time written so.
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
+    let held =
+        event.written.map_or_else(String::new, |at| format!(" (written {}, and held for review)", time(at.seconds)));
     let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
     let sender = bold(&printable(sender));
     let because = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
@@ -112,7 +114,7 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "topic" => format!("set the topic: {}", event.topic),
         other => format!("{other} (entry {})", event.seq),
     };
-    format!("{:>SEQ$} {time} {sender} {}", event.seq, printable(&what))
+    format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
 }
 
 fn names(files: &[File]) -> String {

@@ -1,39 +1,13 @@
-//! Who was in a room when, as its entries say.
+//! Who was in rooms when, as the record says.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
-use hansard_domain::level::OWN_WISH;
 use hansard_domain::{Content, Kind, ShardId, Visibility};
+use hansard_export::line;
+use hansard_export::members::{Members, Spell, Step};
+use hansard_export::production::Title;
 use hansard_record::Record;
-use serde::{Deserialize, Serialize};
-
-use super::line;
-use super::production::Title;
-
-/// A person's time in a room.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Spell {
-    /// The person.
-    pub(crate) person: String,
-    /// The last role that they had in it.
-    pub(crate) role: String,
-    /// The entry by which they came, and its time.
-    pub(crate) from_seq: u64,
-    pub(crate) from: String,
-    /// The entry by which they went, and its time; none: they were there at the end.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) to_seq: Option<u64>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) to: Option<String>,
-}
-
-impl Spell {
-    /// Whether the person was there when this was said.
-    pub(crate) fn has(&self, seq: u64) -> bool {
-        self.from_seq <= seq && self.to_seq.is_none_or(|to| seq < to)
-    }
-}
 
 /// Who was in these rooms when, and what they are called, for exports that have not all of their entries.
 pub(crate) async fn read(
@@ -71,127 +45,4 @@ pub(crate) async fn read(
         }
     }
     Ok((found.into_iter().map(|(room, members)| (room, members.into_spells())).collect(), titles))
-}
-
-/// What matters of an entry of a room here.
-#[derive(Debug, Default, Deserialize)]
-pub(crate) struct Step {
-    pub(crate) seq: u64,
-    pub(crate) kind: String,
-    pub(crate) time: String,
-    pub(crate) actor: String,
-    #[serde(default)]
-    pub(crate) level: u64,
-    pub(crate) person: Option<String>,
-    pub(crate) role: Option<String>,
-}
-
-/// A room's people, entry by entry.
-#[derive(Debug, Default)]
-pub(crate) struct Members {
-    spells: Vec<Spell>,
-    /// Where the newest spell of each person is, and whether they left by their own wish: then an invitation only asks them back.
-    newest: BTreeMap<String, (usize, bool)>,
-}
-
-impl Members {
-    /// Takes in the room's next entry.
-    pub(crate) fn take(&mut self, step: &Step) {
-        let role = step.role.as_deref();
-        match step.kind.as_str() {
-            "room_created" => {
-                self.enter(&step.actor, role.unwrap_or("owner"), step);
-                if let Some(person) = &step.person {
-                    self.enter(person, role.unwrap_or("owner"), step);
-                }
-            }
-            "joined" => self.enter(&step.actor, role.unwrap_or("member"), step),
-            "invited" => {
-                let Some(person) = &step.person else { return };
-                let asked = step.level >= OWN_WISH && self.newest.get(person).is_some_and(|(_, left)| *left);
-                if !asked {
-                    self.enter(person, role.unwrap_or("member"), step);
-                }
-            }
-            "left" => self.end(&step.actor, true, step),
-            "removed" => step.person.iter().for_each(|person| self.end(person, false, step)),
-            "role" | "owner_named" => {
-                let place = step.person.as_ref().and_then(|person| self.newest.get(person));
-                if let Some((at, _)) = place {
-                    self.spells[*at].role = role.unwrap_or("owner").to_owned();
-                }
-            }
-            _ => {}
-        }
-    }
-
-    /// All spells, in the order in which they began.
-    pub(crate) fn into_spells(self) -> Vec<Spell> {
-        self.spells
-    }
-
-    fn enter(&mut self, person: &str, role: &str, step: &Step) {
-        if self.newest.get(person).is_some_and(|(at, _)| self.spells[*at].to_seq.is_none()) {
-            return;
-        }
-        self.newest.insert(person.to_owned(), (self.spells.len(), false));
-        self.spells.push(Spell {
-            person: person.to_owned(),
-            role: role.to_owned(),
-            from_seq: step.seq,
-            from: step.time.clone(),
-            to_seq: None,
-            to: None,
-        });
-    }
-
-    fn end(&mut self, person: &str, left: bool, step: &Step) {
-        let Some((at, has_left)) = self.newest.get_mut(person) else { return };
-        let spell = &mut self.spells[*at];
-        if spell.to_seq.is_none() {
-            (spell.to_seq, spell.to) = (Some(step.seq), Some(step.time.clone()));
-            *has_left = left;
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn people_are_there_from_when_they_came_until_they_went() {
-        let mut members = Members::default();
-        let steps = [
-            ("room_created", "ann", None, Some("owner")),
-            ("invited", "ann", Some("bob"), Some("member")),
-            ("message", "bob", None, None),
-            ("role", "ann", Some("bob"), Some("guest")),
-            ("left", "bob", None, None),
-            ("invited", "ann", Some("bob"), Some("member")),
-            ("joined", "bob", None, Some("member")),
-            ("removed", "ann", Some("bob"), None),
-            ("invited", "ann", Some("bob"), Some("member")),
-        ];
-        for ((kind, actor, person, role), seq) in steps.into_iter().zip(1..) {
-            members.take(&Step {
-                seq,
-                kind: kind.to_owned(),
-                time: format!("t{seq}"),
-                actor: actor.to_owned(),
-                level: 2,
-                person: person.map(str::to_owned),
-                role: role.map(str::to_owned),
-            });
-        }
-        let spells = members.into_spells();
-        let told: Vec<_> = spells.iter().map(|s| (&*s.person, &*s.role, s.from_seq, s.to_seq)).collect();
-        let wanted = [
-            ("ann", "owner", 1, None),
-            ("bob", "guest", 2, Some(5)),
-            ("bob", "member", 7, Some(8)),
-            ("bob", "member", 9, None),
-        ];
-        assert_eq!(told, wanted);
-    }
 }

@@ -1,22 +1,18 @@
 //! The record as JSON Lines in a folder: a file for each shard, and `manifest.json`, which says what they hold once all is there.
+//! Here it is read from the nodes, as a worker does; `hansard_export` has the formats.
 //!
 //! The files themselves tell how far the export has come: it goes on after the last whole line.
 
 pub(crate) mod attached;
-pub(crate) mod blackened;
 pub(crate) mod changes;
+pub(crate) mod directory;
 mod file;
-pub(crate) mod formats;
-pub(crate) mod line;
-mod manifest;
+pub(crate) mod format;
 pub(crate) mod members;
 #[cfg(test)]
 mod numbers;
-pub(crate) mod people;
-pub(crate) mod production;
 mod progress;
 pub(crate) mod proofs;
-pub(crate) mod sums;
 pub(crate) mod unsaid;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,12 +24,12 @@ use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Header, Kind, PersonId, RoomId, ShardId, Visibility};
+use hansard_export::{file_of, line};
 use hansard_record::{RecordError, Worker};
 use serde::Deserialize;
 use tokio::task::block_in_place;
 
 use self::file::Lines;
-pub(crate) use self::manifest::{Manifest, Part, RELEASE};
 pub(crate) use self::progress::telling;
 
 /// See the module.
@@ -87,11 +83,6 @@ impl Export {
         }
         talks.contains(&room)
     }
-}
-
-/// Where a shard's entries are.
-pub(crate) fn file_of(folder: &Path, shard: ShardId) -> PathBuf {
-    folder.join(format!("{shard}.jsonl"))
 }
 
 /// The direct talks of which an export's lines have the first entry.

@@ -1,8 +1,8 @@
-//! What proves an export: each record's checkpoint, and the hashes that stand for what is not in it.
+//! What proves an export is asked of the nodes: each record's checkpoint, and the hashes that stand for what is not in it.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
-use std::io::{BufRead, BufReader, Write};
+use std::fs::File;
+use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -10,14 +10,10 @@ use anyhow::{Context, Result};
 use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_evidence::{Checkpoint, Ledger, Note, gaps};
+use hansard_export::{file_of, line, proofs};
 use hansard_record::{Record, Run};
 use serde::Deserialize;
 use tokio::time::{Instant, sleep};
-
-use super::{file_of, line};
-
-/// Where they are in the export's folder.
-const FOLDER: &str = "proof";
 
 /// How long a checkpoint may take that covers what was there when the export began: they are made within a second.
 const PATIENCE: Duration = Duration::from_secs(15);
@@ -59,37 +55,6 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
     Ok((shard, end))
 }
 
-/// The file with a record's checkpoint.
-pub(crate) fn checkpoint_file(folder: &Path, shard: ShardId) -> PathBuf {
-    folder.join(FOLDER).join(format!("{shard}.checkpoint"))
-}
-
-/// The file with the hashes that stand for what is not there of a record.
-pub(crate) fn hashes_file(folder: &Path, shard: ShardId) -> PathBuf {
-    folder.join(FOLDER).join(format!("{shard}.hashes"))
-}
-
-/// The entries of `meta` that say who may sign: where the whole record is exported, its own file; else one that has only these.
-pub(crate) fn ledger_file(folder: &Path) -> PathBuf {
-    let apart = folder.join(FOLDER).join("meta.jsonl");
-    if apart.exists() { apart } else { file_of(folder, ShardId::META) }
-}
-
-/// Writes what proves a part of a record: a checkpoint, and the hashes that stand for what is not there.
-pub(crate) fn put_part(folder: &Path, shard: ShardId, note: &str, hashes: &[u8]) -> Result<()> {
-    let place = folder.join(FOLDER);
-    fs::create_dir_all(&place).with_context(|| format!("making {}", place.display()))?;
-    put(&hashes_file(folder, shard), hashes)?;
-    put(&checkpoint_file(folder, shard), note.as_bytes())
-}
-
-/// Writes the entries of `meta` that say who may sign.
-pub(crate) fn put_ledger(folder: &Path, lines: &[u8]) -> Result<()> {
-    let place = folder.join(FOLDER);
-    fs::create_dir_all(&place).with_context(|| format!("making {}", place.display()))?;
-    put(&place.join("meta.jsonl"), lines)
-}
-
 /// Writes them. `partly`: not all entries are in the export.
 pub(crate) async fn write(
     record: &Record,
@@ -97,11 +62,10 @@ pub(crate) async fn write(
     ends: &BTreeMap<ShardId, End>,
     partly: bool,
 ) -> Result<BTreeSet<ShardId>> {
-    let place = folder.join(FOLDER);
-    fs::create_dir_all(&place).with_context(|| format!("making {}", place.display()))?;
     let mut proved = BTreeSet::new();
     for (shard, end) in ends {
         let Some(note) = &end.note else { continue };
+        let mut hashes = None;
         if partly {
             let file = match *shard == ShardId::META {
                 true => write_ledger(record, folder, end.size).await?,
@@ -113,9 +77,9 @@ pub(crate) async fn write(
             }
             let runs = gaps(there, end.size).into_iter();
             let runs: Vec<Run> = runs.map(|at| Run { height: at.height, first: at.index, count: 1 }).collect();
-            put(&hashes_file(folder, *shard), &record.tree(*shard, &runs).await?.concat())?;
+            hashes = Some(record.tree(*shard, &runs).await?.concat());
         }
-        put(&checkpoint_file(folder, *shard), note.as_bytes())?;
+        proofs::put(folder, *shard, note, hashes.as_deref())?;
         proved.insert(*shard);
     }
     Ok(proved)
@@ -134,9 +98,8 @@ async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathB
         };
         line::write_all(&entries, wants, &mut text).map_err(anyhow::Error::msg)?;
     }
-    let path = folder.join(FOLDER).join("meta.jsonl");
-    put(&path, &text)?;
-    Ok(path)
+    proofs::put_ledger(folder, &text)?;
+    Ok(proofs::ledger_file(folder))
 }
 
 /// The indexes of a file's lines.
@@ -148,12 +111,4 @@ fn indexes(path: &Path) -> Result<Vec<u64>> {
     let file = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
     let place = |line: std::io::Result<String>| Ok(serde_json::from_str::<Place>(&line?)?.index);
     file.lines().map(place).collect::<Result<_>>().with_context(|| format!("reading {}", path.display()))
-}
-
-pub(crate) fn put(path: &Path, bytes: &[u8]) -> Result<()> {
-    let written = File::create(path).and_then(|mut file| {
-        file.write_all(bytes)?;
-        file.sync_all()
-    });
-    written.with_context(|| format!("writing {}: make room, and start again", path.display()))
 }

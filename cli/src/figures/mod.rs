@@ -14,14 +14,14 @@ use hansard_domain::meta::accounts::{Attribute, Attributes};
 use hansard_domain::meta::book::Zone;
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
+use hansard_export::people::Directory;
 use hansard_record::{ExportNote, Record};
 use hansard_runtime::telemetry;
 
 use self::parts::{SORTS, Said, parts};
 use crate::client::{cell, render};
 use crate::exit::Exit;
-use crate::export::people::Directory;
-use crate::export::telling;
+use crate::export::{directory, telling};
 use crate::print;
 use crate::serve::worker::Common;
 
@@ -153,7 +153,7 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
 }
 
 async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<Said>> {
-    let directory = Directory::read_until(record, month.until_us).await?;
+    let directory = directory::read_until(record, month.until_us).await?;
     let mut counted = Counted { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
         let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);

@@ -10,6 +10,9 @@ use anyhow::{Context, Result, bail};
 use aws_lc_rs::rand;
 use clap::{Args, Subcommand};
 use hansard_domain::{PersonId, RequestId, RoomId, ShardId};
+use hansard_export::attached::Present;
+use hansard_export::people::{self, People};
+use hansard_export::{Manifest, file_of, formats};
 use hansard_files::Files;
 use hansard_objects::Location;
 use hansard_record::{ExportNote, Record, RecordConfig, RecordError, Until};
@@ -26,11 +29,9 @@ use super::{files, settings};
 use crate::backup::{self, ScheduleArgs};
 use crate::client::render;
 use crate::exit::{Exit, Failure};
-use crate::export::attached::Present;
-use crate::export::formats::{self, Format};
-use crate::export::people::{self, Directory, People};
+use crate::export::format::{self, FormatName};
 use crate::export::proofs::{self, End};
-use crate::export::{Export, Manifest, attached, changes, file_of, members, telling, unsaid};
+use crate::export::{Export, attached, changes, directory, members, telling, unsaid};
 use crate::figures::{self, FiguresArgs};
 use crate::print;
 
@@ -99,7 +100,7 @@ pub(crate) struct ExportArgs {
     person: Option<PersonId>,
     /// Formats to write besides the lines, separated by commas, each into a folder of its own.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "jsonl", conflicts_with = "live")]
-    format: Vec<Format>,
+    format: Vec<FormatName>,
     /// Write the files of messages, too, from where they are kept, as routers have it: a directory, or s3://BUCKET/PREFIX.
     #[arg(long, value_name = "PLACE", conflicts_with = "live")]
     files: Option<String>,
@@ -214,7 +215,7 @@ async fn export(args: ExportArgs) -> Result<Exit> {
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
     let partly = !manifest.is_whole();
     let person = match args.person {
-        Some(person) => Directory::read(&record, record.size(ShardId::META).await?).await?.ids_of(person),
+        Some(person) => directory::read(&record, record.size(ShardId::META).await?).await?.ids_of(person),
         None => BTreeSet::new(),
     };
     let what = match (args.person, rooms.len()) {
@@ -223,6 +224,8 @@ async fn export(args: ExportArgs) -> Result<Exit> {
         (None, 1..=NAMED) => format!("export of the rooms {}", Vec::from_iter(manifest.rooms.clone()).join(", ")),
         (None, count) => format!("export of {count} rooms"),
     };
+    // The entry has the worker by an id, which says nothing to people.
+    let what = format!("{what}, by the worker {}", args.name);
     manifest.noted = note(&record, &args.name, (args.case, args.reason, what)).await?;
     let worker = Arc::new(Export::new(args.name, &args.folder, rooms, person.clone()));
     let work = async {
@@ -250,7 +253,7 @@ async fn export(args: ExportArgs) -> Result<Exit> {
         if !person.is_empty() {
             unsaid::write(&record, &args.folder, &person).await?;
         }
-        formats::write(&args.folder, &manifest, &args.format, &people, &present).await?;
+        formats::write(&args.folder, &manifest, &format::formats(&args.format), &people, &present).await?;
         anyhow::Ok((manifest, proved, files))
     };
     let (manifest, proved, files) = tokio::select! {
@@ -325,7 +328,7 @@ async fn name(
     manifest: &mut Manifest,
     read_to: &BTreeMap<ShardId, u64>,
 ) -> Result<People> {
-    let directory = Directory::read(record, read_to[&ShardId::META]).await?;
+    let directory = directory::read(record, read_to[&ShardId::META]).await?;
     let mut named = block_in_place(|| people::named_in(folder, read_to.keys().copied()))?;
     named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
     let people = directory.people(Some(&named));

@@ -272,6 +272,10 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     let verified = hansard().args(["audit", "verify"]).arg(&folder).output().unwrap();
     assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stderr));
 
+    let log = cluster.run("alice", 0, &["audit", "log"]);
+    let listed = log.lines().find(|line| line.contains(&format!("export of what {name} did, by the worker ")));
+    assert!(listed.is_some_and(|line| line.contains("  export  ")), "{log}");
+
     let forget = ["audit", "forget", &folder.display().to_string(), "--ground", "GDPR 17(1)(b)"];
     let told = cluster.run("alice", 0, &forget);
     assert!(told.contains("1 messages of 1 rooms are erased"), "{told}");

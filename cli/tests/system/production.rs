@@ -3,14 +3,16 @@
 use std::fs;
 use std::io::Cursor;
 use std::path::Path;
-use std::process::Output;
+use std::process::{Command, Output};
 
 use data_encoding::BASE64;
-use hansard_client::{Draft, v1::Visibility};
+use hansard_client::Draft;
+use hansard_client::v1::{Role, SetProfileRequest, Visibility};
+use serde_json::json;
 
 use crate::audit::by_two;
 use crate::evidence::reads;
-use crate::harness::{hansard, request_id, shared};
+use crate::harness::{Browser, eventually, hansard, request_id, shared};
 use crate::talk::client;
 
 fn said(output: &Output) -> String {
@@ -106,4 +108,66 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     assert!(read.status.success() && said(&read).contains("3 of them have blackened passages"), "{}", said(&read));
     let original = said(&run(&["audit", "versions", &room, &first]));
     assert!(original.contains(&secret), "the record keeps it: {original}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_routers_archive_holds_what_the_command_writes() {
+    let cluster = shared();
+    let [writer, reader, auditor] = ["writer", "reader", "auditor"].map(|name| format!("{name}-{}", request_id()));
+    let (fay, gus, _) =
+        (client(cluster, &writer).await, client(cluster, &reader).await, client(cluster, &auditor).await);
+    gus.set_profile(SetProfileRequest { name: Some("Gus Berg".to_owned()), ..Default::default() })
+        .await
+        .expect("named");
+    let room = fay.create_room("offers", "", Visibility::Private).await.expect("a room").id;
+    fay.invite(&room, &gus.person(), Role::Member).await.expect("invited");
+    let offer = fay.send(&room, "I offer 1.42").await.expect("sent").seq;
+    let edit = fay.edit(&room, offer, "I offer 1.60").await.expect("edited").seq;
+    let list = fay.upload("list.txt", &mut Cursor::new("apples 1.60")).await.expect("uploaded");
+    let with_file = fay.send_draft(&room, &Draft::new("The list").attaching(list)).await.expect("sent").seq;
+    let (place, case) = (tempfile::tempdir().unwrap(), request_id());
+    let (got, first, second) =
+        (place.path().join("got").display().to_string(), offer.to_string(), with_file.to_string());
+    let get = ["file", "get", &room, &second, "--to", &got];
+    eventually("the file can be opened", || cluster.try_run(&writer, 0, &get).status.success()).await;
+    cluster.run("alice", 0, &["audit", "case", "open", &case, "An offer"]);
+    by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
+    let run = |args: &[&str]| cluster.run(&auditor, 0, &[args, &["--case", &case, "--reason", "production"]].concat());
+    cluster.run(&auditor, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
+    run(&["audit", "collection", "add", "The offer", &room, &first, &second, "--note", "the price"]);
+    let (written, saved) = (place.path().join("written"), place.path().join("the-offer"));
+    let export = ["audit", "export", "--collection", "The offer", "--folder", written.to_str().unwrap(), "--files"];
+    run(&[&export[..], &["--format", "eml,html,rsmf", "--numbers", "ACME"]].concat());
+
+    let archive = place.path().join("archive.zip");
+    let ask = |who: &str, blacken: Option<&str>| {
+        let body = json!({
+            "case": case, "reason": "production", "collection": "The offer", "formats": ["eml", "html", "rsmf"], "files": true,
+            "numbers": "ACME", "blacken": blacken,
+        });
+        let (bearer, site) = (format!("authorization: Bearer {}", cluster.token(who)), &cluster.ready.routers[0].url);
+        let url = format!("{site}/v1/collections/archive");
+        Browser::new().ask(&["-H", &bearer, "-d", &body.to_string(), "-o", archive.to_str().unwrap(), &url])
+    };
+    assert_eq!(ask(&reader, None).code, 404, "he has no such collection");
+    assert_eq!(ask(&auditor, Some("room,seq")).code, 400);
+    assert!(fs::read_to_string(&archive).unwrap().contains("row 1: it names the columns"));
+    let answer = ask(&auditor, None);
+    assert_eq!((answer.code, answer.header("hansard-files-left-out")), (200, vec!["0"]), "{answer:?}");
+    let unpacked = Command::new("python3").args(["-m", "zipfile", "-e"]).arg(&archive).arg(place.path()).output();
+    assert!(unpacked.unwrap().status.success());
+    let verified = hansard().args(["audit", "verify"]).arg(&saved).output().unwrap();
+    assert!(verified.status.success() && reads(&saved).status.success(), "{}", said(&verified));
+
+    // The record has grown between the two, so that their proofs differ.
+    let sums = |folder: &Path| {
+        let sums = fs::read_to_string(folder.join("SHA256SUMS")).unwrap();
+        sums.lines().filter(|line| !line.contains("  proof/")).map(str::to_owned).collect::<Vec<_>>()
+    };
+    assert_eq!(sums(&saved), sums(&written));
+    assert_eq!(fs::read(saved.join(format!("files/{room}/{with_file:09}-1.txt"))).unwrap(), b"apples 1.60");
+    for seq in [offer, edit] {
+        let mail = fs::read_to_string(saved.join(format!("eml/{room}/{seq:09}.eml"))).unwrap();
+        assert!(mail.contains("\r\nTo: Gus Berg <") && mail.contains(&gus.person()), "{mail}");
+    }
 }

@@ -1,6 +1,9 @@
 //! Files of messages, for who may see these. Browsers are told to store what comes, whatever it says of itself; what they show are previews
 //! alone, which were made here.
 
+use std::io::Write;
+use std::pin::pin;
+
 use ::bytes::Bytes;
 use axum::body::Body;
 use axum::response::{IntoResponse, Response};
@@ -9,12 +12,14 @@ use futures_util::StreamExt;
 use hansard_domain::file::files;
 use hansard_domain::read::opened;
 use hansard_domain::{Content, File, FileStates, Refusal, RequestId, RoomId};
+use hansard_export::ExportError;
 use hansard_files::{FilesError, Ticket, preview_type};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{LookAtShard, ReadFile};
 use hansard_proto::convert::bytes;
 use hansard_proto::status;
+use hansard_proto::v1::Look;
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
     CONTENT_TYPE, ETAG, IF_NONE_MATCH, IF_RANGE, RANGE, X_CONTENT_TYPE_OPTIONS,
@@ -120,6 +125,26 @@ pub(super) async fn read(
         answer.headers_mut().insert(CONTENT_RANGE, HeaderValue::try_from(range).expect("numbers are visible"));
     }
     Ok(answer)
+}
+
+/// Writes a file for an auditor who exports its message.
+pub(crate) async fn copy_in_scope(
+    edge: &Edge,
+    who: &Principal,
+    look: &Look,
+    place: (RoomId, u64, u32),
+    into: &mut impl Write,
+) -> Result<(), Fault> {
+    let store = edge.store()?;
+    let file = looked_at(edge, who, place, look.case.clone(), Some(look.reason.clone())).await?;
+    let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
+    let _places = store.downloads.wait(who.person).await?;
+    let info = store.files.info(&ticket).await.map_err(fault)?;
+    let mut pieces = pin!(store.files.opened(&ticket, &info).read(0..file.bytes));
+    while let Some(piece) = pieces.next().await {
+        into.write_all(&piece.map_err(fault)?).map_err(ExportError::from)?;
+    }
+    Ok(())
 }
 
 /// The file, if the person may see its message as it is now.

@@ -30,6 +30,7 @@ use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout, timeout_at};
 use tonic::Code;
 
+pub(crate) use self::downloads::copy_in_scope;
 use crate::config::RouterConfig;
 use crate::edge::Edge;
 use crate::http::answer;

@@ -20,7 +20,7 @@ pub(super) struct Held {
 }
 
 impl Held {
-    pub(super) fn new(answer: String, places: [Share; 2]) -> Self {
+    pub(super) fn new(answer: impl Into<Bytes>, places: [Share; 2]) -> Self {
         Self { rest: answer.into(), _places: places }
     }
 }

@@ -1,6 +1,7 @@
 //! The HTTP front: pages, calls and WebSocket sessions on one listener. [`routes`] says which path does what.
 
 pub(crate) mod answer;
+mod archive;
 pub(crate) mod body;
 mod call;
 mod files;

@@ -8,7 +8,7 @@ use axum::middleware::map_response;
 use axum::response::Response;
 use axum::routing::{any, get, post};
 
-use super::{answer, call, files, policy, scim};
+use super::{answer, archive, call, files, policy, scim};
 use crate::edge::Edge;
 use crate::sign_in::{self, oidc};
 use crate::websocket;
@@ -18,6 +18,7 @@ pub(super) fn table(edge: Arc<Edge>) -> Router {
     Router::new()
         .route(websocket::PATH, any(websocket::connect))
         .route(call::PATH, post(call::answer).fallback(answer::only_post))
+        .route(archive::PATH, post(archive::answer).fallback(answer::only_post))
         .route(scim::PATH, any(scim::answer))
         .route("/v1/sign-in", get(sign_in::options))
         .route("/v1/sign-in/demo", post(sign_in::demo))

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -16,6 +16,7 @@ function verify(archive: string, name: string): void {
     run('python3', '-m', 'zipfile', '-e', archive, folder);
     run(program, 'audit', 'verify', join(folder, name));
     run('python3', '-B', '../tests/reader/export.py', join(folder, name));
+    assert.ok(existsSync(join(folder, name, 'html/index.html')) && existsSync(join(folder, name, 'rsmf')));
   } finally {
     rmSync(folder, { recursive: true });
   }
@@ -72,6 +73,7 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     const changed = erin.locator('.message', { hasText: '12,400' });
     await changed.getByRole('button', { name: 'Show all its versions' }).click();
     await changed.getByText('It costs 11,900').waitFor();
+    assert.match(await changed.locator('header time').innerText(), / GMT\+[12]$/);
     const deleted = erin.locator('.message', { hasText: 'Deleted' });
     await deleted.getByRole('button', { name: 'Show all its versions' }).click();
     await deleted.getByText('Not in writing, please').waitFor();
@@ -81,7 +83,15 @@ export function record(world: () => { cluster: Cluster; people: People }): void 
     await erin.getByRole('link', { name: 'Collections' }).click();
     await erin.getByRole('link', { name: 'For the court' }).click();
     await erin.getByText('Carol knew').waitFor();
-    await erin.getByText(`hansard audit export --collection 'For the court' --folder ./for-the-court`).waitFor();
+    await erin.getByTitle(room).getByText('offers').waitFor();
+    await erin.getByRole('button', { name: 'Who could read it' }).click();
+    await erin
+      .getByRole('list', { name: 'Who could read it' })
+      .getByText(await cluster.person('bob'))
+      .waitFor();
+    await erin.getByRole('checkbox', { name: /^RSMF/ }).check();
+    await erin.getByLabel('Production numbers begin with').fill('ACME');
+    await erin.getByText(`'For the court' --folder ./export --format html,rsmf --files --numbers ACME`).waitFor();
     const saved = erin.waitForEvent('download');
     await erin.getByRole('button', { name: 'Export', exact: true }).click();
     verify(await (await saved).path(), 'for-the-court');

@@ -58,6 +58,9 @@ export function reviews(world: () => { cluster: Cluster; people: People }): void
     await reviewer.getByRole('button', { name: 'Let it through' }).click();
     await hears(writer, 'Project Falcon begins');
     await writer.getByText('Compliance looks at it first').waitFor({ state: 'detached' });
+    await reviewer.getByRole('link', { name: 'Talks', exact: true }).click();
+    await reviewer.getByRole('link', { name: 'deals' }).click();
+    await reviewer.getByText(/^Written on .* held for review, and let through by vera/).waitFor();
     await Promise.all([writer, reviewer].map(page => page.context().close()));
   });
 }

@@ -5,7 +5,7 @@ use toml::Table;
 use crate::{finding::Finding, tree::Tree};
 
 /// Each crate's folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
-const FLOORS: [(&str, &[&str]); 23] = [
+const FLOORS: [(&str, &[&str]); 24] = [
     ("domain", &[]),
     ("failpoint", &[]),
     ("runtime", &[]),
@@ -14,13 +14,14 @@ const FLOORS: [(&str, &[&str]); 23] = [
     ("storage", &["domain", "failpoint"]),
     ("policy", &["dlp", "domain"]),
     ("evidence", &["domain"]),
+    ("export", &["domain", "evidence", "proto"]),
     ("ldap", &[]),
     ("objects", &[]),
     ("antivirus", &[]),
     ("dlp", &[]),
     ("files", &["objects"]),
     ("node", &["domain", "evidence", "failpoint", "policy", "proto", "runtime", "storage"]),
-    ("router", &["domain", "failpoint", "files", "ldap", "policy", "proto", "runtime", "web"]),
+    ("router", &["domain", "export", "failpoint", "files", "ldap", "policy", "proto", "runtime", "web"]),
     ("client", &["domain", "evidence", "proto"]),
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),
@@ -35,6 +36,7 @@ const FLOORS: [(&str, &[&str]); 23] = [
             "digest",
             "domain",
             "evidence",
+            "export",
             "failpoint",
             "files",
             "loadtest",

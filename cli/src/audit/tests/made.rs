@@ -17,11 +17,11 @@ use hansard_domain::{
     RequestId, Role, RoomId, Salt, Sealed, ShardId, Visibility,
 };
 use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Subtree, gaps, range_hash};
+use hansard_export::formats::{self, Format};
+use hansard_export::people::Directory;
+use hansard_export::{Manifest, attached, file_of, line, proofs};
 
 use super::{CLUSTER, ROOM, SHARD, entry, key, records, signer};
-use crate::export::formats::{self, Format};
-use crate::export::people::Directory;
-use crate::export::{Manifest, attached, file_of, line, proofs};
 
 pub(super) const ANN: PersonId = PersonId::from_bytes([3; 16]);
 const BOB: PersonId = PersonId::from_bytes([4; 16]);
@@ -225,7 +225,7 @@ pub(super) fn finish(folder: &Path, chosen: Manifest, ends: &BTreeMap<ShardId, u
             directory.take(action, entry.header.time_us);
         }
     }
-    let mut named = crate::export::people::named_in(folder, ends.keys().copied()).unwrap();
+    let mut named = hansard_export::people::named_in(folder, ends.keys().copied()).unwrap();
     named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
     let people = directory.people(Some(&named));
     people.write(folder).unwrap();

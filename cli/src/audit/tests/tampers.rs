@@ -4,10 +4,11 @@
 use std::path::PathBuf;
 use std::process::Command;
 
+use hansard_export::RELEASE;
+
 use super::made::{self, ALL, ANN, EARLIER, OTHER_ROOM, noted_after};
 use super::*;
 use crate::audit::watch::Newest;
-use crate::export::RELEASE;
 
 const PRICE: &str = "I can offer 1.42";
 /// Those that the nodes have: two of three sign.
@@ -112,6 +113,16 @@ const TAMPERS: &[Tamper] = &[
     (
         "members are changed",
         &|at| change(at.join("manifest.json"), |text| text.replacen("\"owner\"", "\"guest\"", 1)),
+        "manifest.json",
+    ),
+    ("an edit is dropped", &|at| line_of(at, "\"kind\":\"edit\"", |_| String::new()), "was to come"),
+    (
+        "a room's last seq is changed",
+        &|at| {
+            let mut manifest = Manifest::read(at).unwrap();
+            manifest.last_seqs.values_mut().for_each(|seq| *seq -= 1);
+            fs::write(at.join("manifest.json"), serde_json::to_vec(&manifest).unwrap()).unwrap();
+        },
         "manifest.json",
     ),
     (
@@ -337,6 +348,16 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
         .unwrap();
     let knowing = known::read(std::slice::from_ref(&keys)).unwrap();
     assert_eq!((wrong(&known, &knowing), checked(&known, &knowing).strangers.len()), (String::new(), 0));
+
+    // To whoever knows other keys as the cluster's, all of it was written anew, and signed by strangers.
+    let others = folders.path().join("other-keys");
+    let other =
+        |node: u8| hansard_evidence::Signer::new(hansard_evidence::node_name(CLUSTER, node.into()), &[node + 100; 32]);
+    fs::write(&others, (1..=3).map(|node| format!("{}\n", other(node).verifier())).collect::<String>()).unwrap();
+    let found = wrong(&equal, &known::read(std::slice::from_ref(&others)).unwrap());
+    assert!(!found.is_empty(), "a history that is sound in itself passes as the cluster's");
+    let both = [known.clone(), equal.clone()];
+    assert_eq!((reads(&both, &[keys]), reads(&both, &[others])), (vec![true; 2], vec![false; 2]));
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use clap::{Args, Subcommand};
 use hansard_client::v1::Look;
+use hansard_export::production;
 use prost_types::Timestamp;
 
 use super::forget::ForgetArgs;
@@ -13,8 +14,7 @@ use super::quarantine::{QuarantineArgs, ReleaseArgs};
 use super::queue::Queue;
 use super::retention::Retention;
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::export::formats::Format;
-use crate::export::production;
+use crate::export::format::FormatName;
 use crate::token::duration;
 
 /// What to do with the record. A PERSON is an id, a user name, or the subject of the person's tokens; rooms are given by id. Times are
@@ -356,7 +356,7 @@ pub(crate) struct ExportArgs {
     pub(crate) folder: PathBuf,
     /// Formats to write besides the lines, separated by commas, each into a folder of its own.
     #[arg(long, value_enum, value_delimiter = ',', default_value = "jsonl")]
-    pub(crate) format: Vec<Format>,
+    pub(crate) format: Vec<FormatName>,
     /// Write the files of messages, too. E-mails and RSMF hold them.
     #[arg(long)]
     pub(crate) files: bool,

@@ -8,13 +8,13 @@ use clap::Args;
 use data_encoding::HEXLOWER;
 use hansard_client::v1::{EraseMessagesRequest, EraseMessagesResponse};
 use hansard_client::{Client, RequestId};
+use hansard_export::Manifest;
 use serde_json::json;
 
 use super::show::seqs;
 use crate::client::render;
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
 use crate::exit::{Exit, Failure};
-use crate::export::Manifest;
 use crate::print;
 
 /// `audit forget FOLDER`

@@ -5,7 +5,6 @@ mod collect;
 mod export;
 mod forget;
 mod moment;
-mod produced;
 mod quarantine;
 mod queue;
 mod report;

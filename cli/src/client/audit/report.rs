@@ -6,6 +6,7 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::Client;
 use hansard_client::v1::{ReviewDecision, ReviewItem, ReviewReason};
+use hansard_export::line;
 use prost_types::Timestamp;
 use serde_json::{Value, json};
 
@@ -15,7 +16,6 @@ use super::queue::{all, why};
 use crate::client::names::Names;
 use crate::client::render;
 use crate::connect::{ConnectArgs, Output};
-use crate::export::line;
 use crate::print;
 use crate::token::duration;
 

@@ -187,7 +187,11 @@ impl<'a> Show<'a> {
             let (sender, person) = (names.show(&event.sender), names.show(&event.person));
             let line = render::event_at(event, render::zoned_time, sender, person);
             let hidden = entry.state() == ContentState::Redacted && !event.text.is_empty();
-            print::line(&format!("{line}{}", if hidden { " (redacted)" } else { "" }))?;
+            let released = match event.released_by.as_str() {
+                "" => String::new(),
+                reviewer => format!(" (released by {})", render::printable(names.show(reviewer))),
+            };
+            print::line(&format!("{line}{released}{}", if hidden { " (redacted)" } else { "" }))?;
         }
         Ok(())
     }
@@ -245,6 +249,7 @@ impl<'a> Show<'a> {
             let kind = match deed.kind.as_str() {
                 "erased" => "erasure",
                 "auditor_read" if deed.what.ends_with(" of the review queue") => "reviewed",
+                "auditor_read" if deed.what.starts_with("export of ") => "export",
                 kind => kind,
             };
             let kind = kind.to_owned();
@@ -360,7 +365,7 @@ fn words(extent: &Extent, names: &Names) -> String {
     say("people", extent.people.iter().map(|id| names.show(id).to_owned()).collect());
     say("groups", extent.groups.clone());
     say("rooms", extent.rooms.clone());
-    say("words", extent.words.clone());
+    say("any of the words", extent.words.clone());
     say("from", extent.from.iter().map(|at| time(Some(at))).collect());
     say("until", extent.until.iter().map(|at| time(Some(at))).collect());
     parts.join("; ")

@@ -3,7 +3,9 @@ import { FolderOpen } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { CollectedMessageJson, CollectionJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { dateOf, shortOf } from '../../model/time.ts';
+import { saidWith } from '../../model/files.ts';
+import { dateOf } from '../../model/time.ts';
+import { Files } from '../files/lazy.ts';
 import { tell } from '../room/actions.ts';
 import { asked } from '../route.ts';
 import { personOf, request } from '../session.ts';
@@ -16,11 +18,13 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { NoteFields, readCollections, tagsOf } from './collect.tsx';
-import { RoomName } from './extent.tsx';
 import { HandOver } from './hand-over.tsx';
 import { Head } from './head.tsx';
 import { ForLook } from './look.tsx';
 import { meet, readAll } from './pages.ts';
+import { Readers, Released } from './readers.tsx';
+import { TalkName } from './talks.tsx';
+import { zonedMoment } from './zoned.ts';
 
 export function Collections(): VNode {
   const name = asked().get('name') ?? '';
@@ -147,7 +151,8 @@ function One({
   collection,
   onDone,
 }: OneProps): VNode {
-  const { state, event: { sender = '', text = '', time = '' } = {} } = entry ?? {};
+  const { state, event = {} } = entry ?? {};
+  const { sender = '', text = '', time = '', files } = event;
   const change = (more: object): Promise<unknown> =>
     request('AuditService/CollectMessages', { look, collection, messages: [place], ...more });
   return (
@@ -159,16 +164,19 @@ function One({
             <strong>
               <PersonName id={sender} />
             </strong>
-            <time dateTime={time}>{shortOf(Date.parse(time))}</time>
+            <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
           </a>
           <small>
-            <RoomName id={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
+            <TalkName look={look} room={place.room ?? ''} /> · {t('entry-number', { seq: place.seq ?? '' })}
             {state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}
             {state === 'CONTENT_STATE_EDITED' && <span class="tag">{t('was-edited')}</span>}
           </small>
           <div class="text">
-            <Text text={text} />
+            <Text text={saidWith(text, files)} />
+            {files && <Files event={event} look={look} />}
           </div>
+          <Released event={event} />
+          <Readers look={look} room={place.room ?? ''} event={event} />
         </>
       ) : (
         <p class="deleted">{t('collected-gone')}</p>

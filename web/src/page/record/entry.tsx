@@ -3,7 +3,6 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListVersionsResponseJson, LookJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { saidWith } from '../../model/files.ts';
-import { momentOf, secondOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { Files } from '../files/lazy.ts';
 import { tell } from '../room/actions.ts';
@@ -14,6 +13,8 @@ import { nameOf } from '../ui/name.ts';
 import { Text } from '../ui/text.tsx';
 import { t } from '../words.ts';
 import { Collect } from './collect.tsx';
+import { Readers, Released } from './readers.tsx';
+import { zonedMoment, zonedTime } from './zoned.ts';
 
 interface Props {
   entry: TalkEntryJson;
@@ -30,7 +31,7 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
   const [isOpen, setOpen] = useState(false);
   const { kind = '', seq = '', sender = '', text = '', time = '', targetSeq = '', files } = event;
   if (ABOUT.has(kind)) return <About event={event} />;
-  if (kind === 'file_judged') return <Judged event={event} />;
+  if (kind === 'file_judged' || kind === 'file_released') return <Judged event={event} />;
   if (kind !== 'message' && kind !== 'edit') {
     const entry = { seq: Number(seq), time: Date.parse(time), event, text, edited: 0, redacted: false, reactions: [] };
     return <SystemLine entry={entry} isActive={false} goesOn />;
@@ -45,8 +46,8 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           <strong>
             <PersonName id={sender} />
           </strong>
-          <time dateTime={time} title={momentOf(Date.parse(time))}>
-            {secondOf(Date.parse(time))}
+          <time dateTime={time} title={zonedMoment(Date.parse(time))}>
+            {zonedTime(Date.parse(time))}
           </time>
           <span class="seq">{t('entry-number', { seq })}</span>
           {kind === 'edit' && <span class="tag">{t('edit-of', { seq: targetSeq })}</span>}
@@ -57,13 +58,15 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
           {text ? <Text text={saidWith(text, files)} /> : <p class="deleted">{t('deleted')}</p>}
           {files && <Files event={event} look={look} />}
         </div>
-        <div class="beside">
+        <Released event={event} />
+        <div class="beside deeds">
           {isChanged && kind === 'message' && (
             <button type="button" class="link" aria-expanded={isOpen} onClick={() => setOpen(!isOpen)}>
               {t(isOpen ? 'hide-versions' : 'show-versions')}
             </button>
           )}
           {text && <Collect look={look} places={[{ room, seq }]} title={t('collect-one')} isLink />}
+          <Readers look={look} room={room} event={event} />
         </div>
         {isOpen && <Versions look={look} room={room} seq={seq} />}
       </div>
@@ -71,17 +74,19 @@ export function EntryLine({ entry: { event = {}, state }, look, room, isSought }
   );
 }
 
-/** Nobody in the room was told of it. */
+/** What a scanner or a records officer said of a file. */
 function Judged({
-  event: { targetSeq = '', fileVerdict: { state, found = '' } = {}, time = '' },
+  event: { kind, sender = '', targetSeq = '', fileVerdict: { state, found = '' } = {}, time = '' },
 }: {
   event: EventJson;
 }): VNode {
   return (
     <p class="system">
-      {t('file-judged', { state: state ?? '', seq: targetSeq })}
+      {kind === 'file_released'
+        ? t('file-opened-by', { who: nameOf(personOf(sender).value), seq: targetSeq })
+        : t('file-judged', { state: state ?? '', seq: targetSeq })}
       {found && ` · ${found}`}
-      <time dateTime={time}>{secondOf(Date.parse(time))}</time>
+      <time dateTime={time}>{zonedTime(Date.parse(time))}</time>
     </p>
   );
 }
@@ -93,7 +98,7 @@ function About({ event }: { event: EventJson }): VNode {
     <p class="system">
       {t('talk-about', { kind, who, seq: targetSeq, reaction })}
       {reason && ` · ${t('because', { reason })}`}
-      <time dateTime={time}>{secondOf(Date.parse(time))}</time>
+      <time dateTime={time}>{zonedTime(Date.parse(time))}</time>
     </p>
   );
 }
@@ -116,7 +121,7 @@ function Versions({ look, room, seq }: { look: LookJson; room: string; seq: stri
           <li key={seq}>
             <h3>
               {t('version-kind', { kind, who: nameOf(personOf(sender).value) })}
-              <time dateTime={time}>{momentOf(Date.parse(time))}</time>
+              <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </h3>
             {text && (
               <div class="text">

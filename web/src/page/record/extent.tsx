@@ -5,7 +5,6 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ExtentJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
 import { matches } from '../../model/find.ts';
-import { dateOf } from '../../model/time.ts';
 import { publicRooms } from '../directory.ts';
 import { groupName, readGroups } from '../groups.ts';
 import { titleOf } from '../room/title.tsx';
@@ -16,6 +15,7 @@ import { nameOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { Popup } from '../ui/popup.tsx';
 import { t } from '../words.ts';
+import { zonedMoment } from './zoned.ts';
 
 const MOST = 8;
 const ROOM_ID = /[0-9a-f]{32}/;
@@ -58,8 +58,8 @@ export function ExtentText({ extent }: { extent: ExtentJson | undefined }): VNod
     people.length > 0 && t('extent-people', { names: list(people.map(id => nameOf(personOf(id).value))) }),
     groups.length > 0 && t('extent-people', { names: list(groups.map(groupName)) }),
     rooms.length > 0 && t('extent-rooms', { names: list(rooms.map(roomName)) }),
-    from && t('extent-from', { day: dateOf(Date.parse(from)) }),
-    until && t('extent-until', { day: dateOf(Date.parse(until)) }),
+    from && t('extent-from', { day: zonedMoment(Date.parse(from)) }),
+    until && t('extent-until', { day: zonedMoment(Date.parse(until)) }),
     words.length > 0 &&
       t('extent-words', {
         words: list(

@@ -4,7 +4,6 @@ import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LookJson, MessagePlaceJson, RecordHitJson, ScopedRoomJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { plainText } from '../../model/text.ts';
-import { shortOf } from '../../model/time.ts';
 import { personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -15,6 +14,7 @@ import { t } from '../words.ts';
 import { Collect, MOST_AT_ONCE } from './collect.tsx';
 import { endFinding, type Finding, find, finding, findMore } from './finding.ts';
 import { nameOfTalk } from './talk-name.ts';
+import { zonedMoment } from './zoned.ts';
 
 /** Without words there is no excerpt, but for the beginning. */
 const LONGEST = 240;
@@ -105,7 +105,7 @@ export function Findings({ look, found: { hits, state, next, until }, talks }: F
           <span class="quiet">
             {state === 'looking'
               ? t('looking-for')
-              : `${t('record-hits', { hits: hits.length, more: next ? 'yes' : 'no' })} ${until ? t('searched-until', { time: shortOf(until) }) : ''}`}
+              : `${t('record-hits', { hits: hits.length, more: next ? 'yes' : 'no' })} ${until ? t('searched-until', { time: zonedMoment(until) }) : ''}`}
           </span>
         )}
         <button type="button" class="link" onClick={endFinding}>
@@ -161,7 +161,7 @@ function Hit({ hit: { entry, excerpt = [] }, talk, isPicked, pick }: HitProps): 
               <PersonName id={sender} />
             </strong>
             <span>
-              {talk} · <time dateTime={time}>{shortOf(Date.parse(time))}</time>
+              {talk} · <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
             </span>
             {kind === 'edit' && <span class="tag">{t('edit')}</span>}
             {entry?.state === 'CONTENT_STATE_REDACTED' && <span class="tag gone">{t('redacted')}</span>}

@@ -1,63 +1,172 @@
-// A collection leaves the company: with what proves it, for whoever has no access here.
+// A collection leaves the company: with what proves it, for whoever has no access here. A router writes the archive, by the code that the
+// command has; the page saves it.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { LookJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { exportCollection, folderOf } from '../../model/export.ts';
-import { zip } from '../../model/zip.ts';
+import { faultOf, Refused } from '../../session/fault.ts';
 import { save } from '../files/opened.ts';
 import { messageOf } from '../room/open-room.ts';
-import { call } from '../session.ts';
+import { accessToken } from '../session.ts';
 import { t } from '../words.ts';
 
+const FORMATS = ['html', 'eml', 'rsmf'];
+
+/** As routers take it. */
+interface Options {
+  formats: string[];
+  files: boolean;
+  withoutNotes: boolean;
+  numbers: string;
+  firstNumber: number;
+}
+
+/** What a router says of the archive that it has written. */
+interface Saved {
+  folder: string;
+  filesLeftOut: number;
+  /** Where passages that are kept back stand as well. */
+  shownElsewhere: string;
+}
+
+const FIRST: Options = { formats: ['html'], files: true, withoutNotes: false, numbers: '', firstNumber: 1 };
+
 /** As one word of a shell. */
-const quoted = (text: string): string => (/^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+const quoted = (text: string): string => (/^[\w.,/-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`);
+
+function optionsOf(form: FormData): Options {
+  return {
+    formats: form.getAll('format').map(String),
+    files: form.has('files'),
+    withoutNotes: !form.has('notes'),
+    numbers: String(form.get('numbers')).trim(),
+    firstNumber: Number(form.get('first')) || 1,
+  };
+}
+
+/** The command that writes the same. */
+function commandOf(look: LookJson, collection: string, options: Options, table: string): string {
+  const { formats, files, withoutNotes, numbers, firstNumber } = options;
+  const all = {
+    collection,
+    folder: './export',
+    format: formats.join(),
+    files,
+    'without-notes': withoutNotes,
+    numbers,
+    'first-number': numbers && firstNumber > 1 && String(firstNumber),
+    blacken: table,
+    case: look.case,
+    reason: look.reason,
+  };
+  const said = Object.entries(all).flatMap(([name, value]) =>
+    value ? [value === true ? `--${name}` : `--${name} ${quoted(value)}`] : [],
+  );
+  return `hansard audit export ${said.join(' ')}`;
+}
+
+async function saveArchive(wanted: object): Promise<Saved> {
+  const headers = { authorization: `Bearer ${await accessToken()}`, 'content-type': 'application/json' };
+  const answer = await fetch('/v1/collections/archive', { method: 'POST', headers, body: JSON.stringify(wanted) });
+  if (!answer.ok) {
+    const fault = faultOf(await answer.json().catch(() => undefined));
+    // The page's own words for such reasons are about files that somebody sends.
+    throw new Refused({ ...fault, reason: '', message: fault.message || answer.statusText });
+  }
+  const said = (name: string): string => decodeURIComponent(answer.headers.get(`hansard-${name}`) ?? '');
+  const folder = said('folder');
+  save(await answer.blob(), `${folder}.zip`);
+  return { folder, filesLeftOut: Number(said('files-left-out')), shownElsewhere: said('shown-elsewhere') };
+}
 
 export function HandOver({ look, name }: { look: LookJson; name: string }): VNode {
-  const [done, setDone] = useState<number>();
+  const [options, setOptions] = useState(FIRST);
+  const [table, setTable] = useState<File>();
+  const [isBusy, setBusy] = useState(false);
+  const [saved, setSaved] = useState<Saved>();
   const [fault, setFault] = useState('');
-  const folder = folderOf(name);
-  const options = { collection: name, folder: `./${folder}`, case: look.case, reason: look.reason };
-  const said = Object.entries(options).map(([option, value = '']) => `--${option} ${quoted(value)}`);
-  const start = async (): Promise<void> => {
+  const start = async (event: SubmitEvent): Promise<void> => {
+    event.preventDefault();
     setFault('');
-    setDone(0);
+    setSaved(undefined);
+    setBusy(true);
     try {
-      const files = await exportCollection(call, look, name, setDone);
-      save(zip(new Map([...files].map(([file, bytes]) => [`${folder}/${file}`, bytes]))), `${folder}.zip`);
+      setSaved(await saveArchive({ ...look, collection: name, ...options, blacken: await table?.text() }));
     } catch (error) {
       setFault(messageOf(error));
     }
-    setDone(undefined);
+    setBusy(false);
   };
   return (
-    <section>
+    <section class="hand-over">
       <h2>{t('hand-over')}</h2>
-      {/* Without https a browser has no cryptography. */}
-      {isSecureContext && (
-        <>
-          <p class="quiet">
-            {t('hand-over-text')} <code>hansard audit verify {folder}</code>
-          </p>
-          {done === undefined ? (
-            <button type="button" class="button primary" onClick={() => void start()}>
-              {t('export')}
-            </button>
-          ) : (
-            <label>
-              <progress /> {t('exporting', { done })}
+      <p class="quiet">{t('hand-over-text')}</p>
+      <form
+        class="fields"
+        onInput={event => setOptions(optionsOf(new FormData(event.currentTarget)))}
+        onSubmit={event => void start(event)}
+      >
+        <fieldset>
+          <legend>{t('hand-over-as')}</legend>
+          {FORMATS.map(format => (
+            <label key={format} class="choice-line">
+              <input type="checkbox" name="format" value={format} defaultChecked={FIRST.formats.includes(format)} />
+              {t('hand-over-format', { format })}
             </label>
-          )}
-          {fault && (
-            <p class="fault" role="alert">
-              {fault}
-            </p>
-          )}
-        </>
+          ))}
+        </fieldset>
+        <fieldset>
+          <legend>{t('hand-over-with')}</legend>
+          <label class="choice-line">
+            <input type="checkbox" name="files" defaultChecked />
+            {t('hand-over-files')}
+          </label>
+          <label class="choice-line">
+            <input type="checkbox" name="notes" defaultChecked />
+            {t('hand-over-notes')}
+          </label>
+        </fieldset>
+        <label>
+          {t('hand-over-numbers')}
+          <input name="numbers" maxlength={40} pattern="[\w.\-]*" placeholder="ACME" autocomplete="off" />
+        </label>
+        <label>
+          {t('hand-over-first')}
+          <input name="first" type="number" min={1} max={999_999_999} defaultValue="1" disabled={!options.numbers} />
+        </label>
+        <label class="whole">
+          {t('hand-over-blacken')}
+          <input type="file" accept=".csv,text/csv" onChange={event => setTable(event.currentTarget.files?.[0])} />
+          <small>{t('hand-over-blacken-text')}</small>
+        </label>
+        <div class="beside whole">
+          <button type="submit" class="button primary" disabled={isBusy}>
+            {t('export')}
+          </button>
+          {isBusy && <progress aria-label={t('exporting')} />}
+        </div>
+      </form>
+      {fault && (
+        <p class="fault" role="alert">
+          {fault}
+        </p>
       )}
+      <div role="status">{saved && <Done saved={saved} />}</div>
       <p class="quiet">{t('hand-over-command')}</p>
       <pre class="command" tabIndex={0}>
-        <code>hansard audit export {said.join(' ')}</code>
+        <code>{commandOf(look, name, options, table?.name ?? '')}</code>
       </pre>
     </section>
+  );
+}
+
+function Done({ saved: { folder, filesLeftOut, shownElsewhere } }: { saved: Saved }): VNode {
+  return (
+    <>
+      <p>
+        {t('hand-over-done')} <code>hansard audit verify {folder}</code>
+      </p>
+      {filesLeftOut > 0 && <p>{t('hand-over-left-out', { files: filesLeftOut })}</p>}
+      {shownElsewhere && <p class="fault">{`${t('hand-over-elsewhere')}\n  ${shownElsewhere}`}</p>}
+    </>
   );
 }

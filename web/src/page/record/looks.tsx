@@ -2,19 +2,26 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListDeedsResponseJson, RecordDeedJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { momentOf, shortOf } from '../../model/time.ts';
+import { withNames, withoutRepeats } from '../../model/deeds.ts';
 import { tell } from '../room/actions.ts';
-import { call } from '../session.ts';
+import { call, personOf } from '../session.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { roomName, useRoomNames } from './extent.tsx';
 import { Head } from './head.tsx';
 import { meet } from './pages.ts';
+import { zonedMoment } from './zoned.ts';
 
 const PAGE = 100;
 /** A page may have none, though more follow. */
 const MOST_PAGES = 10;
+
+function nameOfPerson(id: string): string | undefined {
+  const person = personOf(id).value;
+  return person && nameOf(person);
+}
 
 export function Looks(): VNode {
   const [deeds, setDeeds] = useState<RecordDeedJson[]>();
@@ -52,29 +59,29 @@ export function Looks(): VNode {
         />
       </Head>
       <ul class="lines">
-        {deeds.map(({ index, time = '', kind = '', person = '', case: number, reason, room, what }) => (
-          <li key={index}>
-            <Avatar id={person} />
-            <div>
-              <strong>
-                <PersonName id={person} />
-              </strong>{' '}
-              {t('deed', { kind })}
-              <small>
-                {[number, reason, what].filter(Boolean).join(' · ')}
-                {room && (
-                  <span title={room}>
-                    {' · '}
-                    {roomName(room)}
-                  </span>
-                )}
-              </small>
-            </div>
-            <time dateTime={time} title={momentOf(Date.parse(time))}>
-              {shortOf(Date.parse(time))}
-            </time>
-          </li>
-        ))}
+        {withoutRepeats(deeds).map(
+          ({ index, time = '', kind = '', person = '', case: number, reason, room, what = '' }) => (
+            <li key={index}>
+              <Avatar id={person} />
+              <div>
+                <strong>
+                  <PersonName id={person} />
+                </strong>{' '}
+                {t('deed', { kind: what.startsWith('export of ') ? 'export' : kind })}
+                <small>
+                  {[number, reason, withNames(what, nameOfPerson)].filter(Boolean).join(' · ')}
+                  {room && (
+                    <span title={room}>
+                      {' · '}
+                      {roomName(room)}
+                    </span>
+                  )}
+                </small>
+              </div>
+              <time dateTime={time}>{zonedMoment(Date.parse(time))}</time>
+            </li>
+          ),
+        )}
       </ul>
       {!deeds.length && <Empty title={t('nothing-found')} />}
       {next && (

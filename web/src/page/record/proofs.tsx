@@ -4,13 +4,14 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { GetCheckpointsResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import { type Checked, check, type History, known, silent } from '../../model/proof.ts';
-import { dateOf, numberOf, secondOf, shortOf } from '../../model/time.ts';
+import { dateOf, numberOf } from '../../model/time.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Head } from './head.tsx';
+import { zonedMoment, zonedTime } from './zoned.ts';
 
 /** It stays when somebody signs out: it has hashes alone, and the longer it is kept the more it proves. */
 const KEPT = 'hansard.checkpoints';
@@ -121,7 +122,7 @@ function Verdict({ found: { parts, at }, anew }: { found: Found; anew: () => voi
           </ul>
         ) : (
           <p>
-            {t('proof-entries', { entries, time: secondOf(at) })}{' '}
+            {t('proof-entries', { entries, time: zonedTime(at) })}{' '}
             {since < at ? t('proof-since', { day: dateOf(since) }) : t('proof-first')}
           </p>
         )}
@@ -162,7 +163,7 @@ function Parts({ parts }: { parts: Part[] }): VNode {
               <th scope="row">{nameOfPart(part, parts)}</th>
               <td class="right">{numberOf(part.entries)}</td>
               <td>{t('proof-signers', { signed: part.signed, voters: part.voters })}</td>
-              <td>{part.made > 0 && shortOf(part.made)}</td>
+              <td>{part.made > 0 && zonedMoment(part.made)}</td>
             </tr>
           ))}
         </tbody>

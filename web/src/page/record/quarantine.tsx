@@ -4,7 +4,6 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
 import { sizeOf } from '../../model/size.ts';
-import { shortOf } from '../../model/time.ts';
 import { tell } from '../room/actions.ts';
 import { personOf, request } from '../session.ts';
 import { FormDialog } from '../ui/form-dialog.tsx';
@@ -15,6 +14,7 @@ import { t } from '../words.ts';
 import { RoomName } from './extent.tsx';
 import { Head } from './head.tsx';
 import { meet, readAll } from './pages.ts';
+import { zonedMoment } from './zoned.ts';
 
 export function Quarantine(): VNode {
   const [files, setFiles] = useState<QuarantinedFileJson[]>();
@@ -51,7 +51,7 @@ function Line({ one, onDone }: { one: QuarantinedFileJson; onDone: () => void })
         <strong>{what.name}</strong>
         <span class={isInfected ? 'tag gone' : 'tag'}>{t('quarantine-state', { state: verdict.state ?? '' })}</span>
         <small>
-          {nameOf(personOf(sender).value)} · <RoomName id={room} /> · {shortOf(Date.parse(sent))} ·{' '}
+          {nameOf(personOf(sender).value)} · <RoomName id={room} /> · {zonedMoment(Date.parse(sent))} ·{' '}
           {sizeOf(Number(what.bytes ?? 0))}
         </small>
         <small>{[verdict.found, verdict.scanner].filter(Boolean).join(' · ')}</small>

@@ -7,7 +7,6 @@ import type {
   ReviewDecisionJson,
   ReviewItemJson,
 } from '../../gen/hansard/v1/audit_pb.ts';
-import { shortOf } from '../../model/time.ts';
 import { tell } from '../room/actions.ts';
 import { messageOf } from '../room/open-room.ts';
 import { call, personOf, request } from '../session.ts';
@@ -19,6 +18,7 @@ import { t } from '../words.ts';
 import { RoomName } from './extent.tsx';
 import { ForLook } from './look.tsx';
 import { meet } from './pages.ts';
+import { zonedMoment } from './zoned.ts';
 
 const PAGE = 50;
 /** A page may have none, though more follow. */
@@ -63,7 +63,7 @@ function Queue({ look, isDecided }: { look: LookJson; isDecided: boolean }): VNo
       found.push(...(answer.items ?? []));
       pageToken = answer.nextPageToken ?? '';
     }
-    meet(found.flatMap(({ writer, decidedBy }) => [writer, decidedBy]));
+    meet(found.flatMap(({ writer, peer, decidedBy }) => [writer, peer, decidedBy]));
     // What nobody sees yet is more urgent than what has passed.
     if (!isDecided) found.sort((a, b) => Number(b.reason === HELD) - Number(a.reason === HELD));
     setItems(before => (from ? [...(before ?? []), ...found] : found));
@@ -100,6 +100,9 @@ function Item({ item, look, onDone }: { item: ReviewItemJson; look: LookJson; on
     text = '',
     topic,
     seq = '0',
+    roomName,
+    peer,
+    files = [],
   } = item;
   return (
     <li class={reason === HELD ? 'held' : undefined}>
@@ -110,7 +113,8 @@ function Item({ item, look, onDone }: { item: ReviewItemJson; look: LookJson; on
             <PersonName id={writer} />
           </strong>
           <small>
-            <RoomName id={room} /> · <time dateTime={written}>{shortOf(Date.parse(written))}</time>
+            {peer ? t('review-to', { who: nameOf(personOf(peer).value) }) : roomName || <RoomName id={room} />} ·{' '}
+            <time dateTime={written}>{zonedMoment(Date.parse(written))}</time>
             {kind !== 'message' && ` · ${t('review-kind', { kind, seq: item.targetSeq ?? '' })}`}
           </small>
         </div>
@@ -123,6 +127,7 @@ function Item({ item, look, onDone }: { item: ReviewItemJson; look: LookJson; on
           <p class="deleted">{t('review-gone')}</p>
         )}
       </div>
+      {files.length > 0 && <small>{t('review-files', { names: files.map(({ name }) => name).join(', ') })}</small>}
       <small>
         {rules.length > 0 && t('review-rules', { rules: rules.join(', ') })}{' '}
         {seq !== '0' && <a href={`/record/talks/${room}?near=${seq}`}>{t('show-talk')}</a>}
@@ -132,7 +137,7 @@ function Item({ item, look, onDone }: { item: ReviewItemJson; look: LookJson; on
           {t('review-decided', {
             decision: item.decision,
             who: nameOf(personOf(item.decidedBy ?? '').value),
-            time: shortOf(Date.parse(item.decided ?? '')),
+            time: zonedMoment(Date.parse(item.decided ?? '')),
           })}{' '}
           {item.note}
         </p>

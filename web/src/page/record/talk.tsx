@@ -3,7 +3,7 @@ import { ArrowLeft, Users, X } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { LookJson, ScopedRoomJson, TalkEntryJson } from '../../gen/hansard/v1/audit_pb.ts';
-import { dayNumber, dayOf, momentOf } from '../../model/time.ts';
+import { dayNumber, dayOf } from '../../model/time.ts';
 import type { GapJson } from '../../shared/news.ts';
 import { asked, go } from '../route.ts';
 import { Avatar, PersonName } from '../ui/avatar.tsx';
@@ -15,6 +15,7 @@ import { ForLook } from './look.tsx';
 import { type Reading, useTalk, type View } from './reading.ts';
 import { nameOfTalk } from './talk-name.ts';
 import { findTalk } from './talks.tsx';
+import { zonedMoment } from './zoned.ts';
 
 /** Whether there is room for who was there beside the talk. */
 const WIDE = '(min-width: 1000px)';
@@ -44,7 +45,7 @@ function Shown({ look, room }: { look: LookJson; room: string }): VNode {
         </a>
         <div class="title">
           <h1>{talk ? nameOfTalk(talk) : t('talk')}</h1>
-          <p>{view.at ? t('as-of', { time: momentOf(Date.parse(view.at)) }) : t('as-of-now')}</p>
+          <p>{view.at ? t('as-of', { time: zonedMoment(Date.parse(view.at)) }) : t('as-of-now')}</p>
         </div>
         <button
           type="button"

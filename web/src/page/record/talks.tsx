@@ -19,20 +19,33 @@ export function Talks(): VNode {
 }
 
 /** What was read for this look, so that a talk knows its name, and the way back asks for nothing. The next look is an entry of its own. */
-let known: { look?: LookJson; rooms: ScopedRoomJson[] } = { rooms: [] };
+let known: { look: LookJson; rooms: Promise<ScopedRoomJson[]> } | undefined;
 
 /** A talk's row in the list, read if it is not at hand. */
 export async function findTalk(look: LookJson, room: string): Promise<ScopedRoomJson | undefined> {
   return (await readTalks(look)).find(one => one.room === room);
 }
 
-async function readTalks(look: LookJson): Promise<ScopedRoomJson[]> {
-  if (known.look !== look) {
-    const rooms = await readAll<ScopedRoomJson>('ListScopedRooms', 'rooms', { look });
-    meet(rooms.flatMap(({ pair = [] }) => pair));
-    known = { look, rooms };
-  }
-  return known.rooms;
+function readTalks(look: LookJson): Promise<ScopedRoomJson[]> {
+  if (known?.look === look) return known.rooms;
+  const rooms = readAll<ScopedRoomJson>('ListScopedRooms', 'rooms', { look });
+  known = { look, rooms };
+  rooms.then(
+    found => meet(found.flatMap(({ pair = [] }) => pair)),
+    () => {
+      known = undefined;
+    },
+  );
+  return rooms;
+}
+
+/** What a talk is called, also one in which the auditor is no member. */
+export function TalkName({ look, room }: { look: LookJson; room: string }): VNode {
+  const [talk, setTalk] = useState<ScopedRoomJson>();
+  useEffect(() => {
+    findTalk(look, room).then(setTalk, () => undefined);
+  }, [look, room]);
+  return <span title={room}>{talk ? nameOfTalk(talk) : room.slice(0, 8)}</span>;
 }
 
 function List({ look }: { look: LookJson }): VNode {

@@ -79,6 +79,13 @@ entry-number = Nr. { $seq }
 edit-of = Neuer Text von Nr. { $seq }
 redacted = Gelöscht
 was-edited = Später bearbeitet
+was-held = Geschrieben am { $time }, zur Prüfung angehalten und von { $who } durchgelassen.
+readers = Wer es lesen konnte
+readers-were = { $people ->
+        [0] Niemand sonst konnte es lesen.
+       *[other] Lesen konnten es:
+    }
+file-opened-by = { $who } hat eine Datei von Nr. { $seq } freigegeben, die kein Scanner prüfen konnte
 show-versions = Alle Fassungen zeigen
 hide-versions = Fassungen verbergen
 version-kind = { $kind ->
@@ -162,7 +169,7 @@ keep-what = Welche Nachrichten
 keep-everything = Alle übrigen
 keep-one-room = Die eines Raums
 keep-one-group = Die von Mitgliedern einer Gruppe
-keep-room = In { $name }
+keep-room = Im Raum „{ $name }“
 keep-group = Von { $name }
 keep-nothing = Wählen Sie einen Raum oder eine Gruppe.
 keep-how-long = Tage
@@ -185,8 +192,10 @@ deed = { $kind ->
         [scope_asked] hat beantragt, dass jemand lesen darf
         [scope_ended] hat beendet, was jemand lesen darf
         [hold_placed] hat eine Sperre gesetzt
-        [retention_set] hat festgelegt, wie lange Nachrichten bleiben
-        [erased] hat Nachrichten endgültig gelöscht
+        [retention_set] hat festgelegt oder beantragt, wie lange Nachrichten bleiben
+        [least_set] hat festgelegt oder beantragt, wie lange Nachrichten mindestens bleiben
+        [erasure_asked] hat um ein zweites Ja zu einer Löschung gebeten
+        [erased] hat eine Löschung verlangt
         [notice_published] hat den Hinweis veröffentlicht
         [notice_accepted] hat den Hinweis angenommen
         [collection_saved] hat eine Sammlung angelegt oder beschrieben
@@ -275,17 +284,29 @@ collected-gone = Ihnen nicht freigegeben, oder gelöscht.
 change-note = Notiz ändern
 take-out = Herausnehmen
 hand-over = Übergeben
-hand-over-text = Sie erhalten ein Archiv mit allen Nachrichten und dem Beweis, dass nichts geändert wurde. Entpackt lässt es sich auf jedem Computer prüfen:
-hand-over-command = Im Terminal schreibt dieser Befehl dasselbe in einen Ordner:
-export = Exportieren
-exporting = { $done ->
-        [one] Bisher eine Nachricht
-       *[other] Bisher { $done } Nachrichten
+hand-over-text = Ein Archiv mit allem: jeder Fassung jeder Nachricht, wer sie lesen konnte, und dem Beweis, dass nichts geändert wurde.
+hand-over-as = Als
+hand-over-format = { $format ->
+        [html] Seiten zum Lesen und Drucken
+        [eml] E-Mails
+       *[rsmf] RSMF, für Relativity und andere
     }
-refused-export-not-whole = Nichts wurde exportiert, weil Ihre Freigaben nicht alle Nachrichten der Sammlung zeigen. Nehmen Sie heraus, was fehlt, oder bitten Sie die Aufsicht um eine Freigabe. Es fehlt zum Beispiel:
-refused-not-signed-yet = Die Server haben den neuesten Stand noch nicht unterschrieben. Versuchen Sie es in einer Minute noch einmal.
-refused-proof-not-whole = Die Server haben nicht alles geschickt, was den Export beweist. Versuchen Sie es noch einmal.
-refused-page-too-old = Diese Seite ist älter als die Aufzeichnungen. Laden Sie sie neu, und versuchen Sie es noch einmal.
+hand-over-with = Mit
+hand-over-files = Den Dateien der Nachrichten
+hand-over-notes = Notizen und Schlagwörtern
+hand-over-numbers = Laufende Nummern beginnen mit
+hand-over-first = Die erste Nummer
+hand-over-blacken = Was zurückgehalten wird
+hand-over-blacken-text = Eine Tabelle als CSV mit den Spalten room, seq, passage, file und ground. Notizen und Schlagwörter entfallen dann.
+hand-over-done = Es ist gespeichert. Entpackt lässt es sich auf jedem Computer prüfen:
+hand-over-left-out = { $files ->
+        [one] Eine Datei fehlt: Niemand darf sie öffnen, oder sie wird zurückgehalten.
+       *[other] { $files } Dateien fehlen: Niemand darf sie öffnen, oder sie werden zurückgehalten.
+    }
+hand-over-elsewhere = Was zurückgehalten wird, steht auch an anderer Stelle und ist dort zu lesen:
+hand-over-command = Im Terminal schreibt dieser Befehl dasselbe in einen Ordner, wie groß es auch ist:
+export = Exportieren
+exporting = Das Archiv wird geschrieben
 
 ## Prüfungen
 reviews-waiting = Wartet
@@ -304,6 +325,8 @@ review-kind = { $kind ->
         [reaction] Reaktion auf Nr. { $seq }
        *[other] { $kind }
     }
+review-to = an { $who }
+review-files = Mit Dateien: { $names }
 review-rules = Regel: { $rules }.
 review-gone = Der Text ist weg: er wurde gelöscht, oder seine Zeit war um.
 review-note = Warum, für die Aufzeichnungen
@@ -332,5 +355,5 @@ quarantine-state = { $state ->
        *[other] Nicht prüfbar
     }
 release-file = Öffnen …
-release-file-text = Alle, die die Nachricht sehen, können die Datei dann öffnen, obwohl kein Scanner hineingesehen hat. Sie sehen, dass Sie es waren, und warum.
+release-file-text = Alle, die die Nachricht sehen, können die Datei dann öffnen, obwohl kein Scanner hineingesehen hat. Aufgezeichnet wird, dass Sie es waren, und warum.
 release-why = Warum

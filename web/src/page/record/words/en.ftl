@@ -79,6 +79,13 @@ entry-number = No. { $seq }
 edit-of = New text of no. { $seq }
 redacted = Deleted
 was-edited = Edited later
+was-held = Written on { $time }, held for review, and let through by { $who }.
+readers = Who could read it
+readers-were = { $people ->
+        [0] Nobody else could read it.
+       *[other] It could be read by:
+    }
+file-opened-by = { $who } opened a file of no. { $seq } that no scanner could look into
 show-versions = Show all its versions
 hide-versions = Hide its versions
 version-kind = { $kind ->
@@ -162,7 +169,7 @@ keep-what = Which messages
 keep-everything = All others
 keep-one-room = Those of a room
 keep-one-group = Those that a group's members write
-keep-room = In { $name }
+keep-room = In the room “{ $name }”
 keep-group = By { $name }
 keep-nothing = Choose a room or a group.
 keep-how-long = Days
@@ -185,8 +192,10 @@ deed = { $kind ->
         [scope_asked] asked for somebody to read
         [scope_ended] ended what somebody may read
         [hold_placed] placed a hold
-        [retention_set] set how long messages are kept
-        [erased] erased messages
+        [retention_set] set, or asked to set, how long messages are kept
+        [least_set] set, or asked to set, how long messages must be kept
+        [erasure_asked] asked for a second yes to an erasure
+        [erased] asked for an erasure
         [notice_published] published the notice
         [notice_accepted] accepted the notice
         [collection_saved] made or described a collection
@@ -275,13 +284,29 @@ collected-gone = Out of your scope, or erased.
 change-note = Change note
 take-out = Take it out
 hand-over = Hand it over
-hand-over-text = This saves an archive of all of it, with the proof that nothing was changed. Unpacked, it can be checked on any computer:
-hand-over-command = At a terminal this writes the same into a folder:
-export = Export
-exporting = { $done ->
-        [one] One message so far
-       *[other] { $done } messages so far
+hand-over-text = An archive of all of it, with each version of each message, who could read it, and the proof that nothing was changed.
+hand-over-as = As
+hand-over-format = { $format ->
+        [html] Pages, to be read and printed
+        [eml] E-mails
+       *[rsmf] RSMF, for Relativity and others
     }
+hand-over-with = With
+hand-over-files = The files of the messages
+hand-over-notes = Notes and tags
+hand-over-numbers = Production numbers begin with
+hand-over-first = The first number
+hand-over-blacken = What is kept back
+hand-over-blacken-text = A table in CSV with the columns room, seq, passage, file and ground. Notes and tags are left out then.
+hand-over-done = It is saved. Unpacked, it can be checked on any computer:
+hand-over-left-out = { $files ->
+        [one] One file is left out: nobody may open it, or it is kept back.
+       *[other] { $files } files are left out: nobody may open them, or they are kept back.
+    }
+hand-over-elsewhere = What is kept back stands elsewhere, too, and is shown there:
+hand-over-command = At a terminal this writes the same into a folder, however large it is:
+export = Export
+exporting = The archive is being written
 
 ## Reviews
 reviews-waiting = Waiting
@@ -300,6 +325,8 @@ review-kind = { $kind ->
         [reaction] reaction to no. { $seq }
        *[other] { $kind }
     }
+review-to = to { $who }
+review-files = With files: { $names }
 review-rules = Rule: { $rules }.
 review-gone = Its text is gone: it was deleted or erased, or its time was over.
 review-note = Why, for the record
@@ -323,5 +350,5 @@ quarantine-state = { $state ->
        *[other] Could not be checked
     }
 release-file = Open it…
-release-file-text = Everybody who sees the message can open the file then, though no scanner has looked into it. They see that it was you, and why.
+release-file-text = Everybody who sees the message can open the file then, though no scanner has looked into it. The record has that it was you, and why.
 release-why = Why

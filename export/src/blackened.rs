@@ -1,0 +1,350 @@
+//! Passages that are kept back where a collection is handed over, each with its ground in its place. Its lines do not have them, and all other
+//! formats are made of the lines. The record keeps them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use hansard_domain::file::{files_text, is_name};
+use hansard_domain::read::RecordEntry;
+use hansard_domain::{Content, File, FileKey, Header, Kind, RoomId};
+
+const COLUMNS: [&str; 5] = ["room", "seq", "passage", "file", "ground"];
+
+/// Bytes of a ground: it stands in names of files, too.
+const LONGEST: usize = 80;
+
+/// Places that are named where a passage stands elsewhere, too.
+const NAMED: usize = 10;
+
+/// What is kept back of a message.
+enum What {
+    All,
+    Text(String),
+    /// The file at this place.
+    File(usize),
+}
+
+struct Passage {
+    what: What,
+    ground: String,
+}
+
+/// What is kept back, by room and message.
+pub struct Blackened(BTreeMap<(RoomId, u64), Vec<Passage>>);
+
+/// What is left of an entry.
+pub struct Left {
+    pub content: Content,
+    /// On what grounds the rest is kept back.
+    pub grounds: Vec<String>,
+}
+
+impl Blackened {
+    /// Reads the table that somebody has made for these entries, as CSV.
+    ///
+    /// # Errors
+    /// A row does not speak of them: which, and what to do.
+    pub fn of_text(text: &str, entries: &[&RecordEntry]) -> Result<Self, String> {
+        let mut rows = rows(text)?.into_iter().zip(1..);
+        let (head, _) = rows.next().unwrap_or_default();
+        let known = |name: &String| COLUMNS.contains(&name.as_str());
+        if !head.iter().all(known) || !["room", "seq", "ground"].iter().all(|name| head.iter().any(|is| is == name)) {
+            let what = "room, seq and ground, and passage or file if not all of a message is kept back";
+            return Err(format!("row 1: it names the columns: {what}"));
+        }
+        let mut found = Self(BTreeMap::new());
+        for (row, number) in rows.filter(|(row, _)| row.iter().any(|cell| !cell.is_empty())) {
+            let cell = |name: &str| head.iter().position(|is| is == name).and_then(|at| row.get(at));
+            let cell = |name: &str| cell(name).map_or("", String::as_str);
+            let (message, passage) = passage(cell, entries).map_err(|wrong| format!("row {number}: {wrong}"))?;
+            found.0.entry(message).or_default().push(passage);
+        }
+        if found.0.is_empty() {
+            return Err("row 2: it names no message".to_owned());
+        }
+        Ok(found)
+    }
+
+    /// What is left of an entry; none: all of it.
+    pub fn left(&self, entry: &RecordEntry) -> Option<Left> {
+        let passages = self.0.get(&message_of(&entry.header)?)?;
+        let (mut content, mut grounds) = (said(entry)?, BTreeSet::new());
+        for text in [&mut content.text, &mut content.reason].into_iter().flatten() {
+            *text = marked(text, passages, &mut grounds);
+        }
+        let mut files = content.attached();
+        for (file, place) in files.iter_mut().zip(1..) {
+            black_out(file, place, passages, &mut grounds);
+        }
+        if grounds.is_empty() {
+            return None;
+        }
+        content.files = (!files.is_empty()).then(|| files_text(&files));
+        // Whom it mentions may be what is kept back.
+        (content.mentions, content.groups) = (None, None);
+        Some(Left { content, grounds: grounds.into_iter().collect() })
+    }
+
+    /// Where else passages stand that are kept back, in whatever letters: in other messages, or among `names`.
+    pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
+        let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
+            What::Text(text) => Some(text.to_lowercase()),
+            _ => None,
+        });
+        let texts: BTreeSet<String> = texts.collect();
+        let has = |said: &str| texts.iter().any(|text| said.to_lowercase().contains(text.as_str()));
+        let mut places = Vec::new();
+        for entry in entries {
+            let left = self.left(entry).map(|left| left.content).or_else(|| said(entry)).unwrap_or_default();
+            let files = left.attached();
+            if (left.typed().any(has) || files.iter().any(|file| has(&file.name)))
+                && let Some((room, seq)) = entry.header.room.zip(entry.header.seq)
+            {
+                places.push(format!("seq {seq} of room {room}"));
+            }
+        }
+        places.extend(names.filter(|name| has(name)).map(|name| format!("the name {name:?}")));
+        let more = places.len().saturating_sub(NAMED);
+        places.truncate(NAMED);
+        let more = if more > 0 { format!("\n  and {more} more") } else { String::new() };
+        (!places.is_empty()).then(|| format!("{}{more}", places.join("\n  ")))
+    }
+}
+
+/// The message that an entry is a version of, or hides.
+fn message_of(header: &Header) -> Option<(RoomId, u64)> {
+    let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
+    let seq = if changes { header.target } else { header.seq.filter(|_| header.kind.is_message()) };
+    header.room.zip(seq)
+}
+
+/// What an entry says, if it has not gone.
+fn said(entry: &RecordEntry) -> Option<Content> {
+    Content::decode(&entry.content()?).ok()
+}
+
+/// What a row says, and of which message.
+fn passage<'a>(cell: impl Fn(&str) -> &'a str, entries: &[&RecordEntry]) -> Result<((RoomId, u64), Passage), String> {
+    let (room, seq, text, file, ground) =
+        (cell("room").trim(), cell("seq").trim(), cell("passage"), cell("file").trim(), cell("ground").trim());
+    let place: (RoomId, u64) = match (room.parse(), seq.parse()) {
+        (Ok(room), Ok(seq)) => (room, seq),
+        _ => return Err(format!("{room:?} and {seq:?} are no room's id and seq: copy them from the export's lines")),
+    };
+    if ground.is_empty() || ground.len() > LONGEST || ground.chars().any(char::is_control) {
+        return Err(format!("say in the column `ground` why it is kept back, in one line of {LONGEST} bytes at most"));
+    }
+    let of = entries.iter().find(|entry| entry.header.room.zip(entry.header.seq) == Some(place));
+    let message = of.and_then(|entry| message_of(&entry.header)).ok_or_else(|| {
+        format!("the collection has no message {seq} of room {room}: see `hansard audit collection show`")
+    })?;
+    let mut versions =
+        entries.iter().filter(|entry| message_of(&entry.header) == Some(message)).filter_map(|it| said(it));
+    let what = match (text, file) {
+        ("", "") => What::All,
+        (text, "") => {
+            let has = |said: Content| {
+                let files = said.attached();
+                let texts = [&said.text, &said.reason].into_iter().flatten();
+                texts.chain(files.iter().map(|file| &file.name)).any(|said| said.contains(text))
+            };
+            if !versions.any(has) {
+                return Err(format!(
+                    "{text:?} does not stand in message {seq} of room {room}: copy it from `hansard audit versions {room} {seq}`, letter by letter"
+                ));
+            }
+            What::Text(text.to_owned())
+        }
+        ("", file) => {
+            let place =
+                file.parse().ok().filter(|place| versions.any(|said| (1..=said.attached().len()).contains(place)));
+            What::File(
+                place.ok_or_else(|| {
+                    format!("message {seq} of room {room} has no file {file}: say 1 for its first one")
+                })?,
+            )
+        }
+        _ => return Err("it names a passage and a file: give each a row of its own".to_owned()),
+    };
+    Ok((message, Passage { what, ground: ground.to_owned() }))
+}
+
+fn mark(grounds: &BTreeSet<&str>) -> String {
+    format!("[blackened: {}]", Vec::from_iter(grounds.iter().copied()).join(", "))
+}
+
+/// A text with marks in the place of what is kept back.
+fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> String {
+    let mut found: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
+    for Passage { what, ground } in passages {
+        let places = match what {
+            What::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
+            What::Text(part) => {
+                let begins = text.char_indices().filter(|(at, _)| text[*at..].starts_with(part.as_str()));
+                begins.map(|(at, _)| at..at + part.len()).collect()
+            }
+            _ => Vec::new(),
+        };
+        found.extend(places.into_iter().map(|place| (place, BTreeSet::from([ground.as_str()]))));
+    }
+    found.sort_by_key(|(place, _)| (place.start, place.end));
+    // Passages may overlap: then one mark stands for them.
+    let mut marks: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
+    for (place, why) in found {
+        match marks.last_mut() {
+            Some((last, all)) if place.start < last.end => {
+                last.end = last.end.max(place.end);
+                all.extend(why);
+            }
+            _ => marks.push((place, why)),
+        }
+    }
+    let (mut out, mut at) = (String::new(), 0);
+    for (place, why) in marks {
+        out += &text[at..place.start];
+        out += &mark(&why);
+        at = place.end;
+        grounds.extend(why.into_iter().map(str::to_owned));
+    }
+    out + &text[at..]
+}
+
+/// Takes out of a message's line what is kept back of a file. Of one that is kept back as a whole nothing is left but that it was there.
+fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
+    let all = passages.iter().filter(|passage| match passage.what {
+        What::All => true,
+        What::File(at) => at == place,
+        What::Text(_) => false,
+    });
+    let why: BTreeSet<&str> = all.map(|passage| passage.ground.as_str()).collect();
+    if why.is_empty() {
+        file.name = marked(&file.name, passages, grounds);
+    } else {
+        (file.key, file.sha256, file.bytes) = (FileKey::default(), [0; 32], 0);
+        (file.media_type, file.name) = ("application/octet-stream".to_owned(), mark(&why));
+        grounds.extend(why.into_iter().map(str::to_owned));
+    }
+    if !is_name(&file.name) {
+        file.name = "[blackened]".to_owned();
+    }
+}
+
+/// Whether a message's line has nothing of a file but that it was there.
+pub fn is_black(file: &File) -> bool {
+    file.key == FileKey::default()
+}
+
+/// The cells of a table as spreadsheets write it (RFC 4180), with commas, semicolons or tabs between them.
+fn rows(text: &str) -> Result<Vec<Vec<String>>, String> {
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let first = text.lines().next().unwrap_or_default();
+    let between = ['\t', ';'].into_iter().find(|between| first.contains(*between)).unwrap_or(',');
+    let (mut rows, mut row, mut cell, mut quoted) = (Vec::new(), Vec::new(), String::new(), false);
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '"' if quoted && chars.next_if_eq(&'"').is_some() => cell.push('"'),
+            '"' if quoted => quoted = false,
+            '"' if cell.is_empty() => quoted = true,
+            c if quoted => cell.push(c),
+            c if c == between => row.push(std::mem::take(&mut cell)),
+            '\r' if chars.peek() == Some(&'\n') => {}
+            '\n' => {
+                row.push(std::mem::take(&mut cell));
+                rows.push(std::mem::take(&mut row));
+            }
+            c => cell.push(c),
+        }
+    }
+    if quoted {
+        return Err(format!("row {}: a quote is not closed", rows.len() + 1));
+    }
+    if !cell.is_empty() || !row.is_empty() {
+        row.push(cell);
+        rows.push(row);
+    }
+    Ok(rows)
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{Body, ContentState, FileId, PersonId, RequestId, Salt, Sealed, ShardId};
+
+    use super::*;
+
+    const ROOM: RoomId = RoomId::from_bytes([5; 16]);
+
+    fn entry(seq: u64, kind: Kind, target: Option<u64>, content: &Content) -> RecordEntry {
+        let (actor, request) = (PersonId::from_bytes([3; 16]), RequestId::from_bytes([4; 16]));
+        let header = Header::new(ShardId::from_bytes([1; 16]), seq, 0, kind, actor, request);
+        let header = Header { room: Some(ROOM), seq: Some(seq), target, ..header };
+        let body = Body::Kept { salt: Salt([0; 32]), content: Sealed::clear(content.encode()) };
+        RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
+    }
+
+    fn talk() -> Vec<RecordEntry> {
+        let file = |id: u8, name: &str| File {
+            id: FileId::from_bytes([id; 16]),
+            key: FileKey([2; 32]),
+            sha256: [7; 32],
+            bytes: 9,
+            media_type: "text/plain".into(),
+            name: name.into(),
+        };
+        let files = Some(files_text(&[file(1, "Ann Lee.txt"), file(2, "plan.txt")]));
+        let offer = Content { files, ..Content::text("Counsel says: \"no\"; ask Ann Lee, then Ann") };
+        vec![
+            entry(4, Kind::Message, None, &offer),
+            entry(5, Kind::Message, None, &Content::text("ANN LEE is away")),
+            entry(6, Kind::Edit, Some(4), &Content::text("Ask Ann Lee")),
+        ]
+    }
+
+    fn read(rows: &str) -> Result<Blackened, String> {
+        let talk = talk();
+        Blackened::of_text(rows, &Vec::from_iter(&talk))
+    }
+
+    #[test]
+    fn what_is_kept_back_goes_from_all_versions_and_names_of_files() {
+        let talk = talk();
+        let rows = format!(
+            "\u{feff}room;seq;passage;file;ground\r\n{ROOM};4;\"Counsel says: \"\"no\"\"\";;privilege\r\n{ROOM};4;Ann Lee;;third person\r\n{ROOM};6;Lee, then;;privilege\r\n{ROOM};4;;2;privilege\r\n"
+        );
+        let blackened = read(&rows).unwrap();
+        let first = blackened.left(&talk[0]).unwrap();
+        let text = "[blackened: privilege]; ask [blackened: privilege, third person] Ann";
+        assert_eq!(
+            (first.content.text.as_deref(), &first.grounds[..]),
+            (Some(text), &["privilege".into(), "third person".into()][..])
+        );
+        let files = first.content.attached();
+        assert_eq!([&files[0].name, &files[1].name], ["[blackened: third person].txt", "[blackened: privilege]"]);
+        assert_eq!([is_black(&files[0]), is_black(&files[1])], [false, true]);
+        assert_eq!(blackened.left(&talk[2]).unwrap().content.text.as_deref(), Some("Ask [blackened: third person]"));
+        assert!(blackened.left(&talk[1]).is_none());
+        let elsewhere = blackened.elsewhere(&Vec::from_iter(&talk), ["Ann Lee", "Bob"].into_iter()).unwrap();
+        assert_eq!(elsewhere, format!("seq 5 of room {ROOM}\n  the name \"Ann Lee\""));
+        let all = read(&format!("room,seq,ground\n{ROOM},4,privilege")).unwrap().left(&talk[0]).unwrap().content;
+        assert!(all.text.as_deref() == Some("[blackened: privilege]") && all.attached().iter().all(is_black));
+    }
+
+    #[test]
+    fn a_row_that_speaks_of_nothing_says_what_to_do() {
+        for (rows, wrong) in [
+            (String::new(), "row 1: it names the columns"),
+            ("room,seq,why\n".to_owned(), "row 1: it names the columns"),
+            ("room,seq,ground\n".to_owned(), "row 2: it names no message"),
+            (format!("room,seq,ground\n{ROOM},4,"), "row 2: say in the column `ground`"),
+            (format!("room,seq,ground\n{ROOM},four,x"), "row 2: "),
+            (format!("room,seq,ground\n\n{ROOM},9,x"), "row 3: the collection has no message 9"),
+            (format!("room,seq,passage,ground\n{ROOM},4,ann lee,x"), "row 2: \"ann lee\" does not stand in message 4"),
+            (format!("room,seq,file,ground\n{ROOM},4,3,x"), "row 2: message 4 of room"),
+            (format!("room,seq,file,passage,ground\n{ROOM},4,1,Ann,x"), "row 2: it names a passage and a file"),
+            (format!("room,seq,passage,ground\n{ROOM},4,\"Ann,x"), "row 2: a quote is not closed"),
+        ] {
+            let found = read(&rows).err().unwrap_or_default();
+            assert!(found.starts_with(wrong), "{rows:?}: {found}");
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! What a collection is handed over with, besides its lines: who could read them, what people and rooms are called, notes and tags.
+
+use std::collections::BTreeMap;
+
+use hansard_domain::read::RecordEntry;
+use hansard_domain::{Kind, Role};
+use hansard_proto::convert::timestamp;
+use hansard_proto::v1::{self, Look};
+
+use super::{Cluster, Entries};
+use crate::folder::Folder;
+use crate::members::Spell;
+use crate::people::{People, named_in};
+use crate::production::{Remark, Title};
+use crate::{Manifest, line};
+
+/// People whom one call may ask for, and rooms that it answers with.
+const PAGE: usize = 1_000;
+
+/// Who could read each message and each change of one, room by room. Whoever could read one and the next was there all the time, as far as
+/// the collection goes.
+pub(super) async fn readers<C: Cluster>(
+    cluster: &C,
+    look: &Look,
+    entries: &[&RecordEntry],
+) -> Result<BTreeMap<String, Vec<Spell>>, C::Error> {
+    let mut rooms: BTreeMap<String, Vec<Spell>> = BTreeMap::new();
+    let mut last: BTreeMap<String, u64> = BTreeMap::new();
+    for header in entries.iter().map(|entry| &entry.header) {
+        let is_read = header.kind.is_message() || matches!(header.kind, Kind::Edit | Kind::Redaction);
+        let (Some(room), Some(seq), true) = (header.room, header.seq, is_read) else { continue };
+        let (room, time) = (room.to_string(), line::time(header.time_us));
+        let request = v1::ListTalkRequest {
+            look: Some(look.clone()),
+            room: room.clone(),
+            before_seq: seq + 1,
+            page_size: 1,
+            at: Some(timestamp(header.time_us)),
+            with_people: true,
+            ..Default::default()
+        };
+        let talk: v1::ListTalkResponse = cluster.call("hansard.v1.AuditService/ListTalk", &request).await?;
+        let (spells, before) = (rooms.entry(room.clone()).or_default(), last.insert(room, seq));
+        let (to_seq, to) = (Some(seq + 1), Some(time.clone()));
+        for v1::Participant { person, role } in talk.people {
+            let goes_on = |spell: &&mut Spell| spell.person == person && spell.to_seq == before.map(|seq| seq + 1);
+            if let Some(spell) = spells.iter_mut().find(goes_on) {
+                (spell.to_seq, spell.to) = (to_seq, to.clone());
+                continue;
+            }
+            let role = u8::try_from(role).ok().and_then(Role::from_number).map_or("-", line::role).to_owned();
+            spells.push(Spell { person, role, from_seq: seq, from: time.clone(), to_seq, to: to.clone() });
+        }
+    }
+    Ok(rooms)
+}
+
+/// What these rooms are called.
+pub(super) async fn titles<C: Cluster>(
+    cluster: &C,
+    look: &Look,
+    rooms: &BTreeMap<String, u64>,
+) -> Result<BTreeMap<String, Title>, C::Error> {
+    let mut request =
+        v1::ListScopedRoomsRequest { look: Some(look.clone()), page_size: PAGE as i32, ..Default::default() };
+    let mut found = BTreeMap::new();
+    loop {
+        let page: v1::ListScopedRoomsResponse =
+            cluster.call("hansard.v1.AuditService/ListScopedRooms", &request).await?;
+        for room in page.rooms.into_iter().filter(|room| rooms.contains_key(&room.room)) {
+            let is_direct = room.visibility() == v1::Visibility::Direct;
+            found.insert(room.room, Title { name: room.name, is_direct });
+        }
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok(found);
+        }
+    }
+}
+
+/// What was noted of the messages of a collection, by room and seq.
+pub(super) async fn remarks<C: Cluster>(
+    cluster: &C,
+    look: &Look,
+    collection: &str,
+) -> Result<BTreeMap<String, BTreeMap<u64, Remark>>, C::Error> {
+    let mut request =
+        v1::ListCollectedRequest { look: Some(look.clone()), collection: collection.to_owned(), ..Default::default() };
+    let mut found: BTreeMap<String, BTreeMap<u64, Remark>> = BTreeMap::new();
+    loop {
+        let page: v1::ListCollectedResponse = cluster.call("hansard.v1.AuditService/ListCollected", &request).await?;
+        for message in page.messages {
+            let remark = Remark { note: message.note, tags: message.tags };
+            if let Some(place) = message.place.filter(|_| remark != Remark::default()) {
+                found.entry(place.room).or_default().insert(place.seq, remark);
+            }
+        }
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok(found);
+        }
+    }
+}
+
+/// All of whom a collection speaks, as they are called now.
+pub(super) async fn people<C: Cluster>(
+    cluster: &C,
+    folder: Folder<'_>,
+    entries: &Entries,
+    manifest: &Manifest,
+) -> Result<People, C::Error> {
+    let mut named = named_in(folder, entries.keys().copied())?;
+    named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
+    let (named, mut people) = (Vec::from_iter(named), People::default());
+    for some in named.chunks(PAGE) {
+        let request = v1::GetPeopleRequest { ids: some.to_vec() };
+        let now: v1::GetPeopleResponse = cluster.call("hansard.v1.PersonService/GetPeople", &request).await?;
+        now.people.into_iter().for_each(|person| people.learn(person));
+    }
+    Ok(people)
+}

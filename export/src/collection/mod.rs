@@ -1,0 +1,184 @@
+//! What an auditor hands on: the messages of a collection, with what proves them. It is asked of the cluster by the calls that every client
+//! has, each of which is judged by the auditor's scopes, so it takes no worker's certificate.
+
+mod context;
+mod recorded;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use data_encoding::HEXLOWER;
+use hansard_domain::ShardId;
+use hansard_domain::read::RecordEntry;
+use hansard_evidence::gaps;
+use hansard_proto::v1::{ExportMessagesRequest, Look};
+use prost::{Message, Name};
+
+pub use self::recorded::{End, Entries, ends, hashes, messages, signers};
+use crate::attached::{self, Present, place_of};
+use crate::blackened::{Blackened, is_black};
+use crate::error::{ExportError, Result};
+use crate::folder::{Folder, Writer};
+use crate::formats::{self, Format};
+use crate::production::Numbers;
+use crate::{Manifest, line, lines_of, proofs, sums};
+
+/// The cluster, as the auditor reaches it: by a client, or from within a router.
+pub trait Cluster {
+    /// Why a call, or the export, has failed.
+    type Error: From<ExportError>;
+
+    /// Any unary call, by its path, such as `hansard.v1.AuditService/ListTalk`.
+    fn call<Request: Message + Name, Response: Message + Name + Default>(
+        &self,
+        method: &str,
+        request: &Request,
+    ) -> impl Future<Output = Result<Response, Self::Error>>;
+
+    /// Writes the file at a place of a message, which is a look of its own; or says why nobody may open it.
+    fn download(
+        &self,
+        look: &Look,
+        message: &attached::Message,
+        place: usize,
+        into: &mut Writer<'_>,
+    ) -> impl Future<Output = Result<Option<String>, Self::Error>>;
+}
+
+/// What is to be handed over, and how.
+pub struct Options {
+    /// For which case, and why.
+    pub look: Look,
+    /// The collection's name.
+    pub collection: String,
+    /// Formats besides the lines.
+    pub formats: Vec<Format>,
+    /// With the files of its messages.
+    pub files: bool,
+    /// How its entries are numbered; none: they are not.
+    pub numbers: Option<Numbers>,
+    /// With notes and tags, unless something is kept back: they may quote it.
+    pub notes: bool,
+    /// What is kept back, as CSV, and what errors call this table.
+    pub blacken: Option<(String, String)>,
+}
+
+/// What was written.
+pub struct Written {
+    /// What the folder holds.
+    pub manifest: Manifest,
+    /// Files that are not in it, each with the reason.
+    pub left_out: Vec<String>,
+    /// Where passages that are kept back stand as well, and are shown.
+    pub elsewhere: Option<String>,
+}
+
+/// Writes a collection into a folder that `hansard audit verify` checks.
+pub async fn write<C: Cluster>(cluster: &C, folder: Folder<'_>, options: &Options) -> Result<Written, C::Error> {
+    let Options { look, collection, .. } = options;
+    let wanted =
+        ExportMessagesRequest { look: Some(look.clone()), collection: collection.clone(), ..Default::default() };
+    let entries = messages(cluster, wanted).await?;
+    let all: Vec<&RecordEntry> = entries.values().flat_map(BTreeMap::values).collect();
+    let blackened = options.blacken.as_ref().map(|table| blackened(table, folder, &all)).transpose()?;
+    let (mut manifest, proved) = write_proved(cluster, folder, collection, &entries, blackened.as_ref()).await?;
+    manifest.members = context::readers(cluster, look, &all).await?;
+    manifest.titles = context::titles(cluster, look, &manifest.last_seqs).await?;
+    manifest.numbers.clone_from(&options.numbers);
+    if options.notes && blackened.is_none() {
+        manifest.remarks = context::remarks(cluster, look, collection).await?;
+    }
+    let people = context::people(cluster, folder, &entries, &manifest).await?;
+    people.write(folder)?;
+    manifest.people = people.newest();
+    let (mut present, mut left_out) = (BTreeMap::new(), Vec::new());
+    for shard in entries.keys().filter(|_| options.files) {
+        present.insert(*shard, write_files(cluster, look, folder, *shard, &mut left_out).await?);
+    }
+    formats::write(folder, &manifest, &options.formats, &people, &present).await?;
+    let manifest = manifest.finish(folder, &proved)?;
+    let names = manifest.titles.values().map(|title| &title.name).chain(manifest.people.values()).chain([collection]);
+    let elsewhere = blackened.and_then(|blackened| blackened.elsewhere(&all, names.map(String::as_str)));
+    Ok(Written { manifest, left_out, elsewhere })
+}
+
+/// What is to be kept back. The folder has to be new: an earlier export would have in it what this one has not.
+fn blackened((text, name): &(String, String), folder: Folder<'_>, entries: &[&RecordEntry]) -> Result<Blackened> {
+    let found = Blackened::of_text(text, entries).map_err(|wrong| ExportError::Refused(format!("{name}, {wrong}")))?;
+    if folder.is_used() {
+        let what = "is not empty, and what is to be kept back may be in it: choose another folder";
+        return Err(ExportError::Refused(format!("{} {what}", folder.shown("").trim_end_matches('/'))));
+    }
+    Ok(found)
+}
+
+/// The lines of entries, without what is kept back.
+pub fn lines<'a>(entries: impl IntoIterator<Item = &'a RecordEntry>, blackened: Option<&Blackened>) -> Result<Vec<u8>> {
+    let (entries, mut text) = (Vec::from_iter(entries), Vec::new());
+    let left = |entry: &RecordEntry| blackened.and_then(|blackened| blackened.left(entry));
+    line::write_left(&entries, left, &mut text).map_err(ExportError::Unreadable)?;
+    Ok(text)
+}
+
+/// Writes the lines and what proves them. Returns the manifest that counts them, and the records that have a checkpoint there.
+async fn write_proved<C: Cluster>(
+    cluster: &C,
+    folder: Folder<'_>,
+    collection: &str,
+    entries: &Entries,
+    blackened: Option<&Blackened>,
+) -> Result<(Manifest, BTreeSet<ShardId>), C::Error> {
+    let ends = ends(cluster, entries).await?;
+    let meta = &ends.get(&ShardId::META).ok_or(ExportError::Unsigned)?.checkpoint;
+    let (signers, ledger) = signers(cluster, meta.size).await?;
+    let manifest = Manifest::begin_collection(folder, &meta.origin.cluster.to_string(), collection)?;
+    let mut read_to: BTreeMap<ShardId, u64> = ledger.shards().map(|shard| (shard, 0)).collect();
+    read_to.extend(ends.iter().map(|(shard, end)| (*shard, end.checkpoint.size)));
+    let mut proved = BTreeSet::new();
+    for shard in read_to.keys() {
+        let own = entries.get(shard);
+        folder.put(&lines_of(*shard), &lines(own.into_iter().flat_map(BTreeMap::values), blackened)?)?;
+        let there = if *shard == ShardId::META { Some(&signers) } else { own };
+        if let (Some(there), Some(end)) = (there, ends.get(shard)) {
+            let hashes = hashes(cluster, *shard, &gaps(there.keys().copied(), end.checkpoint.size)).await?;
+            proofs::put(folder, *shard, &end.note, Some(&hashes.concat()))?;
+            proved.insert(*shard);
+        }
+    }
+    proofs::put_ledger(folder, &lines(signers.values(), None)?)?;
+    Ok((manifest.counted(folder, &read_to)?, proved))
+}
+
+/// Writes the files of the messages in a shard's lines; which are there.
+async fn write_files<C: Cluster>(
+    cluster: &C,
+    look: &Look,
+    folder: Folder<'_>,
+    shard: ShardId,
+    left_out: &mut Vec<String>,
+) -> Result<Present, C::Error> {
+    let mut present = Present::new();
+    for message in attached::messages(folder, shard)? {
+        let message = message?;
+        let attached::Message { room, seq, .. } = &message;
+        for (file, place) in message.files() {
+            let name = place_of(room, *seq, place, &file.name);
+            let mut into = folder.create(&name)?;
+            let mut why = match is_black(&file) {
+                true => Some("it is blackened".to_owned()),
+                false => cluster.download(look, &message, place, &mut into).await?,
+            };
+            into.sync().map_err(ExportError::from)?;
+            if why.is_none() && sums::hash(folder, &name)? != HEXLOWER.encode(&file.sha256) {
+                why = Some("what came is not what was sent".to_owned());
+            }
+            match why {
+                None => message.note(place, &mut present),
+                Some(why) => {
+                    folder.remove(&name)?;
+                    left_out.push(format!("file {place} of message {seq} in room {room} is left out: {why}"));
+                }
+            }
+        }
+    }
+    Ok(present)
+}

@@ -1,0 +1,123 @@
+//! Entries as the record has them, and what proves them.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use bytes::Bytes;
+use hansard_domain::ShardId;
+use hansard_domain::read::RecordEntry;
+use hansard_evidence::{Checkpoint, Hash, Ledger, Note, Subtree};
+use hansard_proto::v1;
+use tokio::time::{Instant, sleep};
+
+use super::Cluster;
+use crate::error::{ExportError, Result};
+
+/// Hashes that a router answers at once.
+const HASHES: usize = 1_000;
+
+/// How long a checkpoint may take that covers what was said last: they are made within a second.
+const PATIENCE: Duration = Duration::from_secs(15);
+
+/// Between two looks for it.
+const AGAIN: Duration = Duration::from_millis(200);
+
+/// Messages that are named where they are missing.
+const NAMED: usize = 10;
+
+/// Entries of each record, by index.
+pub type Entries = BTreeMap<ShardId, BTreeMap<u64, RecordEntry>>;
+
+/// How a record stands.
+pub struct End {
+    /// Its size and root.
+    pub checkpoint: Checkpoint,
+    /// The same, signed.
+    pub note: String,
+}
+
+fn unreadable(error: impl ToString) -> ExportError {
+    ExportError::Unreadable(error.to_string())
+}
+
+fn decode(entries: &[Bytes]) -> Result<Vec<RecordEntry>> {
+    entries.iter().map(|bytes| RecordEntry::decode(bytes).map_err(unreadable)).collect()
+}
+
+/// What is asked for, page by page. Nothing may be missing.
+pub async fn messages<C: Cluster>(cluster: &C, mut request: v1::ExportMessagesRequest) -> Result<Entries, C::Error> {
+    let (mut entries, mut missing) = (Entries::new(), Vec::new());
+    loop {
+        let page: v1::ExportMessagesResponse = cluster.call("hansard.v1.AuditService/ExportMessages", &request).await?;
+        for entry in decode(&page.entries)? {
+            entries.entry(entry.header.shard).or_default().insert(entry.header.index, entry);
+        }
+        missing.extend(page.missing);
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            break;
+        }
+    }
+    if missing.is_empty() {
+        return Ok(entries);
+    }
+    let named = missing.iter().take(NAMED).map(|at| format!("\n  seq {} of room {}", at.seq, at.room));
+    let more = if missing.len() > NAMED { format!("\n  and {} more", missing.len() - NAMED) } else { String::new() };
+    let what = "nothing was written: no scope of yours in this case shows";
+    Err(ExportError::Refused(format!("{what}{}{more}", named.collect::<String>())).into())
+}
+
+/// Checkpoints that cover all these entries.
+pub async fn ends<C: Cluster>(cluster: &C, entries: &Entries) -> Result<BTreeMap<ShardId, End>, C::Error> {
+    let (until, request) = (Instant::now() + PATIENCE, v1::GetCheckpointsRequest::default());
+    loop {
+        let told: v1::GetCheckpointsResponse =
+            cluster.call("hansard.v1.ClusterService/GetCheckpoints", &request).await?;
+        let mut ends = BTreeMap::new();
+        for v1::RecordCheckpoint { note, .. } in told.checkpoints {
+            let checkpoint = Note::parse(&note).and_then(|note| Checkpoint::parse(&note.text)).map_err(unreadable)?;
+            ends.insert(checkpoint.origin.shard, End { checkpoint, note });
+        }
+        let covers = |shard: &ShardId, last: u64| ends.get(shard).is_some_and(|end| end.checkpoint.size > last);
+        let last = |of: &BTreeMap<u64, RecordEntry>| of.last_key_value().map_or(0, |(index, _)| *index);
+        if covers(&ShardId::META, 0) && entries.iter().all(|(shard, of)| covers(shard, last(of))) {
+            return Ok(ends);
+        }
+        if Instant::now() > until {
+            return Err(ExportError::Unsigned.into());
+        }
+        sleep(AGAIN).await;
+    }
+}
+
+/// The hashes of these subtrees of a record.
+pub async fn hashes<C: Cluster>(cluster: &C, shard: ShardId, wanted: &[Subtree]) -> Result<Vec<Hash>, C::Error> {
+    let mut found: Vec<Hash> = Vec::with_capacity(wanted.len());
+    for some in wanted.chunks(HASHES) {
+        let subtrees = some.iter().map(|at| v1::RecordSubtree { height: at.height, index: at.index }).collect();
+        let request = v1::ListRecordHashesRequest { shard: shard.to_string(), subtrees };
+        let told: v1::ListRecordHashesResponse =
+            cluster.call("hansard.v1.AuditService/ListRecordHashes", &request).await?;
+        found.extend(told.hashes.as_chunks().0);
+    }
+    if found.len() != wanted.len() {
+        return Err(unreadable(format!("a router told {} hashes of {}", found.len(), wanted.len())).into());
+    }
+    Ok(found)
+}
+
+/// What says who may sign, up to where the checkpoint of `meta` stands.
+pub async fn signers<C: Cluster>(cluster: &C, size: u64) -> Result<(BTreeMap<u64, RecordEntry>, Ledger), C::Error> {
+    let (mut found, mut ledger, mut request) = (BTreeMap::new(), Ledger::default(), v1::ListSignersRequest::default());
+    loop {
+        let page: v1::ListSignersResponse = cluster.call("hansard.v1.AuditService/ListSigners", &request).await?;
+        for entry in decode(&page.entries)?.into_iter().filter(|entry| entry.header.index < size) {
+            ledger.take(entry.header.kind, &entry.content().unwrap_or_default()).map_err(unreadable)?;
+            found.insert(entry.header.index, entry);
+        }
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok((found, ledger));
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Why an export was not written, or can't be read.
+
+use std::error::Error;
+use std::{fmt, io};
+
+use hansard_domain::IdError;
+
+pub(crate) type Result<T, E = ExportError> = std::result::Result<T, E>;
+
+/// See the module.
+#[derive(Debug, thiserror::Error)]
+pub enum ExportError {
+    /// It can't be done as it was asked for: why, and what to do.
+    #[error("{0}")]
+    Refused(String),
+    /// What was to be exported is not on the record.
+    #[error("{0}")]
+    NotFound(String),
+    /// No checkpoint covers what was to be exported.
+    #[error(
+        "the nodes have not signed yet how the record stands: try again, or see the alert HansardCheckpointsBehind"
+    )]
+    Unsigned,
+    /// The cluster's answer makes no sense to this release.
+    #[error("{0}: use the cluster's release, or report this")]
+    Unreadable(String),
+    /// Something failed on the way.
+    #[error("{doing}")]
+    Failed {
+        /// What was being done.
+        doing: String,
+        /// Why it failed.
+        source: Box<dyn Error + Send + Sync>,
+    },
+    /// A file can't be read or written.
+    #[error(transparent)]
+    Io(#[from] io::Error),
+    /// A line is no JSON.
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    /// A page can't be put into words.
+    #[error(transparent)]
+    Text(#[from] fmt::Error),
+    /// The manifest names a shard by something that is no id.
+    #[error(transparent)]
+    Id(#[from] IdError),
+}
+
+/// Adds to an error what was being done.
+pub(crate) trait Doing<T> {
+    fn doing(self, what: impl FnOnce() -> String) -> Result<T>;
+}
+
+impl<T, E: Error + Send + Sync + 'static> Doing<T> for Result<T, E> {
+    fn doing(self, what: impl FnOnce() -> String) -> Result<T> {
+        self.map_err(|source| ExportError::Failed { doing: what(), source: source.into() })
+    }
+}

@@ -1,0 +1,257 @@
+//! Where an export is written: on a disk, or in the memory of a router, which keeps no texts on any. Files go by their names in it, with
+//! slashes between folders.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use crate::error::{Doing, Result};
+use crate::zip::{Archive, crc32};
+
+/// Bytes that are read from a disk at once.
+const PIECE: usize = 64 << 10;
+
+/// Files that an archive has room for.
+const MOST_FILES: usize = u16::MAX as usize;
+
+/// See the module.
+#[derive(Clone, Copy)]
+pub enum Folder<'a> {
+    /// This folder of a disk.
+    Disk(&'a Path),
+    /// To be handed on as an archive.
+    Memory(&'a Memory),
+}
+
+/// Files in memory, up to a bound.
+pub struct Memory {
+    most_bytes: usize,
+    held: Mutex<Held>,
+}
+
+#[derive(Default)]
+struct Held {
+    files: BTreeMap<String, Vec<u8>>,
+    /// All that was written.
+    bytes: usize,
+    is_full: bool,
+}
+
+/// A file that is written piece by piece. What goes wrong says where, and what to do.
+pub struct Writer<'a>(Target<'a>);
+
+enum Target<'a> {
+    Disk(PathBuf, BufWriter<File>),
+    Memory(String, &'a Memory),
+}
+
+impl<'a> From<&'a Path> for Folder<'a> {
+    fn from(path: &'a Path) -> Self {
+        Self::Disk(path)
+    }
+}
+
+impl<'a> From<&'a PathBuf> for Folder<'a> {
+    fn from(path: &'a PathBuf) -> Self {
+        Self::Disk(path)
+    }
+}
+
+impl<'a> Folder<'a> {
+    /// A file as errors name it.
+    pub(crate) fn shown(self, name: &str) -> String {
+        match self {
+            Self::Disk(folder) => folder.join(name).display().to_string(),
+            Self::Memory(_) => name.to_owned(),
+        }
+    }
+
+    pub(crate) fn has(self, name: &str) -> bool {
+        match self {
+            Self::Disk(folder) => folder.join(name).exists(),
+            Self::Memory(memory) => memory.held().files.contains_key(name),
+        }
+    }
+
+    pub(crate) fn open(self, name: &str) -> Result<Box<dyn BufRead + Send>> {
+        let opening = || format!("opening {}", self.shown(name));
+        Ok(match self {
+            Self::Disk(folder) => {
+                Box::new(BufReader::with_capacity(PIECE, File::open(folder.join(name)).doing(opening)?))
+            }
+            Self::Memory(memory) => {
+                let found = memory.held().files.get(name).cloned().ok_or(io::Error::from(ErrorKind::NotFound));
+                Box::new(Cursor::new(found.doing(opening)?))
+            }
+        })
+    }
+
+    pub(crate) fn lines(self, name: &str) -> Result<impl Iterator<Item = Result<String>> + use<>> {
+        let shown = self.shown(name);
+        Ok(self.open(name)?.lines().map(move |line| line.doing(|| format!("reading {shown}"))))
+    }
+
+    /// Begins a file anew.
+    pub(crate) fn create(self, name: &str) -> Result<Writer<'a>> {
+        self.writer(name, false)
+    }
+
+    /// Goes on with a file, or begins it.
+    pub(crate) fn append(self, name: &str) -> Result<Writer<'a>> {
+        self.writer(name, true)
+    }
+
+    fn writer(self, name: &str, appends: bool) -> Result<Writer<'a>> {
+        Ok(Writer(match self {
+            Self::Disk(folder) => {
+                let path = folder.join(name);
+                let mut options = File::options();
+                options.create(true).write(true).append(appends).truncate(!appends);
+                let opened = path.parent().map_or(Ok(()), fs::create_dir_all).and_then(|()| options.open(&path));
+                let file = opened.map_err(|error| no_room(&path, &error))?;
+                Target::Disk(path, BufWriter::new(file))
+            }
+            Self::Memory(memory) => {
+                if !appends {
+                    memory.held().files.remove(name);
+                }
+                memory.append(name, &[])?;
+                Target::Memory(name.to_owned(), memory)
+            }
+        }))
+    }
+
+    /// Writes a whole file, durably.
+    pub fn put(self, name: &str, bytes: &[u8]) -> Result<()> {
+        let mut file = self.create(name)?;
+        file.write_all(bytes)?;
+        Ok(file.sync()?)
+    }
+
+    pub(crate) fn remove(self, name: &str) -> Result<()> {
+        match self {
+            Self::Disk(folder) => fs::remove_file(folder.join(name))?,
+            Self::Memory(memory) => drop(memory.held().files.remove(name)),
+        }
+        Ok(())
+    }
+
+    /// Makes a folder in it, without what an earlier run has left there.
+    pub(crate) fn make_empty(self, name: &str) -> Result<()> {
+        let Self::Disk(folder) = self else { return Ok(()) };
+        match fs::remove_dir_all(folder.join(name)) {
+            Err(error) if error.kind() != ErrorKind::NotFound => Err(error.into()),
+            _ => Ok(fs::create_dir_all(folder.join(name))?),
+        }
+    }
+
+    /// Whether anything is in it.
+    pub(crate) fn is_used(self) -> bool {
+        match self {
+            Self::Disk(folder) => fs::read_dir(folder).is_ok_and(|mut inside| inside.next().is_some()),
+            Self::Memory(memory) => !memory.held().files.is_empty(),
+        }
+    }
+}
+
+impl Memory {
+    /// Empty, with room for so many bytes.
+    pub fn new(most_bytes: u32) -> Self {
+        Self { most_bytes: most_bytes as usize, held: Mutex::default() }
+    }
+
+    /// Whether something was refused as there was no room for it.
+    pub fn is_full(&self) -> bool {
+        self.held().is_full
+    }
+
+    /// All files as a ZIP archive, in a folder of this name.
+    pub fn into_archive(self, folder: &str) -> Result<Vec<u8>> {
+        let mut archive = Archive::new(Vec::new());
+        for (name, bytes) in self.held.into_inner().unwrap_or_else(PoisonError::into_inner).files {
+            archive.add(&format!("{folder}/{name}"), bytes.len() as u64, crc32(0, &bytes))?.write_all(&bytes)?;
+        }
+        Ok(archive.finish()?)
+    }
+
+    /// Those of all files, in order.
+    pub(crate) fn names(&self) -> Vec<String> {
+        self.held().files.keys().cloned().collect()
+    }
+
+    fn held(&self) -> MutexGuard<'_, Held> {
+        self.held.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn append(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let mut held = self.held();
+        held.bytes += bytes.len();
+        held.is_full |= held.bytes > self.most_bytes || held.files.len() >= MOST_FILES;
+        if held.is_full {
+            return Err(io::Error::new(ErrorKind::FileTooLarge, "the export is too large for an archive"));
+        }
+        held.files.entry(name.to_owned()).or_default().extend(bytes);
+        Ok(())
+    }
+}
+
+impl Writer<'_> {
+    /// Returns once all is where a power cut leaves it.
+    pub(crate) fn sync(mut self) -> io::Result<()> {
+        self.flush()?;
+        match &self.0 {
+            Target::Disk(path, file) => file.get_ref().sync_all().map_err(|error| no_room(path, &error)),
+            Target::Memory(..) => Ok(()),
+        }
+    }
+}
+
+impl Write for Writer<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match &mut self.0 {
+            Target::Disk(path, file) => file.write(bytes).map_err(|error| no_room(path, &error)),
+            Target::Memory(name, memory) => memory.append(name, bytes).map(|()| bytes.len()),
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        match &mut self.0 {
+            Target::Disk(path, file) => file.flush().map_err(|error| no_room(path, &error)),
+            Target::Memory(..) => Ok(()),
+        }
+    }
+}
+
+fn no_room(path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("writing {}: make room, and start again: {error}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_and_memory_hold_the_same() {
+        let (disk, memory) = (tempfile::tempdir().unwrap(), Memory::new(100));
+        for folder in [Folder::Disk(disk.path()), Folder::Memory(&memory)] {
+            assert!(!folder.is_used() && folder.open("html/a").is_err());
+            folder.put("html/a", b"of an earlier run\n").unwrap();
+            folder.put("html/a", b"one\n").unwrap();
+            let mut file = folder.append("html/a").unwrap();
+            file.write_all(b"two\n").and_then(|()| file.flush()).unwrap();
+            assert_eq!(folder.lines("html/a").unwrap().collect::<Result<Vec<_>>>().unwrap(), ["one", "two"]);
+            folder.remove("html/a").unwrap();
+            assert!(!folder.has("html/a"));
+        }
+    }
+
+    #[test]
+    fn memory_takes_no_more_than_its_bound() {
+        let memory = Memory::new(5);
+        Folder::Memory(&memory).put("a", b"12345").unwrap();
+        assert!(!memory.is_full());
+        assert!(Folder::Memory(&memory).put("b", b"6").is_err() && memory.is_full());
+    }
+}

@@ -1,0 +1,84 @@
+//! What the cluster's own record says of a person, in words: of their account, how they come in, and what they did beside talking.
+
+use data_encoding::HEXLOWER;
+use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::{Kind, ShardId};
+use serde::Deserialize;
+
+use crate::error::Result;
+use crate::folder::Folder;
+use crate::lines_of;
+
+/// An entry of it.
+pub(super) struct Said {
+    pub(super) time: String,
+    pub(super) actor: String,
+    pub(super) what: String,
+}
+
+#[derive(Deserialize)]
+struct Line {
+    time: String,
+    kind: String,
+    kind_number: u16,
+    actor: String,
+    content_hex: Option<String>,
+}
+
+/// What an export has of it.
+pub(super) fn read(folder: Folder<'_>) -> Result<Vec<Said>> {
+    let mut found = Vec::new();
+    for line in folder.lines(&lines_of(ShardId::META))? {
+        let Ok(Line { time, kind, kind_number, actor, content_hex }) = serde_json::from_str(&line?) else { continue };
+        let content = content_hex.and_then(|hex| HEXLOWER.decode(hex.as_bytes()).ok()).unwrap_or_default();
+        let action = Kind::from_number(kind_number).and_then(|kind| MetaAction::of_entry(kind, &content).ok());
+        let details = action.map(|action| details(&action)).unwrap_or_default();
+        let colon = if details.is_empty() { "" } else { ": " };
+        found.push(Said { time, actor, what: format!("{}{colon}{details}", kind.replace('_', " ")) });
+    }
+    Ok(found)
+}
+
+fn details(action: &MetaAction) -> String {
+    match action {
+        MetaAction::EnrollPerson { issuer, subject, .. }
+        | MetaAction::Account(AccountAction::LinkSubject { issuer, subject, .. }) => format!("{subject} at {issuer}"),
+        MetaAction::Account(
+            AccountAction::MakeAccount { attributes, .. }
+            | AccountAction::ChangeAccount { changes: attributes, .. }
+            | AccountAction::AcceptInvitation { attributes, .. }
+            | AccountAction::MakeCredential { attributes, .. },
+        ) => words(attributes),
+        MetaAction::Account(AccountAction::KeepNotes { text, .. }) => text.clone(),
+        _ => String::new(),
+    }
+}
+
+/// All that is said, but for secrets.
+fn words(attributes: &Attributes) -> String {
+    let said = Attribute::ALL.iter().filter(|attribute| attributes.speaks_of(**attribute)).filter_map(|attribute| {
+        let name: String = format!("{attribute:?}").chars().fold(String::new(), |mut name, c| {
+            if c.is_uppercase() && !name.is_empty() {
+                name.push(' ');
+            }
+            name.push(c.to_ascii_lowercase());
+            name
+        });
+        Some(format!("{name} {}", attribute.in_words(attributes.get(*attribute))?))
+    });
+    said.collect::<Vec<_>>().join("; ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_account_is_told_in_words_and_without_secrets() {
+        let attributes =
+            Attributes::default().with(Attribute::GivenName, "Ann <b>").with(Attribute::SecretHash, [7; 32]);
+        let attributes = attributes.with(Attribute::Inactive, [1]).with(Attribute::Email, "");
+        assert_eq!(words(&attributes), "given name Ann <b>; email (none); inactive yes");
+    }
+}

@@ -1,0 +1,81 @@
+//! An e-mail for each thing that was said, changed or hidden.
+
+use std::io::Write;
+
+use super::mail::{Encoded, TEXT, address, attachment, date, head, text_body};
+use super::parts::Parts;
+use super::words::written;
+use super::{Entry, Place, Room, Writer};
+use crate::error::Result;
+
+/// Between parts: each is in base64, which has no such line.
+const BOUNDARY: &str = "hansard-eml";
+
+/// Readers whom a mail's head names. Few programs open longer ones.
+const MOST_RECIPIENTS: usize = 500;
+
+/// See the module.
+pub(super) struct Mails<'a>(pub(super) Place<'a>);
+
+impl Writer for Mails<'_> {
+    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
+        if !matches!(entry.kind.as_str(), "message" | "edit" | "redaction") {
+            return Ok(());
+        }
+        let Place { people, manifest, export, most, .. } = self.0;
+        let Entry { room: id, seq, actor, leaf, time, .. } = entry;
+        let host = format!("{}.hansard.invalid", manifest.cluster);
+        let person = |person: &str| {
+            let own = format!("{person}@{host}");
+            address(&people.name(person, time), people.email(person, time).unwrap_or(&own))
+        };
+        let readers = self.0.readers(entry);
+        let to = match readers.len() {
+            1..=MOST_RECIPIENTS => readers.iter().map(|reader| person(reader)).collect::<Vec<_>>().join(",\r\n "),
+            _ => address(&room.name, &format!("{id}@{host}")),
+        };
+        let more = match readers.len() {
+            0..=MOST_RECIPIENTS => String::new(),
+            count => format!("\n[{count} people could read it: manifest.json names the members of the room]"),
+        };
+        let ids = if more.is_empty() { readers.join(",\r\n ") } else { String::new() };
+        let reply =
+            entry.target_seq.map_or_else(String::new, |target| format!("In-Reply-To: <{id}.{target}@{host}>\r\n"));
+        // Who wrote what was held had said all by then. It was read later.
+        let written = written(entry);
+        let released = written.as_ref().map_or_else(String::new, |_| format!("X-Hansard-Released: {time}\r\n"));
+        let parts = Parts::of(entry, most);
+        let text = text_body(&(self.0.in_words(entry) + &parts.told() + &more));
+        let number = self.0.numbered.of(id, *seq);
+        let number = number.map_or_else(String::new, |number| format!("X-Hansard-Number: {number}\r\n"));
+        let mut out = self.0.open(&format!("{id}/{seq:09}.eml"), true)?;
+        write!(
+            out,
+            "From: {from}\r\nTo: {to}\r\nDate: {date}\r\nSubject: {subject}\r\nMessage-ID: <{id}.{seq}@{host}>\r\n{reply}\
+             X-Hansard-Room: {id}\r\nX-Hansard-Seq: {seq}\r\nX-Hansard-Kind: {kind}\r\nX-Hansard-State: {state}\r\nX-Hansard-Leaf: {leaf}\r\n\
+             X-Hansard-From: {actor}\r\nX-Hansard-To: {ids}\r\n{number}{released}MIME-Version: 1.0\r\n",
+            from = person(actor),
+            date = date(written.as_ref().unwrap_or(time)),
+            subject = head(&room.name),
+            kind = entry.kind,
+            state = entry.state,
+        )?;
+        if parts.inside.is_empty() {
+            write!(out, "{TEXT}{text}")?;
+            return Ok(out.flush()?);
+        }
+        write!(out, "Content-Type: multipart/mixed; boundary=\"{BOUNDARY}\"\r\n\r\n--{BOUNDARY}\r\n{TEXT}{text}")?;
+        for part in &parts.inside {
+            write!(out, "--{BOUNDARY}\r\n{}", attachment(&part.file.media_type, &part.name()))?;
+            let mut encoded = Encoded::new(&mut out);
+            part.read(export, |piece| encoded.write_all(piece))?;
+            encoded.finish()?;
+        }
+        write!(out, "--{BOUNDARY}--\r\n")?;
+        Ok(out.flush()?)
+    }
+
+    fn finish(&mut self) -> Result<bool> {
+        Ok(false)
+    }
+}

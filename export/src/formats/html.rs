@@ -1,0 +1,116 @@
+//! A page for each room, and one that leads to them: all that was said, in its order, as a book has it. It loads nothing, and runs nothing.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::io::Write as _;
+
+use super::index::Index;
+use super::words::utc;
+use super::{Entry, Place, Room, Writer};
+use crate::error::Result;
+
+/// Bytes of pages that wait to be written, of all rooms.
+const WAITING: usize = 32 << 20;
+
+pub(super) const HEAD: &str = "<!doctype html>\n<meta charset=\"utf-8\">\n<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
+<style>body{max-width:60em;margin:2em auto;padding:0 1em;font:1em/1.5 sans-serif}p{margin:0;white-space:pre-wrap;overflow-wrap:anywhere}\
+article{padding:.5em .8em;border-top:1px solid #ddd;border-inline-start:4px solid transparent;break-inside:avoid}\
+.edited{border-inline-start-color:#c90}.redacted,.erased{border-inline-start-color:#c33}header{color:#555;font-size:.875em}code{font-size:.8em;color:#666}\
+table{width:100%;margin-bottom:2em;border-collapse:collapse;font-size:.875em}th,td{padding:.3em 1em .3em 0;border-bottom:1px solid #ddd;text-align:start;vertical-align:top}\
+caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
+
+/// See the module.
+pub(super) struct Book<'a> {
+    place: Place<'a>,
+    waiting: BTreeMap<String, String>,
+    bytes: usize,
+    index: Index,
+}
+
+impl<'a> Book<'a> {
+    pub(super) fn new(place: Place<'a>) -> Self {
+        Self { place, waiting: BTreeMap::new(), bytes: 0, index: Index::default() }
+    }
+
+    fn flush(&mut self) -> Result<()> {
+        self.bytes = 0;
+        for (room, text) in std::mem::take(&mut self.waiting) {
+            let mut page = self.place.open(&format!("{room}.html"), false)?;
+            page.write_all(text.as_bytes())?;
+            page.flush()?;
+        }
+        Ok(())
+    }
+}
+
+/// Text as text: nothing in it is a tag, an entity, or ends an attribute.
+pub(super) fn escaped(text: &str) -> String {
+    let mut out = String::with_capacity(text.len() + 16);
+    for c in text.chars() {
+        match c {
+            '&' => out.push_str("&amp;"),
+            '<' => out.push_str("&lt;"),
+            '>' => out.push_str("&gt;"),
+            '"' => out.push_str("&quot;"),
+            '\'' => out.push_str("&#39;"),
+            c => out.push(c),
+        }
+    }
+    out
+}
+
+/// Who could read a room when: whoever came and went has a line for each time.
+fn write_members(page: &mut String, place: &Place<'_>, room: &str) -> std::fmt::Result {
+    let members = place.members(room);
+    if members.is_empty() {
+        return Ok(());
+    }
+    // Of a collection it is known who could read its entries, and not when they came or went.
+    let is_collection = place.manifest.collection.is_some();
+    let span = if is_collection { "<th>first entry<th>last entry" } else { "<th>from<th>until" };
+    writeln!(page, "<table><caption>Who could read it</caption><tr><th>name<th>id<th>role{span}")?;
+    for spell in members {
+        let until = match (spell.to_seq, &spell.to) {
+            (Some(seq), Some(time)) => {
+                format!("{} &middot; {}", seq.saturating_sub(is_collection.into()), escaped(&utc(time)))
+            }
+            _ => "the end".to_owned(),
+        };
+        let (name, id, role) = (place.people.name(&spell.person, &spell.from), &spell.person, &spell.role);
+        let (name, id, role, from) = (escaped(&name), escaped(id), escaped(role), escaped(&utc(&spell.from)));
+        writeln!(
+            page,
+            "<tr><td><bdi>{name}</bdi><td><code>{id}</code><td>{role}<td>{} &middot; {from}<td>{until}",
+            spell.from_seq
+        )?;
+    }
+    writeln!(page, "</table>")
+}
+
+impl Writer for Book<'_> {
+    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
+        let page = self.waiting.entry(entry.room.clone()).or_default();
+        let before = page.len();
+        if self.index.take(&self.place, room, entry)? {
+            let name = escaped(&room.name);
+            write!(page, "{HEAD}<title>{name}</title>\n<h1 dir=\"auto\">{name}</h1>\n")?;
+            write_members(page, &self.place, &entry.room)?;
+        }
+        let (who, class) = (escaped(&self.place.people.name(&entry.actor, &entry.time)), escaped(&entry.state));
+        let text = escaped(&self.place.in_words(entry));
+        let (seq, time, leaf) = (entry.seq, escaped(&utc(&entry.time)), escaped(&entry.leaf));
+        writeln!(
+            page,
+            "<article id=\"{seq}\" class=\"{class}\"><header>{seq} &middot; <time>{time}</time> &middot; <bdi>{who}</bdi></header>\
+             <p dir=\"auto\">{text}</p><code>{leaf}</code></article>"
+        )?;
+        self.bytes += page.len() - before;
+        if self.bytes > WAITING { self.flush() } else { Ok(()) }
+    }
+
+    fn finish(&mut self) -> Result<bool> {
+        self.flush()?;
+        std::mem::take(&mut self.index).write(&self.place)?;
+        Ok(false)
+    }
+}

@@ -1,0 +1,150 @@
+//! The first page: which rooms there are; of a collection each message with its number, notes and tags; of a person what is kept of the account.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Write as _};
+use std::io::Write as _;
+
+use super::html::{HEAD, escaped};
+use super::words::utc;
+use super::{Entry, Place, Room, account};
+use crate::error::Result;
+use crate::unsaid::{self, Unsaid};
+
+/// Letters of a text that it shows.
+const LETTERS: usize = 100;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Index {
+    rooms: BTreeMap<String, Listed>,
+    /// The table of messages.
+    messages: Rows,
+    /// That of what is kept back of them.
+    blackened: Rows,
+}
+
+/// Rows of a table by the length and the text of their entries' numbers, which is their order; without numbers, as they come.
+type Rows = BTreeMap<(usize, String), String>;
+
+struct Listed {
+    name: String,
+    entries: u64,
+    from: String,
+    until: String,
+}
+
+impl Index {
+    /// Takes in the next entry; whether it is the first of its room.
+    pub(super) fn take(&mut self, place: &Place<'_>, room: &Room, entry: &Entry) -> Result<bool> {
+        if place.manifest.collection.is_some() {
+            let number = place.numbered.of(&entry.room, entry.seq).unwrap_or_default();
+            let key = || (number.len(), number.to_owned());
+            write_message(self.messages.entry(key()).or_default(), place, entry)?;
+            write_blackened(self.blackened.entry(key()).or_default(), place, entry)?;
+        }
+        if let Some(listed) = self.rooms.get_mut(&entry.room) {
+            (listed.entries, listed.until) = (listed.entries + 1, entry.time.clone());
+            return Ok(false);
+        }
+        let (name, from, until) = (room.name.clone(), entry.time.clone(), entry.time.clone());
+        self.rooms.insert(entry.room.clone(), Listed { name, entries: 1, from, until });
+        Ok(true)
+    }
+
+    pub(super) fn write(self, place: &Place<'_>) -> Result<()> {
+        let title = match &place.manifest.collection {
+            Some(collection) => escaped(collection),
+            None => match &place.manifest.person {
+                Some(person) => format!("What is kept of {}", escaped(&place.people.name(person, "~"))),
+                None => "What was said".to_owned(),
+            },
+        };
+        let mut page = format!("{HEAD}<title>{title}</title>\n<h1 dir=\"auto\">{title}</h1>\n");
+        writeln!(page, "<table><caption>Rooms</caption><tr><th>name<th>entries<th>from<th>until")?;
+        let mut rooms: Vec<(String, Listed)> = self.rooms.into_iter().collect();
+        rooms.sort_by_cached_key(|(room, listed)| (listed.name.to_lowercase(), room.clone()));
+        for (room, Listed { name, entries, from, until }) in rooms {
+            let (name, from, until) = (escaped(&name), escaped(&utc(&from)), escaped(&utc(&until)));
+            writeln!(page, "<tr><td><a href=\"{room}.html\"><bdi>{name}</bdi></a><td>{entries}<td>{from}<td>{until}")?;
+        }
+        writeln!(page, "</table>")?;
+        if place.manifest.person.is_some() {
+            write_account(&mut page, place)?;
+            write_unsaid(&mut page, place)?;
+        }
+        let [messages, blackened] = [self.messages, self.blackened].map(|rows| rows.into_values().collect::<String>());
+        if !messages.is_empty() {
+            let head = "<th>number<th>time<th>by<th>what<th>note<th>tags";
+            writeln!(page, "<table><caption>Messages</caption><tr>{head}\n{messages}</table>")?;
+        }
+        if !blackened.is_empty() {
+            let head = "<th>number<th>time<th>by<th>to<th>ground";
+            writeln!(page, "<table><caption>Kept back</caption><tr>{head}\n{blackened}</table>")?;
+        }
+        let mut out = place.open("index.html", true)?;
+        out.write_all(page.as_bytes())?;
+        Ok(out.flush()?)
+    }
+}
+
+/// What is kept of whoever the export is about, beside what was said in rooms.
+fn write_account(page: &mut String, place: &Place<'_>) -> Result<()> {
+    writeln!(page, "<table><caption>The account</caption><tr><th>time<th>by<th>what")?;
+    for account::Said { time, actor, what } in account::read(place.export)? {
+        let (who, what) = (escaped(&place.people.name(&actor, &time)), escaped(&what));
+        writeln!(page, "<tr><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{what}", escaped(&utc(&time)))?;
+    }
+    Ok(writeln!(page, "</table>")?)
+}
+
+/// What they wrote that was held, and that nobody else has seen but reviewers.
+fn write_unsaid(page: &mut String, place: &Place<'_>) -> Result<()> {
+    let unsaid = unsaid::read(place.export)?;
+    if unsaid.is_empty() {
+        return Ok(());
+    }
+    writeln!(page, "<table><caption>Held for review, and never said</caption><tr><th>time<th>state<th>what")?;
+    for Unsaid { written, state, content, .. } in unsaid {
+        let typed = ["text", "name", "topic", "reason", "reaction"].iter().filter_map(|name| content.get(*name));
+        let what = typed.map(|text| escaped(text)).collect::<Vec<_>>().join("<br>");
+        writeln!(page, "<tr><td>{}<td>{}<td dir=\"auto\">{what}", escaped(&utc(&written)), escaped(&state))?;
+    }
+    Ok(writeln!(page, "</table>")?)
+}
+
+/// What is kept back, with what others need to object to it.
+fn write_blackened(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::Result {
+    if entry.blackened.is_empty() {
+        return Ok(());
+    }
+    let Entry { room, seq, time, blackened, .. } = entry;
+    let number = place.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
+    let name = |person: &str| escaped(&place.people.name(person, time));
+    let to: Vec<String> = place.readers(entry).into_iter().map(name).collect();
+    let (number, time, grounds) = (escaped(&number), escaped(&utc(time)), escaped(&blackened.join(", ")));
+    let (by, to) = (name(&entry.actor), to.join(", "));
+    writeln!(
+        rows,
+        "<tr><td><a href=\"{room}.html#{seq}\">{number}</a><td>{time}<td><bdi>{by}</bdi><td dir=\"auto\">{to}<td dir=\"auto\">{grounds}"
+    )
+}
+
+fn write_message(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::Result {
+    let Entry { room, seq, time, .. } = entry;
+    let said = super::words::in_words(entry, place.people, place.changes);
+    let (mut short, line) = (String::new(), said.lines().next().unwrap_or_default());
+    short.extend(line.chars().take(LETTERS));
+    if short.len() < said.len() {
+        short.push('…');
+    }
+    let number = place.numbered.of(room, *seq).map_or_else(|| seq.to_string(), str::to_owned);
+    let remark = place.remark(entry).cloned().unwrap_or_default();
+    let who = place.people.name(&entry.actor, time);
+    let [who, short, note, tags] = [who, short, remark.note, remark.tags.join(", ")].map(|text| escaped(&text));
+    writeln!(
+        rows,
+        "<tr><td><a href=\"{room}.html#{seq}\">{}</a><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{short}<td dir=\"auto\">{note}<td dir=\"auto\">{tags}",
+        escaped(&number),
+        escaped(&utc(time)),
+    )
+}

@@ -1,0 +1,292 @@
+//! What an export's lines look like in other formats. They are made of the lines, which are proved, and name the leaf that each is made of.
+
+mod account;
+mod eml;
+mod html;
+mod index;
+mod mail;
+mod out;
+mod parts;
+mod rsmf;
+mod words;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::pin::pin;
+use std::task;
+
+use hansard_domain::{Content, File as Attached, FileStates, ShardId};
+use serde::Deserialize;
+use tokio::task::yield_now;
+
+use self::out::{Compared, Out};
+use self::words::Changes;
+use crate::attached::Present;
+use crate::error::Result;
+use crate::folder::Folder;
+use crate::members::Spell;
+use crate::people::People;
+use crate::production::{Numbered, Remark};
+use crate::{Manifest, lines_of};
+
+/// A format besides JSON Lines.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Format {
+    /// A line of JSON for each entry. They are always there.
+    Jsonl,
+    /// An e-mail for each message, edit and redaction.
+    Eml,
+    /// A page for each room, to be read and printed.
+    Html,
+    /// Relativity's Short Message Format 2.0: a file for each room and day.
+    Rsmf,
+}
+
+impl Format {
+    const ALL: [Self; 4] = [Self::Jsonl, Self::Eml, Self::Html, Self::Rsmf];
+
+    /// Its folder in the export's; lines are in that one itself.
+    fn folder(self) -> Option<&'static str> {
+        match self {
+            Self::Jsonl => None,
+            Self::Eml => Some("eml"),
+            Self::Html => Some("html"),
+            Self::Rsmf => Some("rsmf"),
+        }
+    }
+}
+
+/// An entry of a room, as its line has it.
+#[derive(Debug, Clone, Deserialize)]
+struct Entry {
+    index: u64,
+    room: String,
+    seq: u64,
+    time: String,
+    kind: String,
+    actor: String,
+    person: Option<String>,
+    target_seq: Option<u64>,
+    role: Option<String>,
+    visibility: Option<String>,
+    state: String,
+    #[serde(default)]
+    changed_by_seq: u64,
+    /// On what grounds parts of it are kept back.
+    #[serde(default)]
+    blackened: Vec<String>,
+    #[serde(default)]
+    content: BTreeMap<String, String>,
+    leaf: String,
+    /// Its files that lie in the export's folder.
+    #[serde(skip)]
+    present: FileStates,
+}
+
+impl Entry {
+    fn text(&self, name: &str) -> &str {
+        self.content.get(name).map_or("", |text| text)
+    }
+
+    /// The files that came with it.
+    fn files(&self) -> Vec<Attached> {
+        Content { files: self.content.get("files").cloned(), ..Content::default() }.attached()
+    }
+}
+
+/// A room, as far as pages and mails name it.
+#[derive(Debug, Clone, Default)]
+struct Room {
+    /// What people call it.
+    name: String,
+    is_direct: bool,
+}
+
+/// Writes one format.
+trait Writer {
+    /// Takes the next entry of a room; each room's come in their order.
+    fn take(&mut self, room: &Room, entry: &Entry) -> Result<()>;
+
+    /// Writes a part of what is left; false: nothing is.
+    fn finish(&mut self) -> Result<bool>;
+}
+
+/// Where and for whom files are written.
+struct Place<'a> {
+    /// The format's folder in the export's.
+    folder: &'static str,
+    /// The folder of the export, where the files of messages lie.
+    export: Folder<'a>,
+    /// Bytes of them in one mail.
+    most: u64,
+    people: &'a People,
+    manifest: &'a Manifest,
+    changes: &'a Changes,
+    numbered: &'a Numbered,
+    /// What is there is compared, and nothing is written.
+    compared: Option<&'a Compared>,
+}
+
+/// Writes the formats that were asked for beside the lines. What an earlier run left of them is written anew. `files`: those of messages that are
+/// there, of each shard.
+pub async fn write<'a>(
+    folder: impl Into<Folder<'a>>,
+    manifest: &Manifest,
+    formats: &[Format],
+    people: &People,
+    files: &BTreeMap<ShardId, Present>,
+) -> Result<()> {
+    let folder = folder.into();
+    formats.iter().filter_map(|format| format.folder()).try_for_each(|name| folder.make_empty(name))?;
+    write_to(folder, manifest, formats, people, files, None).await
+}
+
+/// Compares the formats that are in an export's folder with what its lines make of them; which files differ, are missing or were put in.
+pub fn compare(
+    folder: &Path,
+    manifest: &Manifest,
+    people: &People,
+    files: &BTreeMap<ShardId, Present>,
+) -> Result<Vec<String>> {
+    let is_there = |format: &Format| format.folder().is_some_and(|name| folder.join(name).is_dir());
+    let formats: Vec<Format> = Format::ALL.into_iter().filter(is_there).collect();
+    let compared = Compared::default();
+    {
+        let mut work = pin!(write_to(folder.into(), manifest, &formats, people, files, Some(&compared)));
+        // It waits for nothing, and only lets others have their turn.
+        let mut context = task::Context::from_waker(task::Waker::noop());
+        while work.as_mut().poll(&mut context)?.is_pending() {}
+    }
+    compared.wrong(folder, formats.iter().filter_map(|format| format.folder()))
+}
+
+async fn write_to(
+    folder: Folder<'_>,
+    manifest: &Manifest,
+    formats: &[Format],
+    people: &People,
+    files: &BTreeMap<ShardId, Present>,
+    compared: Option<&Compared>,
+) -> Result<()> {
+    let mut shards = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<Vec<ShardId>, _>>()?;
+    shards.retain(|shard| *shard != ShardId::META);
+    let mut changes = Changes::default();
+    let formats = BTreeSet::from_iter(formats.iter().copied().filter(|format| format.folder().is_some()));
+    if formats.is_empty() {
+        return Ok(());
+    }
+    for shard in &shards {
+        for line in folder.lines(&lines_of(*shard))? {
+            changes.take(&line?);
+        }
+        yield_now().await;
+    }
+    let numbered = match &manifest.numbers {
+        Some(numbers) => Numbered::read(folder, &shards, numbers)?,
+        None => Numbered::default(),
+    };
+    let mut writers: Vec<Box<dyn Writer + '_>> = Vec::new();
+    for format in formats {
+        let place = Place {
+            folder: format.folder().unwrap_or_default(),
+            export: folder,
+            most: parts::MOST_BYTES,
+            people,
+            manifest,
+            changes: &changes,
+            numbered: &numbered,
+            compared,
+        };
+        writers.push(match format {
+            Format::Eml => Box::new(eml::Mails(place)),
+            Format::Html => Box::new(html::Book::new(place)),
+            _ => Box::new(rsmf::Days::new(place)),
+        });
+    }
+    let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
+    for shard in &shards {
+        for line in folder.lines(&lines_of(*shard))? {
+            // Entries of no room are in the lines alone.
+            let Ok(mut entry) = serde_json::from_str::<Entry>(&line?) else { continue };
+            entry.present = files.get(shard).and_then(|of| of.get(&entry.index)).copied().unwrap_or_default();
+            let room = rooms.entry(entry.room.clone()).or_insert_with(|| Room::titled(&entry, manifest, people));
+            if entry.kind == "room_created" {
+                *room = Room::of(&entry, manifest, people);
+            }
+            writers.iter_mut().try_for_each(|writer| writer.take(room, &entry))?;
+            // Files take their time: whoever stops the export is heard between two mails.
+            yield_now().await;
+        }
+    }
+    for writer in &mut writers {
+        while writer.finish()? {
+            yield_now().await;
+        }
+    }
+    Ok(())
+}
+
+impl Room {
+    /// By the entry that made it.
+    fn of(entry: &Entry, manifest: &Manifest, people: &People) -> Self {
+        let is_direct = entry.visibility.as_deref() == Some("direct");
+        Self::called(entry.text("name"), is_direct, entry, manifest, people)
+    }
+
+    /// By the first of its entries that is there: where only some are, the one with the name may be missing.
+    fn titled(entry: &Entry, manifest: &Manifest, people: &People) -> Self {
+        match manifest.titles.get(&entry.room) {
+            Some(title) => Self::called(&title.name, title.is_direct, entry, manifest, people),
+            None => Self { name: format!("Room {}", entry.room), is_direct: false },
+        }
+    }
+
+    /// A direct talk is called by its people.
+    fn called(name: &str, is_direct: bool, entry: &Entry, manifest: &Manifest, people: &People) -> Self {
+        if !name.is_empty() {
+            return Self { name: name.to_owned(), is_direct };
+        }
+        let members = manifest.members.get(&entry.room).into_iter().flatten().map(|spell| spell.person.as_str());
+        let members = BTreeSet::from_iter(members.chain([entry.actor.as_str()]).chain(entry.person.as_deref()));
+        let names: Vec<String> = members.into_iter().map(|person| people.name(person, &entry.time)).collect();
+        Self { name: format!("Direct talk of {}", names.join(" and ")), is_direct }
+    }
+}
+
+impl Place<'_> {
+    /// Begins a file below the folder, or goes on with it.
+    fn open(&self, name: &str, begins: bool) -> Result<Out<'_>> {
+        let name = format!("{}/{name}", self.folder);
+        Ok(match (self.compared, self.export) {
+            (Some(compared), Folder::Disk(export)) => Out::compare(export.join(name), compared)?,
+            _ if begins => Out::File(self.export.create(&name)?),
+            _ => Out::File(self.export.append(&name)?),
+        })
+    }
+
+    /// What an entry says, in words; then its number, and what was noted of it.
+    fn in_words(&self, entry: &Entry) -> String {
+        let said = words::in_words(entry, self.people, self.changes);
+        let number = self.numbered.of(&entry.room, entry.seq).map_or_else(String::new, |at| format!("\n[number] {at}"));
+        said + &number + &self.remark(entry).map_or_else(String::new, Remark::told)
+    }
+
+    fn remark(&self, entry: &Entry) -> Option<&Remark> {
+        self.manifest.remarks.get(&entry.room)?.get(&entry.seq)
+    }
+
+    /// Who could read an entry, but for whoever made it.
+    fn readers(&self, entry: &Entry) -> Vec<&str> {
+        let members = self.members(&entry.room).iter().filter(|spell| spell.has(entry.seq));
+        members.map(|spell| spell.person.as_str()).filter(|person| *person != entry.actor).collect()
+    }
+
+    /// Who was in a room when.
+    fn members(&self, room: &str) -> &[Spell] {
+        self.manifest.members.get(room).map_or(&[], Vec::as_slice)
+    }
+}
+
+#[cfg(test)]
+mod tests;

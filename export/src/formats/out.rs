@@ -1,0 +1,95 @@
+//! A file that is written piece by piece, or compared with the one that is there.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, PoisonError};
+
+use crate::error::Result;
+use crate::folder::Writer;
+use crate::sums;
+
+/// Files that are there, as far as they were compared.
+#[derive(Default)]
+pub(super) struct Compared(Mutex<Files>);
+
+#[derive(Default)]
+struct Files {
+    /// Bytes of each that were compared.
+    bytes: BTreeMap<PathBuf, u64>,
+    differ: BTreeSet<PathBuf>,
+}
+
+impl Compared {
+    /// Which files below these folders are not what they were to be.
+    pub(super) fn wrong(self, folder: &Path, folders: impl Iterator<Item = &'static str>) -> Result<Vec<String>> {
+        let Files { bytes, mut differ } = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let folders: Vec<String> = folders.map(|name| format!("{name}/")).collect();
+        let there =
+            sums::files(folder)?.into_iter().filter(|name| folders.iter().any(|folder| name.starts_with(folder)));
+        let mut wrong = Vec::new();
+        for name in there {
+            let path = folder.join(&name);
+            match bytes.get(&path) {
+                None => wrong.push(format!("{name} was put in: no line says that")),
+                Some(bytes) => {
+                    if fs::metadata(&path)?.len() != *bytes {
+                        differ.insert(path);
+                    }
+                }
+            }
+        }
+        let name = |path: &Path| path.strip_prefix(folder).unwrap_or(path).display().to_string();
+        wrong.extend(differ.iter().map(|path| {
+            let what = if path.exists() { "does not say what the lines say" } else { "is missing" };
+            format!("{} {what}", name(path))
+        }));
+        Ok(wrong)
+    }
+}
+
+/// See the module.
+pub(super) enum Out<'a> {
+    File(Writer<'a>),
+    /// The file is none if there is no such one.
+    There(PathBuf, &'a Compared, Option<BufReader<File>>),
+}
+
+impl<'a> Out<'a> {
+    /// Goes on comparing where an earlier one has ended.
+    pub(super) fn compare(path: PathBuf, compared: &'a Compared) -> io::Result<Self> {
+        let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let from = *files.bytes.entry(path.clone()).or_default();
+        let mut file = File::open(&path).ok();
+        if let Some(file) = &mut file {
+            file.seek(SeekFrom::Start(from))?;
+        }
+        Ok(Self::There(path, compared, file.map(BufReader::new)))
+    }
+}
+
+impl Write for Out<'_> {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        match self {
+            Self::File(file) => file.write(bytes),
+            Self::There(path, compared, file) => {
+                let mut there = vec![0; bytes.len()];
+                let same = file.as_mut().is_some_and(|file| file.read_exact(&mut there).is_ok()) && there == bytes;
+                let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
+                *files.bytes.entry(path.clone()).or_default() += bytes.len() as u64;
+                if !same {
+                    files.differ.insert(path.clone());
+                }
+                Ok(bytes.len())
+            }
+        }
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        match self {
+            Self::File(file) => file.flush(),
+            Self::There(..) => Ok(()),
+        }
+    }
+}

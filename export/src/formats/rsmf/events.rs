@@ -1,0 +1,122 @@
+//! The events of a day. What was done to a message of the same day stands in that message's event, as the format has it: edits, reactions, that it
+//! was deleted. What was done to an older one is an event of its own.
+
+use std::collections::{BTreeMap, HashMap};
+
+use serde_json::{Value, json};
+
+use super::Day;
+use crate::formats::parts::Part;
+use crate::formats::words::written;
+use crate::formats::{Entry, Place};
+
+/// Letters of a reaction, at most: so the format has it.
+const LETTERS: usize = 30;
+
+/// See the module.
+pub(super) fn events(place: &Place<'_>, day: &Day) -> Vec<Value> {
+    let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
+    let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();
+    let mut done: BTreeMap<u64, Vec<&Entry>> = BTreeMap::new();
+    let mut found = Vec::new();
+    for (entry, parts) in &day.entries {
+        let belongs = matches!(entry.kind.as_str(), "edit" | "redaction" | "reaction" | "reaction_ended");
+        if let Some(message) = entry.target_seq.filter(|message| belongs && messages.contains_key(message)) {
+            done.entry(message).or_default().push(entry);
+            continue;
+        }
+        let mut event = event(place, entry);
+        event["body"] = (place.in_words(entry) + &parts.told()).into();
+        if entry.kind == "message"
+            && let Some(answered) = entry.target_seq.filter(|answered| messages.contains_key(answered))
+        {
+            event["parent"] = answered.to_string().into();
+        }
+        if !parts.inside.is_empty() {
+            let named = |part: &Part| json!({ "id": part.id(), "display": part.name(), "size": part.file.bytes });
+            event["attachments"] = parts.inside.iter().map(named).collect();
+        }
+        found.push((entry, event));
+    }
+    let complete = |(entry, mut event): (&Entry, Value)| {
+        if let Some(done) = done.get(&entry.seq).filter(|_| entry.kind == "message") {
+            belonging(place, entry, done, &mut event);
+        }
+        event
+    };
+    found.into_iter().map(complete).collect()
+}
+
+/// An event without what was done to it.
+fn event(place: &Place<'_>, entry: &Entry) -> Value {
+    let came = |person: &str| {
+        place.members(&entry.room).iter().any(|spell| spell.person == person && spell.from_seq == entry.seq)
+    };
+    // Whom it is about comes or goes, whoever had it done.
+    let (kind, who) = match (entry.kind.as_str(), entry.person.as_deref()) {
+        ("message", _) => ("message", &*entry.actor),
+        ("joined", _) => ("join", &*entry.actor),
+        ("invited", Some(person)) if came(person) => ("join", person),
+        ("left", _) => ("leave", &*entry.actor),
+        ("removed", Some(person)) => ("leave", person),
+        _ => ("unknown", &*entry.actor),
+    };
+    let mut custom = vec![json!({ "name": "leaf", "value": entry.leaf })];
+    if let Some(number) = place.numbered.of(&entry.room, entry.seq) {
+        custom.push(json!({ "name": "number", "value": number }));
+    }
+    if let Some(written) = written(entry) {
+        custom.push(json!({ "name": "written", "value": written }));
+        custom.push(json!({ "name": "released by", "value": place.people.name(entry.text("reviewer"), &entry.time) }));
+    }
+    json!({
+        "id": entry.seq.to_string(),
+        "type": kind,
+        "participant": who,
+        "conversation": entry.room,
+        "timestamp": entry.time,
+        "deleted": matches!(entry.state.as_str(), "redacted" | "erased"),
+        "custom": custom,
+    })
+}
+
+/// Adds what was done to a message, in its order.
+fn belonging(place: &Place<'_>, message: &Entry, done: &[&Entry], event: &mut Value) {
+    let (mut text, mut edits, mut custom) = (message.text("text"), Vec::new(), Vec::new());
+    let mut reactions: BTreeMap<String, Vec<&str>> = BTreeMap::new();
+    for entry in done {
+        let value: String = entry.text("reaction").chars().take(LETTERS).collect();
+        match entry.kind.as_str() {
+            "edit" => {
+                let new = entry.text("text");
+                edits
+                    .push(json!({ "participant": entry.actor, "timestamp": entry.time, "previous": text, "new": new }));
+                text = new;
+            }
+            "reaction" if !value.is_empty() => reactions.entry(value).or_default().push(&entry.actor),
+            "reaction_ended" => {
+                if let Some(people) = reactions.get_mut(&value) {
+                    people.retain(|person| *person != entry.actor);
+                }
+            }
+            _ => {}
+        }
+        let of = format!("of {} {}", entry.kind, entry.seq);
+        custom.push(json!({ "name": format!("leaf {of}"), "value": entry.leaf }));
+        if let Some(number) = place.numbered.of(&entry.room, entry.seq) {
+            custom.push(json!({ "name": format!("number {of}"), "value": number }));
+        }
+    }
+    let reaction = |(value, people): (String, Vec<&str>)| {
+        (!people.is_empty()).then(|| json!({ "value": value, "count": people.len(), "participants": people }))
+    };
+    let reactions: Vec<Value> = reactions.into_iter().filter_map(reaction).collect();
+    for (name, all) in [("edits", edits), ("reactions", reactions)] {
+        if !all.is_empty() {
+            event[name] = all.into();
+        }
+    }
+    if let Some(all) = event["custom"].as_array_mut() {
+        all.extend(custom);
+    }
+}

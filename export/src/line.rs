@@ -1,0 +1,213 @@
+//! An entry as a line of JSON.
+
+use std::collections::BTreeMap;
+
+use chrono::{DateTime, SecondsFormat};
+use data_encoding::HEXLOWER;
+use hansard_domain::read::RecordEntry;
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::tree::Hash;
+use hansard_domain::{Body, Content, ContentState, Kind, Refusal, Role, ShardId, Visibility};
+use serde::Serialize;
+
+use crate::blackened::Left;
+
+#[derive(Serialize)]
+struct Line<'a> {
+    shard: String,
+    index: u64,
+    time: String,
+    kind: &'a str,
+    actor: String,
+    request_id: String,
+    level: u64,
+    rule: u16,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    seq: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    person: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    target_seq: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    role: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    visibility: Option<&'a str>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refused: Option<Refused>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    node: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    subject_shard: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    epoch: Option<u64>,
+    state: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed_by_seq: Option<u64>,
+    /// On what grounds parts of its content are kept back. The commitment is that of all of it.
+    #[serde(skip_serializing_if = "<[String]>::is_empty")]
+    blackened: &'a [String],
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    content: BTreeMap<&'a str, &'a str>,
+    /// Content that is no text: what the cluster says of itself.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    content_hex: Option<String>,
+    leaf: String,
+    /// With it, and what follows, the leaf can be computed again.
+    kind_number: u16,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    salt: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    commitment: Option<String>,
+}
+
+#[derive(Serialize)]
+struct Refused {
+    reason: String,
+    count: u64,
+    first: String,
+    last: String,
+    action_number: u16,
+    reason_number: u16,
+}
+
+/// Appends a line for each entry that is wanted. What can't be read is an error: an export without it would not be complete.
+pub fn write_all(
+    entries: &[RecordEntry],
+    wants: impl Fn(&RecordEntry) -> bool,
+    out: &mut Vec<u8>,
+) -> Result<(), String> {
+    let wanted: Vec<&RecordEntry> = entries.iter().filter(|entry| wants(entry)).collect();
+    write_left(&wanted, |_| None, out)
+}
+
+/// Appends a line for each entry, with what is left of those of which something is kept back.
+pub fn write_left(
+    entries: &[&RecordEntry],
+    left: impl Fn(&RecordEntry) -> Option<Left>,
+    out: &mut Vec<u8>,
+) -> Result<(), String> {
+    let leaves = leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body)));
+    entries.iter().zip(&leaves).try_for_each(|(entry, leaf)| write(entry, left(entry), leaf, out))
+}
+
+fn write(entry: &RecordEntry, left: Option<Left>, leaf: &Hash, out: &mut Vec<u8>) -> Result<(), String> {
+    let header = &entry.header;
+    let erased = matches!(entry.body, Body::Erased(_));
+    let bytes = match entry.content() {
+        Some(bytes) => bytes,
+        None if erased => Default::default(),
+        None => {
+            let (index, shard) = (header.index, header.shard);
+            return Err(format!("entry {index} of shard {shard} is sealed with a key that is not here"));
+        }
+    };
+    let (content, blackened) = match left {
+        Some(Left { content, grounds }) => (Some(content), grounds),
+        None if header.shard == ShardId::META => (None, Vec::new()),
+        None => (Content::decode(&bytes).ok(), Vec::new()),
+    };
+    let refused = header.refused.map(|refused| Refused {
+        reason: Refusal::from_number(refused.reason)
+            .map_or_else(|| refused.reason.to_string(), |r| r.reason().to_owned()),
+        count: refused.count,
+        first: time(refused.first_us),
+        last: time(refused.last_us),
+        action_number: refused.action,
+        reason_number: refused.reason,
+    });
+    let (salt, commitment) = match &entry.body {
+        // By the salt whoever guesses what is kept back would know that they are right.
+        body if !blackened.is_empty() => (None, Some(HEXLOWER.encode(&body.commitment().0))),
+        Body::Kept { salt, .. } => (Some(HEXLOWER.encode(&salt.0)), None),
+        Body::Erased(commitment) => (None, Some(HEXLOWER.encode(&commitment.0))),
+    };
+    let line = Line {
+        shard: header.shard.to_string(),
+        index: header.index,
+        time: time(header.time_us),
+        kind: header.kind.name(),
+        actor: header.actor.to_string(),
+        request_id: header.request.to_string(),
+        level: header.level,
+        rule: header.rule,
+        room: header.room.map(|id| id.to_string()),
+        seq: header.seq,
+        person: header.person.map(|id| id.to_string()),
+        target_seq: header.target,
+        role: header.role.map(role),
+        visibility: header.visibility.map(visibility),
+        refused,
+        node: header.node.map(|id| id.to_string()),
+        subject_shard: header.subject_shard.map(|id| id.to_string()),
+        epoch: header.epoch,
+        state: match entry.state {
+            _ if erased && matches!(header.kind, Kind::Refused | Kind::Claimed) => "withheld",
+            _ if erased => "erased",
+            ContentState::Shown => "shown",
+            ContentState::Edited => "edited",
+            ContentState::Redacted => "redacted",
+            ContentState::Erased | ContentState::Expired => "erased",
+        },
+        changed_by_seq: (entry.changed_by > 0).then_some(entry.changed_by),
+        blackened: &blackened,
+        content: content.iter().flat_map(|content| content.named()).collect(),
+        content_hex: (content.is_none() && !bytes.is_empty()).then(|| HEXLOWER.encode(&bytes)),
+        leaf: HEXLOWER.encode(leaf),
+        kind_number: header.kind.number(),
+        salt,
+        commitment,
+    };
+    serde_json::to_writer(&mut *out, &line).map_err(|error| error.to_string())?;
+    out.push(b'\n');
+    Ok(())
+}
+
+pub fn time(time_us: i64) -> String {
+    let time = DateTime::from_timestamp_micros(time_us);
+    time.map_or_else(|| format!("{time_us} us"), |time| time.to_rfc3339_opts(SecondsFormat::Micros, true))
+}
+
+pub fn role(role: Role) -> &'static str {
+    match role {
+        Role::Owner => "owner",
+        Role::Member => "member",
+        Role::Guest => "guest",
+    }
+}
+
+pub fn visibility(visibility: Visibility) -> &'static str {
+    match visibility {
+        Visibility::Public => "public",
+        Visibility::Private => "private",
+        Visibility::Direct => "direct",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+    use std::path::Path;
+
+    use super::*;
+
+    #[test]
+    fn who_reads_exports_by_the_documentation_knows_each_value() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let read = |path: &str| fs::read_to_string(root.join(path)).unwrap();
+        let (page, reader) = (read("docs/evidence.md"), read("tests/reader/export.py"));
+        // Content that is one empty value can be read if there is a value with this number.
+        let values = (1..=u8::MAX).filter_map(|number| {
+            let content = Content::decode(&[number, 0]).ok()?;
+            let (name, _) = content.named().next()?;
+            Some((number, name))
+        });
+        let values: Vec<(u8, &str)> = values.collect();
+        assert!(values.len() > 10, "{values:?}");
+        for (number, name) in values {
+            assert!(page.contains(&format!("`{name}` {number}")), "docs/evidence.md: {name} {number}");
+            assert!(reader.contains(&format!("\"{name}\": {number}")), "tests/reader/export.py: {name} {number}");
+        }
+    }
+}

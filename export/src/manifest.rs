@@ -1,0 +1,315 @@
+//! What an export holds, counted from its files: whoever gets it can count again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File};
+use std::io::{ErrorKind, Write};
+use std::path::Path;
+
+use hansard_domain::{Kind, PersonId, RoomId, ShardId};
+use serde::{Deserialize, Serialize};
+
+use crate::error::{Doing, ExportError, Result};
+use crate::folder::Folder;
+use crate::members::{Members, Spell};
+use crate::production::{Numbers, Remark, Title};
+use crate::{lines_of, sums};
+
+pub(crate) const NAME: &str = "manifest.json";
+
+/// The release that writes it.
+pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
+
+/// In most lines, and in none that says who is in a room.
+const SAYS_SOMETHING: &str = "\"kind\":\"message\"";
+
+/// See the module.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Manifest {
+    /// The cluster.
+    pub cluster: String,
+    /// The rooms that were chosen; none: everything.
+    pub rooms: BTreeSet<String>,
+    /// Only what this person did, what was done to them, and their direct talks; none: what everybody did.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub person: Option<String>,
+    /// Only the messages of this collection, with all their versions; none: it is not of one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub collection: Option<String>,
+    /// Whether all is there that was on the record when the export began last.
+    pub complete: bool,
+    /// Of each shard: entries up to which the record was read.
+    #[serde(default)]
+    pub shards: BTreeMap<String, Part>,
+    /// Of each room: its newest seq. All seqs from 1 on are there.
+    #[serde(default)]
+    pub last_seqs: BTreeMap<String, u64>,
+    /// Of each room: who was in it when.
+    #[serde(default)]
+    pub members: BTreeMap<String, Vec<Spell>>,
+    /// What rooms are called whose first entries are not there.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub titles: BTreeMap<String, Title>,
+    /// How its entries are numbered; none: they are not.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub numbers: Option<Numbers>,
+    /// What was noted of messages when they were collected, by room and seq.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub remarks: BTreeMap<String, BTreeMap<u64, Remark>>,
+    /// The records whose checkpoints are in `proof`.
+    #[serde(default)]
+    pub proved: BTreeSet<String>,
+    /// What those of whom it speaks were called last; `people.json` has what they were called before.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub people: BTreeMap<String, String>,
+    /// The release that has written it; none: one of the first two.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub release: String,
+    /// The request by which the cluster noted the export before anything was read: what was on the record then is there. None: it noted none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub noted: String,
+    /// The SHA-256 of `SHA256SUMS`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub sums: String,
+}
+
+/// What is there of a shard's record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    /// The record was read up to here: all entries below this index, of which those that were chosen are in the file.
+    pub read_to: u64,
+    /// Lines of the file.
+    pub lines: u64,
+}
+
+/// What matters of a line here.
+#[derive(Deserialize)]
+struct Line {
+    index: u64,
+    room: Option<String>,
+    seq: Option<u64>,
+    #[serde(default)]
+    kind: String,
+    target_seq: Option<u64>,
+}
+
+/// What is counted of a room.
+#[derive(Default)]
+struct Counted {
+    entries: u64,
+    last: u64,
+    members: Members,
+}
+
+impl Manifest {
+    /// Makes a folder ready for an export, or goes on with the one that it holds, which must be the same one.
+    pub fn begin(folder: &Path, cluster: &str, rooms: &BTreeSet<RoomId>, person: Option<PersonId>) -> Result<Self> {
+        let rooms = rooms.iter().map(ToString::to_string).collect();
+        Self::begin_with(folder, cluster, (rooms, person.map(|person| person.to_string()), None))
+    }
+
+    /// The same for an export of a collection.
+    pub fn begin_collection<'a>(folder: impl Into<Folder<'a>>, cluster: &str, name: &str) -> Result<Self> {
+        let collection = Some(name.to_owned());
+        match folder.into() {
+            Folder::Disk(folder) => Self::begin_with(folder, cluster, (BTreeSet::new(), None, collection)),
+            Folder::Memory(_) => {
+                Ok(Self { cluster: cluster.to_owned(), collection, release: RELEASE.to_owned(), ..Self::default() })
+            }
+        }
+    }
+
+    /// `chosen`: rooms, a person, or a collection.
+    fn begin_with(
+        folder: &Path,
+        cluster: &str,
+        chosen: (BTreeSet<String>, Option<String>, Option<String>),
+    ) -> Result<Self> {
+        fs::create_dir_all(folder).doing(|| format!("making {}", folder.display()))?;
+        let (rooms, person, collection) = chosen;
+        let wanted = Self {
+            cluster: cluster.to_owned(),
+            rooms,
+            person,
+            collection,
+            release: RELEASE.to_owned(),
+            ..Self::default()
+        };
+        match fs::read(folder.join(NAME)) {
+            Ok(text) => {
+                let path = folder.join(NAME);
+                let found: Self =
+                    serde_json::from_slice(&text).doing(|| format!("{} is no manifest", path.display()))?;
+                let chosen =
+                    |of: &Self| (of.cluster.clone(), of.rooms.clone(), of.person.clone(), of.collection.clone());
+                if chosen(&found) != chosen(&wanted) {
+                    let what = "holds an export of another cluster, or of other rooms, people or messages: choose another folder";
+                    return Err(ExportError::Refused(format!("{} {what}", folder.display())));
+                }
+            }
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                if fs::read_dir(folder)?.next().is_some() {
+                    let what = "is not empty, and holds no export: choose another folder";
+                    return Err(ExportError::Refused(format!("{} {what}", folder.display())));
+                }
+            }
+            Err(error) => return Err(error).doing(|| format!("reading {}", folder.join(NAME).display())),
+        }
+        wanted.write(folder.into())?;
+        Ok(wanted)
+    }
+
+    /// That of an export.
+    ///
+    /// # Errors
+    /// There is none.
+    pub fn read(folder: &Path) -> Result<Self> {
+        let path = folder.join(NAME);
+        let text = fs::read(&path).doing(|| format!("reading {}", path.display()))?;
+        serde_json::from_slice(&text).doing(|| format!("{} is no manifest", path.display()))
+    }
+
+    /// Says that the export is complete, once it was counted and all other files are there.
+    pub fn finish<'a>(self, folder: impl Into<Folder<'a>>, proved: &BTreeSet<ShardId>) -> Result<Self> {
+        let folder = folder.into();
+        let (proved, sums) = (proved.iter().map(ToString::to_string).collect(), sums::write(folder)?);
+        let whole = Self { complete: true, proved, sums, ..self };
+        whole.write(folder)?;
+        Ok(whole)
+    }
+
+    /// What it says after its files were counted.
+    ///
+    /// # Errors
+    /// Something is missing: what.
+    pub fn counted<'a>(mut self, folder: impl Into<Folder<'a>>, read_to: &BTreeMap<ShardId, u64>) -> Result<Self> {
+        let folder = folder.into();
+        let mut rooms: BTreeMap<String, Counted> = BTreeMap::new();
+        (self.shards, self.last_seqs) = Default::default();
+        if self.has_whole_rooms() {
+            self.members.clear();
+        }
+        for (shard, read_to) in read_to {
+            let lines = self.count(folder, *shard, *read_to, &mut rooms)?;
+            self.shards.insert(shard.to_string(), Part { read_to: *read_to, lines });
+        }
+        for (room, Counted { entries, last, members }) in rooms {
+            if self.has_whole_rooms() {
+                if entries != last {
+                    let missing = last.abs_diff(entries);
+                    let what = format!("room {room}: {missing} of {last} entries are missing");
+                    return Err(ExportError::Refused(what));
+                }
+                self.members.insert(room.clone(), members.into_spells());
+            }
+            self.last_seqs.insert(room, last);
+        }
+        let absent = |room: &&String| self.has_whole_rooms() && !self.last_seqs.contains_key(*room);
+        if let Some(room) = self.rooms.iter().find(absent) {
+            return Err(ExportError::NotFound(format!("room {room} is not on the record")));
+        }
+        Ok(self)
+    }
+
+    /// Counts a file's lines, and of each room the entries and the newest seq.
+    fn count(
+        &self,
+        folder: Folder<'_>,
+        shard: ShardId,
+        read_to: u64,
+        rooms: &mut BTreeMap<String, Counted>,
+    ) -> Result<u64> {
+        let name = lines_of(shard);
+        let (path, mut lines, mut next) = (folder.shown(&name), 0, 0);
+        for line in folder.lines(&name)? {
+            let line = line?;
+            let number = lines + 1;
+            let damaged = || format!("line {number} of {path} is damaged: move the file away, and start again");
+            let Line { index, room, seq, kind, target_seq } = serde_json::from_str(&line).doing(damaged)?;
+            let fits = if self.is_whole() { index == next } else { index >= next };
+            if !fits {
+                let what = format!("{path}: entry {index} stands where {next} was to come");
+                return Err(ExportError::Refused(format!("{what}: move the file away, and start again")));
+            }
+            (lines, next) = (lines + 1, index + 1);
+            if let Some((room, seq)) = room.zip(seq) {
+                let counted = rooms.entry(room).or_default();
+                // After a restore a room goes on further up; what is between was lost, and is no entry.
+                let lost = target_seq.filter(|_| kind == Kind::RoomRestored.name()).map_or(0, |kept| seq - kept - 1);
+                (counted.entries, counted.last) = (counted.entries + 1 + lost, seq.max(counted.last));
+                if !line.contains(SAYS_SOMETHING) {
+                    counted.members.take(&serde_json::from_str(&line).doing(damaged)?);
+                }
+            }
+        }
+        if self.is_whole() && next < read_to {
+            let what = format!("{path} ends at entry {next} of {read_to}");
+            return Err(ExportError::Refused(what));
+        }
+        Ok(lines)
+    }
+
+    /// Whether each entry is there, of whatever kind.
+    pub fn is_whole(&self) -> bool {
+        self.rooms.is_empty() && self.has_whole_rooms()
+    }
+
+    /// Whether of each room that is there all entries are.
+    pub fn has_whole_rooms(&self) -> bool {
+        self.person.is_none() && self.collection.is_none()
+    }
+
+    fn write(&self, folder: Folder<'_>) -> Result<()> {
+        let text = serde_json::to_vec_pretty(self)?;
+        let Folder::Disk(folder) = folder else { return folder.put(NAME, &text) };
+        let (path, fresh) = (folder.join(NAME), folder.join("manifest.new"));
+        let mut file = File::create(&fresh).doing(|| format!("making {}", fresh.display()))?;
+        file.write_all(&text)?;
+        file.sync_all()?;
+        fs::rename(&fresh, &path)?;
+        Ok(File::open(folder)?.sync_all()?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::file_of;
+
+    const CLUSTER: &str = "00000000000000000000000000000009";
+
+    #[test]
+    fn an_export_says_what_is_missing() {
+        let folder = tempfile::tempdir().unwrap();
+        let folder = folder.path();
+        let shard = ShardId::from_bytes([7; 16]);
+        let ends = BTreeMap::from([(shard, 3)]);
+        let complete = |text: &str| {
+            let begun = Manifest::begin(folder, CLUSTER, &BTreeSet::new(), None).unwrap();
+            fs::write(file_of(folder, shard), text).unwrap();
+            let counted = begun.counted(folder, &ends);
+            counted.and_then(|counted| counted.finish(folder, &BTreeSet::new())).map_err(|error| error.to_string())
+        };
+        let line = |index, seq| format!("{{\"index\":{index},\"room\":\"r\",\"seq\":{seq},\"kind\":\"message\"}}\n");
+        let whole = complete(&(line(0, 1) + "{\"index\":1}\n" + &line(2, 2))).unwrap();
+        assert!(whole.complete && whole.last_seqs == BTreeMap::from([("r".to_owned(), 2)]));
+        assert_eq!(whole.shards[&shard.to_string()], Part { read_to: 3, lines: 3 });
+        let why = |text: String| complete(&text).unwrap_err();
+        assert!(why(line(0, 1) + &line(2, 2)).contains("entry 2 stands where 1 was to come"));
+        assert!(why(line(0, 1)).contains("ends at entry 1 of 3"));
+        assert!(why(line(0, 1) + &line(1, 3) + &line(2, 4)).contains("1 of 4 entries are missing"));
+        assert!(why("{\n".to_owned()).contains("line 1"));
+    }
+
+    #[test]
+    fn a_folder_holds_one_export() {
+        let folder = tempfile::tempdir().unwrap();
+        let room = BTreeSet::from([RoomId::from_bytes([5; 16])]);
+        Manifest::begin(folder.path(), CLUSTER, &room, None).unwrap();
+        Manifest::begin(folder.path(), CLUSTER, &room, None).unwrap();
+        let other = Manifest::begin(folder.path(), CLUSTER, &BTreeSet::new(), None).unwrap_err();
+        assert!(other.to_string().contains("choose another folder"));
+        let full = tempfile::tempdir().unwrap();
+        fs::write(full.path().join("letter.txt"), "dear").unwrap();
+        assert!(Manifest::begin(full.path(), CLUSTER, &room, None).is_err());
+    }
+}

@@ -1,0 +1,260 @@
+//! Who the ids of an export are: `people.json` says it, with the names of then. The cluster's own record knows them, entry by entry.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fs;
+use std::io::ErrorKind;
+use std::path::Path;
+
+use hansard_domain::meta::MetaAction;
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind};
+use hansard_domain::{CredentialId, PersonId, ShardId};
+use hansard_proto::v1;
+use serde::{Deserialize, Serialize};
+
+use crate::error::{Doing, Result};
+use crate::folder::Folder;
+use crate::line::time;
+use crate::lines_of;
+
+/// Its name in the export's folder.
+pub const NAME: &str = "people.json";
+
+/// What works on the record, and so acts in it.
+const WORKERS: [&str; 6] = ["digest", "export", "files", "scan", "search", "watch"];
+
+/// What a person was called from a time on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Called {
+    from: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    name: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    email: String,
+    /// By what name they sign in.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    subject: String,
+}
+
+/// Of each person by id all that they were called, the newest last.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct People(BTreeMap<String, Vec<Called>>);
+
+impl People {
+    /// That of an export's folder; none of one that was made by an earlier release.
+    pub fn open(folder: &Path) -> Result<Option<Self>> {
+        let path = folder.join(NAME);
+        match fs::read(&path) {
+            Ok(text) => Ok(Some(serde_json::from_slice(&text).doing(|| format!("{} names nobody", path.display()))?)),
+            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error).doing(|| format!("reading {}", path.display())),
+        }
+    }
+
+    /// Takes in what somebody is called now.
+    pub(crate) fn learn(&mut self, v1::Person { id, name, email, subject, .. }: v1::Person) {
+        self.0.insert(id, vec![Called { from: String::new(), name, email, subject }]);
+    }
+
+    /// Writes it into an export's folder.
+    pub fn write<'a>(&self, folder: impl Into<Folder<'a>>) -> Result<()> {
+        folder.into().put(NAME, &serde_json::to_vec_pretty(self)?)
+    }
+
+    /// What was known of a person then; of whoever was not known by it yet, what was known first.
+    fn then(&self, person: &str, time: &str, what: fn(&Called) -> &str) -> Option<&str> {
+        let mut known = self.0.get(person)?.iter().filter(|called| !what(called).is_empty()).peekable();
+        let first = known.peek().copied();
+        known.take_while(|called| *called.from <= *time).last().or(first).map(what)
+    }
+
+    /// What a person was called then: by the account, else by the sign-in, else by the id.
+    pub fn name(&self, person: &str, time: &str) -> String {
+        let name = self.then(person, time, |called| &called.name);
+        name.or_else(|| self.then(person, time, |called| &called.subject)).unwrap_or(person).to_owned()
+    }
+
+    /// A person's address then, if one is known that a mail's head can have.
+    pub fn email(&self, person: &str, time: &str) -> Option<&str> {
+        let email = self.then(person, time, |called| &called.email)?;
+        let fits = |c: char| c.is_ascii_alphanumeric() || "@.-_+".contains(c);
+        (email.matches('@').count() == 1 && email.chars().all(fits)).then_some(email)
+    }
+
+    /// What each was called last.
+    pub fn newest(&self) -> BTreeMap<String, String> {
+        self.0.keys().map(|person| (person.clone(), self.name(person, "~"))).collect()
+    }
+}
+
+/// What the cluster's own record says of people, as it is read.
+#[derive(Debug, Default)]
+pub struct Directory {
+    called: BTreeMap<PersonId, Vec<Called>>,
+    accounts: HashMap<PersonId, (String, Attributes)>,
+    subjects: HashMap<(String, String), PersonId>,
+    /// Whom invitations are for that were made for somebody who is known.
+    invited: HashMap<CredentialId, PersonId>,
+    /// Ids of which the record speaks, and who that is.
+    others: BTreeMap<PersonId, PersonId>,
+}
+
+impl Directory {
+    /// Takes in the next entry that speaks of people.
+    pub fn take(&mut self, action: MetaAction, time_us: i64) {
+        match action {
+            MetaAction::EnrollPerson { person, issuer, subject } => {
+                self.change(person, Some(&subject), &Attributes::default(), time_us);
+                self.subjects.insert((issuer, subject), person);
+            }
+            MetaAction::Account(action) => self.take_account(action, time_us),
+            _ => {}
+        }
+    }
+
+    fn take_account(&mut self, action: AccountAction, time_us: i64) {
+        match action {
+            AccountAction::MakeAccount { person, issuer, subject, attributes } => {
+                // Entries of the first two feature levels have the id that was drawn for somebody new. Whoever had come before keeps theirs.
+                let holder = *self.subjects.entry((issuer, subject.clone())).or_insert(person);
+                self.same(person, holder);
+                self.change(holder, Some(&subject), &attributes, time_us);
+            }
+            AccountAction::ChangeAccount { person, changes, .. } => self.change(person, None, &changes, time_us),
+            AccountAction::MakeCredential { id, kind: CredentialKind::Invitation, attributes, .. } => {
+                self.invited.extend(attributes.id(Attribute::Guest).map(|guest| (id, guest)));
+            }
+            AccountAction::AcceptInvitation { invitation, person, attributes, .. } => {
+                match self.invited.get(&invitation) {
+                    Some(guest) => self.same(person, *guest),
+                    None => self.change(person, None, &attributes, time_us),
+                }
+            }
+            AccountAction::LinkSubject { person, issuer, subject } => {
+                let before = self.subjects.insert((issuer, subject), person);
+                if let Some(other) = before.filter(|other| *other != person) {
+                    let theirs = self.accounts.get(&other).map(|(_, account)| account.clone()).unwrap_or_default();
+                    self.change(person, None, &theirs, time_us);
+                    self.same(other, person);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn same(&mut self, other: PersonId, person: PersonId) {
+        if other != person {
+            self.others.insert(other, person);
+        }
+    }
+
+    fn change(&mut self, person: PersonId, subject: Option<&str>, changes: &Attributes, time_us: i64) {
+        let (signs_in, account) = self.accounts.entry(person).or_default();
+        if let Some(subject) = subject {
+            subject.clone_into(signs_in);
+        }
+        *account = account.changed(changes);
+        let text = |attribute| account.text(attribute).to_owned();
+        let (name, email, subject) = (text(Attribute::Name), text(Attribute::Email), signs_in.clone());
+        let now = Called { from: time(time_us), name, email, subject };
+        let all = self.called.entry(person).or_default();
+        if all.last().is_none_or(|last| Called { from: now.from.clone(), ..last.clone() } != now) {
+            all.push(now);
+        }
+    }
+
+    /// A person by all ids by which the record speaks of them.
+    pub fn ids_of(&self, person: PersonId) -> BTreeSet<PersonId> {
+        let mut found = BTreeSet::from([person]);
+        loop {
+            let more = self.others.iter().filter(|(other, of)| found.contains(of) && !found.contains(other));
+            let more: Vec<PersonId> = more.map(|(other, _)| *other).collect();
+            if more.is_empty() {
+                return found;
+            }
+            found.extend(more);
+        }
+    }
+
+    /// Whom the record means by an id, with their account; none: it is no person's.
+    pub fn account(&self, id: PersonId) -> Option<(PersonId, &Attributes)> {
+        let others = std::iter::successors(Some(id), |id| self.others.get(id).copied());
+        let person = others.take(self.others.len() + 1).last()?;
+        self.accounts.get(&person).map(|(_, account)| (person, account))
+    }
+
+    /// Names for these ids; for all if none are given.
+    pub fn people(&self, wanted: Option<&BTreeSet<String>>) -> People {
+        let called = |name: String| vec![Called { name, ..Called::default() }];
+        let mut all: BTreeMap<String, Vec<Called>> =
+            self.called.iter().map(|(person, called)| (person.to_string(), called.clone())).collect();
+        all.insert(PersonId::SYSTEM.to_string(), called("Hansard".to_owned()));
+        all.extend(WORKERS.map(|name| (PersonId::of_worker(name).to_string(), called(format!("Hansard ({name})")))));
+        for (other, person) in &self.others {
+            let known = all.get(&person.to_string()).cloned().unwrap_or_default();
+            all.entry(other.to_string()).or_insert(known);
+        }
+        all.retain(|person, _| wanted.is_none_or(|wanted| wanted.contains(person)));
+        People(all)
+    }
+}
+
+/// Of whom the lines of an export speak.
+pub fn named_in<'a>(folder: impl Into<Folder<'a>>, shards: impl Iterator<Item = ShardId>) -> Result<BTreeSet<String>> {
+    #[derive(Deserialize)]
+    struct Line {
+        actor: String,
+        person: Option<String>,
+        #[serde(default)]
+        content: Content,
+    }
+    #[derive(Default, Deserialize)]
+    struct Content {
+        reviewer: Option<String>,
+        mentions: Option<String>,
+    }
+    let (folder, mut found) = (folder.into(), BTreeSet::new());
+    for shard in shards {
+        for line in folder.lines(&lines_of(shard))? {
+            let Ok(Line { actor, person, content }) = serde_json::from_str(&line?) else { continue };
+            let mentions = content.mentions.unwrap_or_default();
+            let mentioned = mentions.as_bytes().chunks(32).map(|id| String::from_utf8_lossy(id).into_owned());
+            for id in [Some(actor), person, content.reviewer].into_iter().flatten().chain(mentioned) {
+                if !found.contains(&id) {
+                    found.insert(id);
+                }
+            }
+        }
+    }
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn people_have_the_names_that_they_had_then() {
+        let [erika, drawn] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));
+        let (issuer, subject) = ("https://id".to_owned(), "91c5e0aa".to_owned());
+        let named = |name: &str| Attributes::default().with(Attribute::Name, name);
+        let enroll = MetaAction::EnrollPerson { person: erika, issuer: issuer.clone(), subject: subject.clone() };
+        // The directory lists her after she came: entries of the first levels have another id then.
+        let make = AccountAction::MakeAccount { person: drawn, issuer, subject, attributes: named("Erika Mustermann") };
+        let marry = AccountAction::ChangeAccount { person: erika, revision: 0, changes: named("Erika Musterfrau") };
+        let mut directory = Directory::default();
+        for (action, second) in [(enroll, 1), (MetaAction::Account(make), 2), (MetaAction::Account(marry), 4)] {
+            directory.take(action, second * 1_000_000);
+        }
+        let (people, id) = (directory.people(None), erika.to_string());
+        let names = [0, 1, 2, 3, 4, 9].map(|second| people.name(&id, &time(second * 1_000_000)));
+        let (before, now) = ("Erika Mustermann", "Erika Musterfrau");
+        assert_eq!(names, [before, before, before, before, now, now], "who had no name yet has the first one");
+        assert_eq!(people.newest()[&id], now);
+        assert_eq!(
+            directory.ids_of(erika),
+            BTreeSet::from([erika, drawn]),
+            "what is kept of her has the old entry, too"
+        );
+        assert_eq!(people.name(&drawn.to_string(), &time(9_000_000)), now);
+    }
+}

@@ -1,0 +1,127 @@
+//! What makes a collection fit to be handed over: numbers by which all speak of the same entry, and what was noted of its messages.
+
+use std::collections::{BTreeMap, HashMap};
+
+use hansard_domain::ShardId;
+use serde::{Deserialize, Serialize};
+
+use crate::error::Result;
+use crate::folder::Folder;
+use crate::lines_of;
+
+/// Digits of a number, at least.
+const DIGITS: usize = 6;
+/// The longest beginning of a number.
+const LONGEST: usize = 40;
+
+/// How the entries of an export are numbered.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Numbers {
+    /// What each begins with.
+    pub prefix: String,
+    /// The first one.
+    pub first: u64,
+}
+
+/// What was said of a message when it was collected.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Remark {
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub note: String,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub tags: Vec<String>,
+}
+
+/// What a room is called whose first entry is not there.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Title {
+    /// Empty for a direct talk.
+    pub name: String,
+    pub is_direct: bool,
+}
+
+/// The number of each entry, by room and seq.
+#[derive(Default)]
+pub(crate) struct Numbered(HashMap<(String, u64), String>);
+
+/// Takes what numbers begin with, as somebody types it: it stands in heads of mails and in names of files.
+pub fn prefix(text: &str) -> Result<String, String> {
+    let fits = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    if text.is_empty() || text.len() > LONGEST || !text.chars().all(fits) {
+        return Err(format!("it has 1 to {LONGEST} letters, digits, dashes, dots and underscores, such as ACME"));
+    }
+    // Else nobody could tell where the number begins.
+    Ok(if text.ends_with(|c: char| c.is_ascii_digit()) { format!("{text}-") } else { text.to_owned() })
+}
+
+impl Remark {
+    /// In words, a line each.
+    pub fn told(&self) -> String {
+        let note = if self.note.is_empty() { String::new() } else { format!("\n[note] {}", self.note) };
+        let tags = if self.tags.is_empty() { String::new() } else { format!("\n[tags] {}", self.tags.join(", ")) };
+        note + &tags
+    }
+}
+
+impl Numbered {
+    /// Numbers all entries of rooms: one room after the other, as they begin, and each room's in their order.
+    pub(crate) fn read(folder: Folder<'_>, shards: &[ShardId], numbers: &Numbers) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Line {
+            room: String,
+            seq: u64,
+            time: String,
+        }
+        let mut rooms: BTreeMap<String, (String, Vec<u64>)> = BTreeMap::new();
+        for shard in shards {
+            for line in folder.lines(&lines_of(*shard))? {
+                let Ok(Line { room, seq, time }) = serde_json::from_str(&line?) else { continue };
+                rooms.entry(room).or_insert_with(|| (time, Vec::new())).1.push(seq);
+            }
+        }
+        let mut rooms: Vec<(String, String, Vec<u64>)> =
+            rooms.into_iter().map(|(room, (begins, seqs))| (begins, room, seqs)).collect();
+        rooms.sort();
+        let entries =
+            rooms.into_iter().flat_map(|(_, room, seqs)| seqs.into_iter().map(move |seq| (room.clone(), seq)));
+        let number = |number: u64| format!("{}{number:0DIGITS$}", numbers.prefix);
+        Ok(Self(entries.zip(numbers.first..).map(|(entry, at)| (entry, number(at))).collect()))
+    }
+
+    /// That of an entry, if entries have numbers.
+    pub(crate) fn of(&self, room: &str, seq: u64) -> Option<&str> {
+        if self.0.is_empty() {
+            return None;
+        }
+        self.0.get(&(room.to_owned(), seq)).map(String::as_str)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::file_of;
+
+    #[test]
+    fn entries_are_numbered_room_by_room() {
+        let (folder, shards) = (tempfile::tempdir().unwrap(), [1, 2].map(|byte| ShardId::from_bytes([byte; 16])));
+        let line = |room: &str, seq: u64, second: u64| {
+            format!("{{\"room\":\"{room}\",\"seq\":{seq},\"time\":\"2026-03-01T10:00:0{second}.000000Z\"}}\n")
+        };
+        let later = line("a", 4, 3) + "{\"index\":9}\n" + &line("b", 7, 4) + &line("a", 5, 5);
+        std::fs::write(file_of(folder.path(), shards[0]), later).unwrap();
+        std::fs::write(file_of(folder.path(), shards[1]), line("c", 2, 1)).unwrap();
+        let numbers = Numbers { prefix: prefix("ACME").unwrap(), first: 101 };
+        let numbered = Numbered::read(folder.path().into(), &shards, &numbers).unwrap();
+        let found = [("c", 2), ("a", 4), ("a", 5), ("b", 7), ("b", 8)].map(|(room, seq)| numbered.of(room, seq));
+        assert_eq!(found, [Some("ACME000101"), Some("ACME000102"), Some("ACME000103"), Some("ACME000104"), None]);
+    }
+
+    #[test]
+    fn a_number_can_be_told_from_what_it_begins_with() {
+        assert_eq!(prefix("CASE-2026").as_deref(), Ok("CASE-2026-"));
+        for wrong in ["", "a b", "a\r\nBcc: x", "../x", &"a".repeat(41)] {
+            assert!(prefix(wrong).is_err(), "{wrong:?}");
+        }
+    }
+}

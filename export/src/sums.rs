@@ -1,0 +1,101 @@
+//! `SHA256SUMS`: what each file of an export's folder holds, as `sha256sum --check` reads it. Its own hash is in `manifest.json`.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+use std::fs;
+use std::io::Read;
+use std::path::Path;
+
+use aws_lc_rs::digest;
+use data_encoding::HEXLOWER;
+
+use crate::error::{Doing, Result};
+use crate::folder::Folder;
+use crate::{manifest, people};
+
+/// Its name in the export's folder.
+pub const NAME: &str = "SHA256SUMS";
+
+/// Folders that an export has.
+const FOLDERS: [&str; 5] = ["eml", "files", "html", "proof", "rsmf"];
+
+const LEFT_BY_PROGRAMS: [&str; 2] = ["Thumbs.db", "desktop.ini"];
+
+/// Writes it; its own hash.
+pub(crate) fn write(folder: Folder<'_>) -> Result<String> {
+    let mut text = String::new();
+    for path in files(folder)? {
+        writeln!(text, "{}  {path}", hash(folder, &path)?)?;
+    }
+    folder.put(NAME, text.as_bytes())?;
+    Ok(HEXLOWER.encode(digest::digest(&digest::SHA256, text.as_bytes()).as_ref()))
+}
+
+/// What is wrong with a folder, whose manifest has this hash.
+pub fn check(folder: &Path, known: &str) -> Result<Vec<String>> {
+    let path = folder.join(NAME);
+    let Ok(text) = fs::read(&path) else { return Ok(vec![format!("{NAME} is missing, or can't be read")]) };
+    if HEXLOWER.encode(digest::digest(&digest::SHA256, &text).as_ref()) != known {
+        return Ok(vec![format!("{NAME} is not the one that was written with the manifest")]);
+    }
+    let text = String::from_utf8(text).doing(|| format!("{} is no text", path.display()))?;
+    let mut sums: BTreeMap<&str, &str> =
+        text.lines().filter_map(|line| line.split_once("  ")).map(|(hash, path)| (path, hash)).collect();
+    let (folder, mut wrong) = (Folder::from(folder), Vec::new());
+    for path in files(folder)? {
+        match sums.remove(path.as_str()) {
+            None => wrong.push(format!("{path} was put in: it is no part of the export")),
+            Some(sum) if hash(folder, &path)? != sum => wrong.push(format!("{path} was changed afterwards")),
+            Some(_) => {}
+        }
+    }
+    wrong.extend(sums.into_keys().map(|path| format!("{path} is missing")));
+    Ok(wrong)
+}
+
+/// All files of an export but its manifest and the sums themselves, below the folder, in order. What somebody has laid beside them is theirs, and
+/// so is what programs leave in folders that people look into.
+pub fn files<'a>(folder: impl Into<Folder<'a>>) -> Result<Vec<String>> {
+    match folder.into() {
+        Folder::Disk(folder) => files_on_disk(folder),
+        Folder::Memory(memory) => {
+            Ok(memory.names().into_iter().filter(|name| name != NAME && name != manifest::NAME).collect())
+        }
+    }
+}
+
+fn files_on_disk(folder: &Path) -> Result<Vec<String>> {
+    let (mut found, mut folders) = (Vec::new(), vec![String::new()]);
+    while let Some(below) = folders.pop() {
+        let place = folder.join(&below);
+        for entry in fs::read_dir(&place).doing(|| format!("reading {}", place.display()))? {
+            let entry = entry?;
+            let name = entry.file_name().to_string_lossy().into_owned();
+            if name.starts_with('.') || LEFT_BY_PROGRAMS.contains(&name.as_str()) {
+                continue;
+            }
+            let (is_root, is_folder) = (below.is_empty(), entry.file_type()?.is_dir());
+            if is_folder && (!is_root || FOLDERS.contains(&name.as_str())) {
+                folders.push(format!("{below}{name}/"));
+            } else if !is_folder && (!is_root || name == people::NAME || name.ends_with(".jsonl")) {
+                found.push(format!("{below}{name}"));
+            }
+        }
+    }
+    found.sort();
+    Ok(found)
+}
+
+/// The SHA-256 of a file, in hex.
+pub fn hash<'a>(folder: impl Into<Folder<'a>>, name: &str) -> Result<String> {
+    let folder = folder.into();
+    let reading = || format!("reading {}", folder.shown(name));
+    let (mut file, mut hash) = (folder.open(name)?, digest::Context::new(&digest::SHA256));
+    let mut piece = vec![0; 1 << 18];
+    loop {
+        match file.read(&mut piece).doing(reading)? {
+            0 => return Ok(HEXLOWER.encode(hash.finish().as_ref())),
+            read => hash.update(&piece[..read]),
+        }
+    }
+}

@@ -1,0 +1,77 @@
+//! A ZIP archive of files as they are, written from its first byte to its last: what RSMF wants around its manifest, and browsers
+//! around a folder.
+
+use std::io::{self, Write};
+
+const fn table() -> [u32; 256] {
+    let (mut table, mut at) = ([0; 256], 0);
+    while at < 256 {
+        let (mut value, mut bit) = (at as u32, 0);
+        while bit < 8 {
+            value = if value & 1 == 1 { value >> 1 ^ 0xedb8_8320 } else { value >> 1 };
+            bit += 1;
+        }
+        table[at] = value;
+        at += 1;
+    }
+    table
+}
+
+const TABLE: [u32; 256] = table();
+
+/// The checksum of what had this one so far, 0 at first, and goes on with these bytes.
+pub(crate) fn crc32(so_far: u32, bytes: &[u8]) -> u32 {
+    !bytes.iter().fold(!so_far, |crc: u32, byte| crc >> 8 ^ TABLE[usize::from(crc as u8 ^ byte)])
+}
+
+/// See the module. Its files are of 1980: then two exports of the same are the same.
+pub(crate) struct Archive<W> {
+    out: W,
+    /// Bytes that are written.
+    at: u64,
+    files: u16,
+    /// What comes last: where each file is.
+    directory: Vec<u8>,
+}
+
+impl<W: Write> Archive<W> {
+    pub(crate) fn new(out: W) -> Self {
+        Self { out, at: 0, files: 0, directory: Vec::new() }
+    }
+
+    /// Begins a file of this size and checksum: where its bytes go next.
+    pub(crate) fn add(&mut self, name: &str, size: u64, crc: u32) -> io::Result<&mut W> {
+        let len = u16::try_from(name.len()).expect("its name is short");
+        // Version 2.0, names in UTF-8, stored, 1 January 1980.
+        let mut common: Vec<u8> = [20_u16, 0x0800, 0, 0, 0x0021].iter().flat_map(|field| field.to_le_bytes()).collect();
+        common.extend([crc, short(size), short(size)].iter().flat_map(|field| field.to_le_bytes()));
+        common.extend(len.to_le_bytes());
+        common.extend([0, 0]);
+        self.directory.extend(b"PK\x01\x02\x14\x00");
+        self.directory.extend(&common);
+        self.directory.extend([0; 10]);
+        self.directory.extend(short(self.at).to_le_bytes());
+        self.directory.extend(name.as_bytes());
+        let head = [&b"PK\x03\x04"[..], &common[..], name.as_bytes()].concat();
+        self.out.write_all(&head)?;
+        self.at += head.len() as u64 + size;
+        self.files += 1;
+        Ok(&mut self.out)
+    }
+
+    /// Ends it.
+    pub(crate) fn finish(mut self) -> io::Result<W> {
+        self.out.write_all(&self.directory)?;
+        self.out.write_all(b"PK\x05\x06\0\0\0\0")?;
+        self.out.write_all(&[self.files.to_le_bytes(), self.files.to_le_bytes()].concat())?;
+        let places = [short(self.directory.len() as u64), short(self.at)];
+        self.out.write_all(&places.map(u32::to_le_bytes).concat())?;
+        self.out.write_all(&[0, 0])?;
+        Ok(self.out)
+    }
+}
+
+/// A size or a place in an archive.
+fn short(bytes: u64) -> u32 {
+    u32::try_from(bytes).expect("what goes into an archive is bounded")
+}

@@ -1,0 +1,219 @@
+//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It is made by the same
+//! code and the same calls, each in the name of whoever asks, and in memory: no text touches a router's disk.
+
+use std::cell::Cell;
+use std::sync::Arc;
+
+use ::http::header::{CACHE_CONTROL, CONTENT_TYPE};
+use ::http::{HeaderName, Request};
+use axum::Extension;
+use axum::body::Body;
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use hansard_export::collection::{self, Cluster, Options, Written};
+use hansard_export::formats::Format;
+use hansard_export::production::{self, Numbers};
+use hansard_export::{ExportError, Folder, Memory, Writer, attached};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_proto::v1::Look;
+use hansard_runtime::net::PeerInfo;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use prost::{Message, Name};
+use serde::Deserialize;
+use tokio::runtime::Handle;
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+use tonic::Code;
+
+use super::held::Held;
+use super::{answer, body};
+use crate::edge::Edge;
+use crate::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
+use crate::principal::Principal;
+use crate::refuse::{Fault, field, wrong_answer};
+use crate::{admission, fields, files, reason, refuse, unary};
+
+/// As the table of routes has it.
+pub(super) const PATH: &str = "/v1/collections/archive";
+
+/// Bytes of a request, most of which are its table of what is kept back.
+const REQUEST_BYTES: usize = 1 << 20;
+
+/// Letters of the name of the archive's folder.
+const FOLDER_LETTERS: usize = 100;
+
+/// How many files are left out, as nobody may open them.
+const LEFT_OUT: HeaderName = HeaderName::from_static("hansard-files-left-out");
+/// Where passages that are kept back stand as well, a line each, percent-encoded.
+const ELSEWHERE: HeaderName = HeaderName::from_static("hansard-shown-elsewhere");
+/// What the archive's folder is called, percent-encoded.
+const FOLDER: HeaderName = HeaderName::from_static("hansard-folder");
+
+/// The request's body. Its fields are the options of `hansard audit export`.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields, rename_all = "camelCase")]
+struct Asked {
+    case: String,
+    reason: String,
+    collection: String,
+    formats: Vec<Format>,
+    files: bool,
+    numbers: String,
+    first_number: Option<u32>,
+    without_notes: bool,
+    blacken: Option<String>,
+}
+
+/// The cluster, as one auditor reaches it from within this router.
+struct Within<'a> {
+    edge: &'a Edge,
+    who: &'a Principal,
+    /// Bytes of the entries that came so far, which the export keeps until its end.
+    answered: Cell<usize>,
+}
+
+/// Answers with the archive.
+pub(super) async fn answer(
+    State(edge): State<Arc<Edge>>,
+    Extension(peer): Extension<PeerInfo>,
+    request: Request<Body>,
+) -> Response {
+    archive(edge, &peer, request).await.unwrap_or_else(|status| answer::refused(&status))
+}
+
+async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {
+    let (who, [place, _of_person]) = admission::admit(&edge, request.headers(), Some(peer), false).await?;
+    let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
+    // Whoever has no such collection is refused before they can take the one place from those who have.
+    let (look, collection) = (Some(options.look.clone()), options.collection.clone());
+    let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
+    let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
+    timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::unanswered())??;
+    let (of_archive, folder) = (edge.places.take_archive()?, folder_of(&options.collection));
+    let (mut done, made) = oneshot::channel();
+    let (runtime, inside) = (Handle::current(), folder.clone());
+    // Hashing and encoding megabytes would hold up the sessions that share a thread with it.
+    tokio::task::spawn_blocking(move || {
+        let made = runtime.block_on(async {
+            tokio::select! {
+                biased;
+                () = done.closed() => Err(Fault::There(refuse::unanswered())),
+                () = sleep(ARCHIVE_TIMEOUT) => Err(too_large()),
+                made = make(&edge, &who, &options, &inside) => made,
+            }
+        });
+        // Nobody waits for it any more if that fails.
+        let _ = done.send((made, of_archive));
+    });
+    let (made, of_archive) = made.await.map_err(|_| refuse::unanswered())?;
+    let (archive, Written { left_out, elsewhere, .. }) = made.map_err(Fault::into_status)?;
+    let encoded = |text: &str| utf8_percent_encode(text, NON_ALPHANUMERIC).to_string();
+    let head = [
+        (CONTENT_TYPE, "application/zip".to_owned()),
+        (CACHE_CONTROL, "no-store".to_owned()),
+        (FOLDER, encoded(&folder)),
+        (LEFT_OUT, left_out.len().to_string()),
+        (ELSEWHERE, encoded(&elsewhere.unwrap_or_default())),
+    ];
+    Ok((head, Body::new(Held::new(archive, [place, of_archive]))).into_response())
+}
+
+fn options(body: &[u8]) -> Result<Options, Fault> {
+    let asked: Asked =
+        serde_json::from_slice(body).map_err(|error| field(reason::INVALID_ARGUMENT, "body", error.to_string()))?;
+    let prefix = (!asked.numbers.is_empty()).then(|| production::prefix(&asked.numbers)).transpose();
+    let prefix = prefix.map_err(|why| field(reason::INVALID_ARGUMENT, "numbers", format!("`numbers`: {why}")))?;
+    Ok(Options {
+        look: Look { case: asked.case, reason: asked.reason },
+        collection: asked.collection,
+        formats: asked.formats,
+        files: asked.files,
+        numbers: prefix.map(|prefix| Numbers { prefix, first: asked.first_number.unwrap_or(1).into() }),
+        notes: !asked.without_notes,
+        blacken: asked.blacken.map(|table| (table, "what is kept back".to_owned())),
+    })
+}
+
+async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> Result<(Vec<u8>, Written), Fault> {
+    let (cluster, memory) = (Within { edge, who, answered: Cell::new(0) }, Memory::new(ARCHIVE_BYTES));
+    let written = collection::write(&cluster, Folder::Memory(&memory), options).await;
+    if memory.is_full() {
+        return Err(too_large());
+    }
+    let written = written?;
+    Ok((memory.into_archive(folder)?, written))
+}
+
+/// A collection's name, as far as that is the name of a folder on any computer.
+fn folder_of(collection: &str) -> String {
+    let name: String = collection.to_lowercase().chars().take(FOLDER_LETTERS).collect();
+    let words: Vec<&str> = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
+    if words.is_empty() { "collection".to_owned() } else { words.join("-") }
+}
+
+fn too_large() -> Fault {
+    let text = "this collection is too large for an archive: leave out files or formats, or write it by `hansard audit export`";
+    let limit = [("limit", ARCHIVE_BYTES.to_string())];
+    Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
+}
+
+impl From<ExportError> for Fault {
+    fn from(error: ExportError) -> Self {
+        let text = error.to_string();
+        Self::Here(match error {
+            ExportError::Refused(_) | ExportError::NotFound(_) => {
+                status::new(Code::FailedPrecondition, reason::INVALID_ARGUMENT, text)
+            }
+            ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
+            _ => status::new(Code::Internal, reason::INTERNAL, text),
+        })
+    }
+}
+
+impl Cluster for Within<'_> {
+    type Error = Fault;
+
+    async fn call<Request: Message + Name, Response: Message + Name + Default>(
+        &self,
+        method: &str,
+        request: &Request,
+    ) -> Result<Response, Fault> {
+        let called = unary::call_bytes(self.edge, self.who, method, request.encode_to_vec().into());
+        let answer = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
+        let answer = answer.map_err(Fault::There)?;
+        if method.ends_with("/ExportMessages") {
+            self.answered.set(self.answered.get() + answer.len());
+        }
+        if self.answered.get() > ARCHIVE_BYTES as usize {
+            return Err(too_large());
+        }
+        Response::decode(answer).map_err(|_| wrong_answer())
+    }
+
+    async fn download(
+        &self,
+        look: &Look,
+        message: &attached::Message,
+        place: usize,
+        into: &mut Writer<'_>,
+    ) -> Result<Option<String>, Fault> {
+        let place = (fields::room(&message.room)?, message.seq, place as u32);
+        let Err(fault) = files::copy_in_scope(self.edge, self.who, look, place, into).await else { return Ok(None) };
+        let refused = fault.into_status();
+        // A scanner's verdict, or none yet: nobody may open it.
+        let is_closed = status::reason_of(&refused).is_some_and(|reason| reason.starts_with("FILE_"));
+        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused)) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_archive_is_called_what_its_collection_is_as_far_as_that_is_a_name_on_any_computer() {
+        let names = ["The offer", "(Größe: 2 m)", "../../etc", "-rf", "?!"].map(folder_of);
+        assert_eq!(names, ["the-offer", "größe-2-m", "etc", "rf", "collection"]);
+    }
+}

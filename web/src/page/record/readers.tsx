@@ -1,0 +1,56 @@
+// Who could read a message; and when it was written, if a reviewer had to let it through.
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { ListTalkResponseJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
+import type { EventJson } from '../../shared/news.ts';
+import { tell } from '../room/actions.ts';
+import { call, personOf } from '../session.ts';
+import { nameOf } from '../ui/name.ts';
+import { t } from '../words.ts';
+import { zonedMoment } from './zoned.ts';
+
+interface Found {
+  readers: string[];
+  /** Beyond those that are named. */
+  more: number;
+}
+
+async function read(look: LookJson, room: string, { seq = '0', time = '', sender }: EventJson): Promise<Found> {
+  const wanted = { look, room, beforeSeq: String(Number(seq) + 1), pageSize: 1, at: time, withPeople: true };
+  const { people = [], peopleCount = '0' } = await call<ListTalkResponseJson>('AuditService/ListTalk', wanted);
+  const readers = people.map(({ person = '' }) => person).filter(id => id !== sender);
+  return { readers, more: Number(peopleCount) - people.length };
+}
+
+/** It is asked for by a click, as it is a look of its own. */
+export function Readers({ look, room, event }: { look: LookJson; room: string; event: EventJson }): VNode {
+  const [found, setFound] = useState<Found>();
+  if (!found) {
+    return (
+      <button type="button" class="link" onClick={() => void read(look, room, event).then(setFound, tell)}>
+        {t('readers')}
+      </button>
+    );
+  }
+  return (
+    <ul class="readers" aria-label={t('readers')}>
+      <li>{t('readers-were', { people: found.readers.length + found.more })}</li>
+      {found.readers.map(id => (
+        <li key={id}>
+          <bdi>{nameOf(personOf(id).value)}</bdi> <code>{id}</code>
+        </li>
+      ))}
+      {found.more > 0 && <li>{t('more-then', { people: found.more })}</li>}
+    </ul>
+  );
+}
+
+/** The time of a message that was held is that of its release, which may be days after its writer was done with it. */
+export function Released({ event: { written, releasedBy = '' } }: { event: EventJson }): VNode | null {
+  if (!written) return null;
+  return (
+    <p class="released">
+      {t('was-held', { time: zonedMoment(Date.parse(written)), who: nameOf(personOf(releasedBy).value) })}
+    </p>
+  );
+}

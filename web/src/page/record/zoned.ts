@@ -1,0 +1,8 @@
+// Times as evidence has them: to the second, and with their zone, so that two offices quote the same one.
+import { language } from '../../model/time.ts';
+
+const CLOCK = { hour: 'numeric', minute: '2-digit', second: '2-digit', timeZoneName: 'shortOffset' } as const;
+const DAY = { day: 'numeric', month: 'short', year: 'numeric' } as const;
+
+export const zonedTime = (time: number): string => new Date(time).toLocaleTimeString(language(), CLOCK);
+export const zonedMoment = (time: number): string => new Date(time).toLocaleString(language(), { ...DAY, ...CLOCK });
