@@ -25,6 +25,7 @@ use args::{Cli, Command};
 use clap::{CommandFactory, Parser};
 use exit::Exit;
 
+#[cfg(not(test))]
 const _: () = assert!(!hansard_domain::bug::PLANTED, "bugs that are planted for the simulation must not ship");
 
 /// Messages are many small allocations that are freed by other threads than made them, which glibc's allocator is slow at.

@@ -86,6 +86,14 @@ bugs! {
     WrongClockStamps = "wrong-clock-stamps";
     /// Contents expire by the clock of the node that leads.
     ExpiryByOneClock = "expiry-by-one-clock";
+    /// Contents expire though a hold keeps them.
+    ExpiryIgnoresHolds = "expiry-ignores-holds";
+    /// A file is deleted because its store notes it as unsent, and the record is not asked.
+    NoteDeletesFile = "note-deletes-file";
+    /// A recovery finds nothing of a shard whose rows were never flushed.
+    RecoveryNeedsFlush = "recovery-needs-flush";
+    /// A recovery takes the voters of the last flush for the newest.
+    RecoveryByOldVoters = "recovery-by-old-voters";
 }
 
 /// Whether this bug is planted.

@@ -114,6 +114,16 @@ impl Record {
         Ok(self.ask(shard).await?.entries)
     }
 
+    /// The least that the time can be, microseconds UTC, as the cluster believes it. What a worker deletes by its age
+    /// goes by this, as the worker's own clock may be ahead. None if the cluster has only just started, or is of a
+    /// release that does not say.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
+        Ok(Some(self.ask(ShardId::META).await?.surely_us).filter(|surely_us| *surely_us != 0))
+    }
+
     /// How far all workers have come, with all records.
     ///
     /// # Errors

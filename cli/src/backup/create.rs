@@ -125,6 +125,13 @@ impl Taking<'_> {
         }
     }
 
+    /// Deletes backups that were kept for so long; how many.
+    pub(super) async fn prune(&self, keep: Duration, newest: &Manifest) -> Result<usize> {
+        // Nodes of earlier releases say what time it is by a backup alone.
+        let surely_us = self.record.surely_us().await?.unwrap_or(newest.until_us);
+        self.repository.prune(keep, surely_us).await
+    }
+
     /// The log since a backup, up to a cut.
     async fn increment(&self, before: &Manifest, cut: &Cut) -> Result<Manifest> {
         let id = self.repository.next_id(Some(&before.chain)).await?;

@@ -13,7 +13,7 @@ use hansard_node::rebuild::{self, Contents};
 use hansard_record::{Record, Run};
 use serde::{Deserialize, Serialize};
 
-use super::manifest::{Shard, shown};
+use super::manifest::{Manifest, Shard, shown};
 use super::repository::{Repository, begun_s};
 
 /// Manifests that are read at a time: there may be one for each minute of a month.
@@ -82,8 +82,10 @@ async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap
 
 /// All that was erased on legal grounds after a moment, as the backups in a place tell. What went as its time was over comes back: it may
 /// have gone by a wrong clock or rule, and goes once more by those that hold. A backup that can't be read is told: what went then is not known.
-pub(super) async fn since(repository: &Repository, moment_us: i64) -> Result<Vec<rebuild::Gone>> {
-    let from_s = moment_us / 1_000_000 - LONGEST.as_secs() as i64;
+/// `restored` leads to that moment; what has come further than it is later, though a clock that was ahead says otherwise.
+pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_us: i64) -> Result<Vec<rebuild::Gone>> {
+    let begun_before_s = begun_s(&restored.id).unwrap_or(i64::MAX);
+    let from_s = begun_before_s.min(moment_us / 1_000_000) - LONGEST.as_secs() as i64;
     let mut backups = Vec::new();
     for chain in repository.newest_first().await? {
         let mut late = repository.objects.folders(&chain).await?;
@@ -104,7 +106,8 @@ pub(super) async fn since(repository: &Repository, moment_us: i64) -> Result<Vec
                 continue;
             }
         };
-        if manifest.until_us <= moment_us {
+        let has_come_further = manifest.cluster == restored.cluster && manifest.progress() > restored.progress();
+        if manifest.until_us <= moment_us && !has_come_further {
             continue;
         }
         for (shard, told) in manifest.shards {

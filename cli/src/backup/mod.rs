@@ -174,7 +174,7 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     let taken = taking.take(args.full, None).await?;
     print::line(&format!("{} has all that was acknowledged until {}", taken.id, taken.until))?;
     if let Some(keep) = args.keep {
-        repository.prune(keep).await.context("the backup is there, and none that is too old was deleted")?;
+        taking.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
     }
     Ok(Exit::Ok)
 }
@@ -221,9 +221,9 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let until_us = args.moment.unwrap_or(target.until_us);
     let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
     doubt_clock(until_us);
-    let mut gone = gone::since(&repository, until_us).await?;
+    let mut gone = gone::since(&repository, &target, until_us).await?;
     for place in &args.erased_in {
-        gone.extend(gone::since(&Repository::open(place)?, until_us).await?);
+        gone.extend(gone::since(&Repository::open(place)?, &target, until_us).await?);
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.end_tokens();
@@ -316,8 +316,10 @@ async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
     Ok(())
 }
 
-/// How often it is looked whether all objects of the chain are there that is gone on with.
-const CHECKING: Duration = Duration::from_secs(3_600);
+/// After so many backups it is looked whether all objects of their chain are there, for which all its manifests are read.
+const UNCHECKED_BACKUPS: u32 = 10;
+/// And after so long, where they are few.
+const UNCHECKED: Duration = Duration::from_secs(600);
 
 /// Takes backups until it is told to stop. One that fails is told, and tried again.
 pub(crate) async fn schedule(args: ScheduleArgs) -> Result<Exit> {
@@ -332,11 +334,12 @@ pub(crate) async fn schedule(args: ScheduleArgs) -> Result<Exit> {
         Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: args.full_every };
     let mut rounds = tokio::time::interval(args.every);
     rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    let checking = args.every.saturating_mul(UNCHECKED_BACKUPS).min(UNCHECKED);
     let work = async {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
             rounds.tick().await;
-            if checked.elapsed() > CHECKING {
+            if checked.elapsed() > checking {
                 (last, checked) = (None, Instant::now());
             }
             last = match once(&taking, &worker, args.keep, last).await {
@@ -369,7 +372,7 @@ async fn once(taking: &Taking<'_>, worker: &str, keep: Duration, last: Option<Ma
     }
     // They go by chains, so it is enough to look when one begins.
     if taken.after.is_none() {
-        match taking.repository.prune(keep).await {
+        match taking.prune(keep, &taken).await {
             Ok(gone) => tracing::info!(gone, "backups that were kept long enough are deleted"),
             Err(error) => tracing::error!(
                 error = format!("{error:#}"),

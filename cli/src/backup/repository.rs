@@ -239,11 +239,13 @@ impl Repository {
     }
 
     /// Deletes chains whose newest backup is older than that, but never the newest chain, and what was given up. How many backups went.
-    pub(super) async fn prune(&self, keep: Duration) -> Result<usize> {
+    /// `surely_us`: the least that the time can be, as the cluster believes.
+    pub(super) async fn prune(&self, keep: Duration, surely_us: i64) -> Result<usize> {
         let found = self.objects.list("").await?;
-        // A clock that is ahead here is no reason to delete anything.
+        // A clock that is ahead here is no reason to delete anything, and a directory is dated by the same clock.
         let newest_s = found.iter().map(|object| object.written_s).max().unwrap_or_default();
-        let gone = too_old(&chains(found.clone()), Utc::now().timestamp().min(newest_s), keep);
+        let now_s = Utc::now().timestamp().min(newest_s).min(surely_us / 1_000_000);
+        let gone = too_old(&chains(found.clone()), now_s, keep);
         let belongs = |name: &str| name.match_indices('/').any(|(end, _)| gone.contains(&name[..end]));
         // Manifests first: what is half gone is no backup any more.
         let (manifests, others): (Vec<_>, Vec<_>) = found
@@ -293,11 +295,15 @@ fn too_old(chains: &Chains, now_s: i64, keep: Duration) -> BTreeSet<String> {
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
+    use hansard_domain::{RoomId, ShardId};
     use hansard_record::Cut;
 
+    use super::super::gone::{self, Gone};
     use super::super::manifest::Shard;
     use super::super::pack::Part;
     use super::*;
+
+    const SHARD: ShardId = ShardId::from_bytes([2; 16]);
 
     #[test]
     fn old_chains_go_as_a_whole_and_the_newest_stays() {
@@ -375,7 +381,7 @@ mod tests {
                 rows: vec![],
                 log,
             };
-            manifest.shards.insert("s".to_owned(), shard);
+            manifest.shards.insert(SHARD.to_string(), shard);
             repository.write(&manifest).await.unwrap();
             before = Some((*id).to_owned());
         }
@@ -417,5 +423,38 @@ mod tests {
         assert_eq!(repository.lacks(&newest).await.unwrap(), Some(lost));
         std::fs::remove_file(folder.path().join(Manifest::path(&one, &two))).unwrap();
         assert_eq!(repository.lacks(&newest).await.unwrap(), Some(Manifest::path(&one, &two)));
+    }
+
+    #[tokio::test]
+    async fn no_backup_is_deleted_by_the_clock_of_the_machine_that_has_them() {
+        let (now, day) = (Utc::now(), Duration::from_secs(86_400));
+        let (then, keep) = (now - 10 * day, 5 * day);
+        let (old, new) = (id_after(None, then), id_after(None, now));
+        let (folder, repository) = place(&[(&old, &old, 1, 1), (&new, &new, 2, 2)]).await;
+        for object in std::fs::read_dir(folder.path().join(&old).join(&old)).unwrap() {
+            std::fs::File::open(object.unwrap().path()).unwrap().set_modified(then.into()).unwrap();
+        }
+        assert_eq!(repository.prune(keep, then.timestamp_micros()).await.unwrap(), 0, "this clock has leapt since");
+        assert_eq!(repository.prune(keep, now.timestamp_micros()).await.unwrap(), 1);
+    }
+
+    #[tokio::test]
+    async fn what_was_erased_after_a_backup_is_found_though_that_is_dated_ahead() {
+        let (now, year_us) = (Utc::now(), 365 * 86_400 * 1_000_000);
+        let first = id_after(None, now);
+        let (_folder, repository) = place(&[(&first, &first, now.timestamp_micros() + year_us, 1)]).await;
+        let ahead = repository.read(&first, &first).await.unwrap();
+        let (room, ground) = (RoomId::from_bytes([1; 16]).to_string(), Some("law".to_owned()));
+        let erased = Shard {
+            index: 2,
+            gone: vec![Gone { room, seqs: "3".into(), ground }],
+            ..ahead.shard(SHARD).unwrap().clone()
+        };
+        let cut = Cut { at_us: now.timestamp_micros(), level: 2, shards: BTreeMap::new() };
+        let mut later = Manifest::new((&first, &id_after(Some(&first), now)), Some(first.clone()), "c".into(), &cut);
+        later.shards.insert(SHARD.to_string(), erased);
+        repository.write(&later).await.unwrap();
+        assert_eq!(gone::since(&repository, &ahead, ahead.until_us).await.unwrap().len(), 1);
+        assert!(gone::since(&repository, &later, later.until_us).await.unwrap().is_empty());
     }
 }

@@ -18,6 +18,8 @@ use crate::exit::Exit;
 
 /// How often it is looked for files that are in no message.
 const SWEEP: Duration = Duration::from_secs(3_600);
+/// How soon after the start: a process that never lives for an hour looks, too.
+const FIRST_SWEEP: Duration = Duration::from_secs(5);
 
 /// See the module.
 pub(super) struct Keeper {
@@ -95,12 +97,13 @@ impl Worker for AtWork {
 async fn keep(record: Record, keeper: Keeper) -> Result<()> {
     let at_work = Arc::new(AtWork { keeper, record: record.clone() });
     let sweeping = async {
+        tokio::time::sleep(FIRST_SWEEP).await;
         loop {
-            tokio::time::sleep(SWEEP).await;
             let now_s = SystemClock.now_us().div_euclid(1_000_000);
             if let Err(error) = unsent::sweep(&at_work.keeper.files, &record, now_s).await {
                 tracing::warn!(error = format!("{error:#}"), "files that are in no message stay for now");
             }
+            tokio::time::sleep(SWEEP).await;
         }
     };
     tokio::select! {

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::read::Attached;
 use hansard_domain::{FileId, PersonId, ShardId};
 use hansard_files::{Abandoned, Files};
@@ -16,6 +17,8 @@ const REFUSED_S: i64 = 49 * 3_600;
 
 /// What the record says of files.
 pub(super) trait Messages {
+    /// See [`Record::surely_us`].
+    fn surely_us(&self) -> impl Future<Output = Result<Option<i64>, RecordError>> + Send;
     /// Files of messages that were held and never said.
     fn held(&self) -> impl Future<Output = Result<BTreeSet<FileId>, RecordError>> + Send;
     /// The messages of a person that have any of these.
@@ -27,6 +30,10 @@ pub(super) trait Messages {
 }
 
 impl Messages for Record {
+    async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
+        Record::surely_us(self).await
+    }
+
     async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
         let mut held = BTreeSet::new();
         for shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
@@ -41,13 +48,17 @@ impl Messages for Record {
 }
 
 /// Looks at all that is noted as being in no message. What is in one is noted so. What a reviewer has is set aside: it may yet be said, and
-/// what was rejected is kept as long as its text. The rest goes once it is old enough.
+/// what was rejected is kept as long as its text. The rest goes once it is old enough, by this
+/// machine's clock, which says `now_s`, and by the cluster's time.
 pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -> Result<()> {
-    let (unsent, unsaid) = (files.abandoned(now_s - UNSENT_S).await?, files.unsaid().await?);
-    if unsent.is_empty() && unsaid.is_empty() {
+    let unsaid = files.unsaid().await?;
+    if unsaid.is_empty() && files.abandoned(now_s - UNSENT_S).await?.is_empty() {
         return Ok(());
     }
-    let in_vain = files.abandoned(now_s - REFUSED_S).await?;
+    // By a clock that is ahead a file would go whose message is just being sent.
+    let surely_us = messages.surely_us().await?.context("the cluster does not say yet what time it is")?;
+    let now_s = now_s.min(surely_us / 1_000_000);
+    let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
     // Before messages are looked for: what is released meanwhile is in either.
     let held = messages.held().await?;
     let is_held = |of: &Abandoned| held.contains(&FileId::from_bytes(of.file));
@@ -59,7 +70,8 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
     for (uploader, noted) in noted {
         let ids: Vec<FileId> = noted.iter().map(|of| FileId::from_bytes(of.file)).collect();
         let mut sent = BTreeSet::new();
-        for message in messages.sent(PersonId::from_bytes(uploader), &ids).await? {
+        let asked = if bug::is(Bug::NoteDeletesFile) { &[] } else { &ids[..] };
+        for message in messages.sent(PersonId::from_bytes(uploader), asked).await? {
             let ids = || message.files.iter().map(|file| *file.as_bytes());
             files.keep(message.room.as_bytes(), message.seq, &uploader, message.was_held, ids()).await?;
             sent.extend(ids());
@@ -79,6 +91,7 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
 mod tests {
     use hansard_domain::RoomId;
     use hansard_files::{About, Ticket};
+    use hansard_runtime::{Clock, SystemClock};
 
     use super::*;
 
@@ -89,9 +102,14 @@ mod tests {
     struct Said {
         sent: Vec<FileId>,
         held: BTreeSet<FileId>,
+        surely_us: Option<i64>,
     }
 
     impl Messages for Said {
+        async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
+            Ok(self.surely_us)
+        }
+
         async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
             Ok(self.held.clone())
         }
@@ -115,6 +133,7 @@ mod tests {
         ticket
     }
 
+    /// The bug `note-deletes-file` makes it fail; see docs/testing.md.
     #[tokio::test]
     async fn no_file_of_a_message_goes_by_what_a_copied_store_notes() {
         let folder = tempfile::tempdir().unwrap();
@@ -126,7 +145,8 @@ mod tests {
             files.claim(&ticket.id, &[&ROOM, &ticket.id], true).await.unwrap();
         }
         let id = |ticket: &Ticket| FileId::from_bytes(ticket.id);
-        let said = Said { sent: vec![id(&claimed), id(&unclaimed)], held: [id(&held)].into() };
+        let sent = vec![id(&claimed), id(&unclaimed)];
+        let said = Said { sent, held: [id(&held)].into(), surely_us: Some(i64::MAX) };
         for _ in 0..2 {
             sweep(&files, &said, i64::MAX).await.unwrap();
             for kept in [&claimed, &unclaimed, &held] {
@@ -138,5 +158,17 @@ mod tests {
             assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "nothing keeps anybody from sending more");
         }
         assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "they go with the message");
+    }
+
+    #[tokio::test]
+    async fn no_file_goes_by_the_clock_of_its_keeper_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::open(folder.path().to_str().unwrap()).unwrap();
+        let on_its_way = uploaded(&files).await;
+        files.claim(&on_its_way.id, &[&ROOM, &on_its_way.id], true).await.unwrap();
+        let at = |surely_us| Said { sent: Vec::new(), held: BTreeSet::new(), surely_us };
+        sweep(&files, &at(Some(SystemClock.now_us())), i64::MAX).await.unwrap();
+        sweep(&files, &at(None), i64::MAX).await.unwrap_err();
+        assert!(files.info(&on_its_way).await.is_ok());
     }
 }

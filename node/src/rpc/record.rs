@@ -110,7 +110,8 @@ impl RecordService for Record {
             index: cursor.index,
             moved_us: cursor.moved_us,
         });
-        Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors: cursors.collect() }))
+        let (cursors, surely_us) = (cursors.collect(), self.0.clocks.surely_us().unwrap_or_default());
+        Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors, surely_us }))
     }
 
     async fn move_cursor(

@@ -6981,6 +6981,9 @@ pub struct ReadCursorsResponse {
     /// The cursors that the shard keeps.
     #[prost(message, repeated, tag = "4")]
     pub cursors: ::prost::alloc::vec::Vec<WorkerCursor>,
+    /// The least that the time can be, whatever a clock says, microseconds UTC; 0 if that is not known.
+    #[prost(int64, tag = "5")]
+    pub surely_us: i64,
 }
 impl ::prost::Name for ReadCursorsResponse {
     const NAME: &'static str = "ReadCursorsResponse";
