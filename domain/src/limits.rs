@@ -174,6 +174,8 @@ pub const SLOTS: usize = 4_096;
 pub const MAX_SHARDS: usize = 1_024;
 /// Nodes of a cluster. Up to level 2 those that are gone count, too.
 pub const MAX_NODES: usize = 1_024;
+/// So many nodes are more than any cluster has use for: each start with an empty disk is another one.
+pub const CROWDED_NODES: usize = MAX_NODES / 4;
 /// Nodes that a cluster remembers: those that are gone are not to come back.
 pub const MAX_KNOWN_NODES: usize = 8 * MAX_NODES;
 /// Voters of a shard, while its membership changes: two disjoint sets of five.

@@ -4,7 +4,7 @@ use hansard_client::{
     Client, look_at_cluster,
     v1::{GetClusterStatusResponse, Node, NodeState, Shard},
 };
-use hansard_domain::limits::MAX_NODES;
+use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
 use super::{args::ClusterCommand, forecast, render};
@@ -174,7 +174,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     let headers = ["node", "id", "site", "state", "reachable", "voters", "leaders", "address", "clock", "release"];
     render::table(&headers, nodes)?;
     let living = status.nodes.iter().filter(|node| node.state() != NodeState::Decommissioned).count();
-    if living >= MAX_NODES / 4 {
+    if living >= CROWDED_NODES {
         print::line(&format!(
             "{living} of at most {MAX_NODES} nodes: beyond that none can join or be replaced. Decommission those that are gone"
         ))?;

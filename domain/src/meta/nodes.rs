@@ -4,7 +4,7 @@ use super::rows::encode_node_row;
 use super::view::{MetaView, Node, NodeInfo, NodeKey, NodeState};
 use crate::ids::NodeId;
 use crate::level::{GONE_NODES_MAKE_ROOM, PROOFS};
-use crate::limits::{MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NODES};
+use crate::limits::{CROWDED_NODES, MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NODES};
 use crate::refusal::Refusal;
 use crate::rows::Table;
 use crate::stage::Stage;
@@ -18,20 +18,24 @@ pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeIn
     let (state, key) = match view.nodes.get(&info.id).map(|node| (node.state, node.key)) {
         Some((NodeState::Decommissioned, _)) => return Err(Refusal::NodeRetired),
         Some(known) => known,
-        None if !has_room(stage, view) => return Err(Refusal::TooMany),
+        None if !make_room(stage, view, info) => return Err(Refusal::TooMany),
         None => (NodeState::Standby, None),
     };
     put(stage, view, Node { info: info.clone(), state, key });
     Ok(())
 }
 
-/// Whether one more node can be known. One that never held anything is forgotten for it, if there are many: were it to come back, it would join
-/// like every other.
-fn has_room(stage: &mut Stage<'_>, view: &mut MetaView) -> bool {
-    if view.level() < GONE_NODES_MAKE_ROOM || view.nodes.len() < MAX_NODES {
+/// Whether one more node can be known. Where there are many, one that never held anything is forgotten for it: were it
+/// to come back, it would join like every other.
+fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool {
+    if view.level() < GONE_NODES_MAKE_ROOM || view.nodes.len() < CROWDED_NODES {
         return view.nodes.len() < MAX_NODES;
     }
-    if let Some(id) = view.nodes.values().find(|node| node.held_nothing()).map(|node| node.info.id) {
+    // A machine that starts with an empty disk again and again must not use up all places before anybody looks.
+    let is_former_self = |node: &&Node| node.state == NodeState::Standby && node.info.address == new.address;
+    let is_in_the_way = |node: &&Node| node.held_nothing() && view.nodes.len() >= MAX_NODES;
+    let spare = view.nodes.values().find(is_former_self).or_else(|| view.nodes.values().find(is_in_the_way));
+    if let Some(id) = spare.map(|node| node.info.id) {
         forget(stage, view, id);
     }
     view.living().count() < MAX_NODES && view.nodes.len() < MAX_KNOWN_NODES

@@ -1,7 +1,7 @@
 use super::*;
 use crate::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
 use crate::kind::Kind;
-use crate::limits::{MAX_NODES, MAX_PEOPLE_A_DAY};
+use crate::limits::{CROWDED_NODES, MAX_NODES, MAX_PEOPLE_A_DAY};
 use crate::read::leaf;
 use crate::refusal::Refusal;
 use crate::rows::MemRows;
@@ -209,7 +209,11 @@ fn nodes_that_are_gone_take_no_room_of_others() {
     };
     run(3, found());
     // Each start with an empty disk is a new node.
-    for id in 4..=MAX_NODES as u64 {
+    for known in 4..CROWDED_NODES + 9 {
+        let again = NodeInfo { address: node(1).address, ..node(10_000 + known as u64) };
+        assert_eq!(run(3, MetaAction::RegisterNode(again)), (true, known.min(CROWDED_NODES), 0));
+    }
+    for id in 4..(4 + MAX_NODES - CROWDED_NODES) as u64 {
         assert!(run(3, MetaAction::RegisterNode(node(id))).0);
     }
     let next = || MetaAction::RegisterNode(node(5_000));
@@ -217,6 +221,7 @@ fn nodes_that_are_gone_take_no_room_of_others() {
     assert_eq!(run(3, MetaAction::DecommissionNode(9)), (true, MAX_NODES, 1), "it had nothing to hand over");
     assert!(!run(3, MetaAction::RegisterNode(node(9))).0, "an operator has switched it off");
     assert_eq!(run(3, next()), (true, MAX_NODES, 0));
+    assert!(world.meta.view().nodes.contains_key(&1), "who holds shards is not forgotten for another at its address");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::{sync::Arc, time::Duration};
 use hansard_domain::{
     NodeId, ShardId,
     level::FIRST,
-    limits::MAX_NODES,
+    limits::{CROWDED_NODES, MAX_NODES},
     meta::{MetaAction, MetaCommand, MetaOutcome, MetaView, ShardPlace},
 };
 use hansard_proto::{
@@ -31,9 +31,6 @@ const BREATH: Duration = Duration::from_millis(20);
 /// Rounds in an hour.
 const HOURLY: usize = 12_000;
 
-/// So many nodes are more than any cluster has use for: each start with an empty disk is another one.
-const CROWDED: usize = MAX_NODES / 4;
-
 /// How long a shard's leader is looked for, to make a step.
 const SEARCH: Duration = Duration::from_secs(8);
 
@@ -56,7 +53,7 @@ pub(super) async fn control(node: Arc<Node>) {
             found(&node, &meta).await.map(|()| true)
         } else {
             turn += 1;
-            if turn % HOURLY == 1 && view().living().count() >= CROWDED {
+            if turn % HOURLY == 1 && view().living().count() >= CROWDED_NODES {
                 tracing::warn!(
                     nodes = view().living().count(),
                     most = MAX_NODES,
