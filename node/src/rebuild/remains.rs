@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::{Meta, MetaView};
 use hansard_domain::{ClusterId, NodeId, ShardId};
 use hansard_storage::{
@@ -66,12 +67,23 @@ impl Remains {
             cluster = store.identity().cluster;
             stores.push(store);
         }
+        Ok(Self { directories: directories.to_owned(), ..Self::of(stores)? })
+    }
+
+    /// Looks at stores of one cluster that are open already, and have no directories that could be weighed.
+    ///
+    /// # Errors
+    /// One of them is damaged, or none has the shard of the cluster itself.
+    pub fn of(stores: Vec<Store>) -> Result<Self, RebuildError> {
         // An older copy of a node's data may lack what the node had acknowledged.
         let nodes: BTreeSet<NodeId> =
             stores.iter().filter(|store| !is_older_copy(store, &stores)).map(|store| store.identity().node).collect();
         let mut shards: BTreeMap<ShardId, Left> = BTreeMap::new();
         let mut voters: BTreeMap<ShardId, Voters> = BTreeMap::new();
+        // A node whose replica has moved away has nothing of it any more, and can't tell those who missed the move.
+        let mut holders: BTreeMap<ShardId, BTreeSet<NodeId>> = BTreeMap::new();
         for (at, store) in stores.iter().enumerate() {
+            let node = Some(store.identity().node).filter(|node| nodes.contains(node));
             for shard in store.shards() {
                 let store = store.shard(shard)?;
                 let Some((newest, told)) = look(&store)? else { continue };
@@ -79,19 +91,26 @@ impl Remains {
                 if voters.get(&shard).is_none_or(|known| known.since < told.since) {
                     voters.insert(shard, told);
                 }
-                if begins(&store).is_some() && shards.get(&shard).is_none_or(|best| best.newest < newest) {
+                if begins(&store).is_none() {
+                    continue;
+                }
+                holders.entry(shard).or_default().extend(node);
+                if shards.get(&shard).is_none_or(|best| best.newest < newest) {
                     shards.insert(shard, Left { at, newest, newest_us: time_of(&store, newest.1)?, ..Left::default() });
                 }
             }
-        }
-        for (shard, left) in &mut shards {
-            left.count(&voters[shard], &nodes);
         }
         let missing =
             || RebuildError::Wrong("none of these directories has the shard of the cluster itself".to_owned());
         let meta = shards.get(&ShardId::META).ok_or_else(missing)?;
         let view = view(&stores[meta.at].shard(ShardId::META)?, meta.newest.1)?;
-        Ok(Self { directories: directories.to_owned(), stores, view, shards })
+        for (shard, left) in &mut shards {
+            left.count(&voters[shard], &holders[shard]);
+            // A replica that is coming back to a node has the old voters until its log has caught up.
+            let placed = view.place(*shard).map(|place| place.voters.iter().copied().collect());
+            left.whole &= placed.is_none_or(|placed| is_majority(&holders[shard], &placed));
+        }
+        Ok(Self { directories: Vec::new(), stores, view, shards })
     }
 
     /// Whose directory is at this place in the list.
@@ -165,11 +184,14 @@ struct Voters {
 
 impl Left {
     fn count(&mut self, voters: &Voters, nodes: &BTreeSet<NodeId>) {
-        let majority = |voters: &BTreeSet<NodeId>| voters.intersection(nodes).count() > voters.len() / 2;
         self.voters = voters.sets.iter().flatten().copied().collect();
         self.here = self.voters.intersection(nodes).copied().collect();
-        self.whole = !voters.sets.is_empty() && voters.sets.iter().all(majority);
+        self.whole = !voters.sets.is_empty() && voters.sets.iter().all(|voters| is_majority(nodes, voters));
     }
+}
+
+fn is_majority(nodes: &BTreeSet<NodeId>, voters: &BTreeSet<NodeId>) -> bool {
+    voters.intersection(nodes).count() > voters.len() / 2
 }
 
 /// Whether others have noted more of a node than this directory has, as they would tell it when it starts.
@@ -184,6 +206,7 @@ fn is_older_copy(store: &Store, stores: &[Store]) -> bool {
 fn begins(store: &ShardStore) -> Option<u64> {
     match store.rows().applied() {
         Some(mark) => Some(mark.index + 1),
+        None if bug::is(Bug::RecoveryNeedsFlush) => None,
         // A log begins at 0 where its shard was founded, and at 1 elsewhere.
         None if store.log().bounds().purged.is_none() => {
             let has_first = store.log().read(0, 1, 1).is_ok_and(|first| !first.is_empty());
@@ -222,7 +245,9 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
     // What is applied and not flushed counts as well, and so does what others may have acknowledged.
     let kept = store.log().bounds().purged.map_or(0, |(_, index)| index + 1);
     each_entry(store, begins(store).unwrap_or(kept), newest.1, &mut |entry| {
-        if let Payload::Membership(members) = decode_payload(entry.payload.clone()).map_err(unreadable)? {
+        if let Payload::Membership(members) = decode_payload(entry.payload.clone()).map_err(unreadable)?
+            && (voters.sets.is_empty() || !bug::is(Bug::RecoveryByOldVoters))
+        {
             voters = Voters { since: (entry.term, entry.index), sets: members.get_joint_config().clone() };
         }
         Ok(())
@@ -321,6 +346,7 @@ mod tests {
         directory
     }
 
+    /// The bugs `recovery-needs-flush` and `recovery-by-old-voters` make it fail; see docs/testing.md.
     #[test]
     fn the_log_of_a_killed_node_has_all_and_says_whose_disks_it_takes() {
         let folder = tempfile::tempdir().unwrap();
@@ -357,5 +383,15 @@ mod tests {
         let cluster = rebuild.finish(&told, &OsEntropy).unwrap();
         let again = Remains::open(&[data], None).unwrap();
         assert_eq!((again.view.cluster, again.view.before), (Some(cluster), vec![CLUSTER]));
+    }
+
+    #[test]
+    fn a_node_that_has_given_its_replica_away_does_not_count_for_it() {
+        let folder = tempfile::tempdir().unwrap();
+        let meta = [voters(&[1, 2, 3]), founding()];
+        let away = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, &[voters(&[1, 2, 3])])]);
+        let relieved = killed(folder.path(), 2, &[(ShardId::META, &meta)]);
+        let left = &Remains::open(&[away, relieved], None).unwrap().shards[&SHARD];
+        assert_eq!((&left.here, left.whole), (&[1].into(), false), "3 and who came for 2 have gone on without 1");
     }
 }

@@ -4,6 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH};
 use hansard_domain::meta::accounts::audit::{Kept, Reach, holds, retention};
@@ -195,7 +196,8 @@ impl ShardHandle {
         before: Progress,
         now_us: i64,
     ) -> Option<Progress> {
-        let (from, held) = (before.at.unwrap_or(before.done), held.to_vec());
+        let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
+        let from = before.at.unwrap_or(before.done);
         let mut keep = Keep::new(&expiry.rules, self.company().meta().ok()?).ok()?;
         let shortest_us = keep.shortest_us(room);
         let look = move |rows: &ShardRows| {

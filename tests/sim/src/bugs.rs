@@ -19,11 +19,16 @@ use crate::told::violations;
 pub(crate) const SEEDS: u64 = 100;
 
 /// Bugs that the simulation may miss, as something else stands behind what they break; and the suite that catches them.
-const ELSEWHERE: [(Bug, &str); 3] = [
+const ELSEWHERE: [(Bug, &str); 5] = [
     (Bug::DamageCutsLog, "storage/tests/damage.rs: the state knows what the log held"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
     (Bug::LogLeavesCopy, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
+    (Bug::NoteDeletesFile, "cli/src/serve/unsent.rs: no file of a message goes by a note"),
+    (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
 ];
+
+/// Those of them that no seed can meet: a run has no files, and is over before the log has waited for a copy.
+const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 
 /// Bugs that only show under faults which the product finds out within stated limits. A seed may pass these without any bug, so it has
 /// caught one only if it has nothing to say without it.
@@ -82,6 +87,9 @@ fn elsewhere(bug: Bug) -> Option<&'static str> {
 }
 
 fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
+    if OUT_OF_REACH.contains(&bug) {
+        return Ok(None);
+    }
     let limits = WITHIN_LIMITS.contains(&bug);
     for seed in first..first + seeds {
         let Some(invariants) = violated(Some(bug), seed, limits)? else { continue };

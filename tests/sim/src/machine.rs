@@ -13,7 +13,8 @@ use hansard_domain::{
 use hansard_node::{NodeConfig, RunError};
 use hansard_runtime::SeededEntropy;
 use hansard_storage::{
-    LogPosition, OpenError, Options, Seams, SimDisk, SimEngine, Store, Vote, WriterMode, disk::SimDiskFaults,
+    FreshIdentity, LogPosition, OpenError, Options, Seams, SimDisk, SimEngine, Store, Vote, WriterMode,
+    disk::SimDiskFaults,
 };
 use turmoil::Sim;
 
@@ -181,6 +182,24 @@ impl Machine {
         let (disk, engine) = (ground.0.copy(), ground.1.crash(dice));
         disk.crash();
         Copied { generation, disk, engine }
+    }
+
+    /// A copy of what a power cut would leave of its data, opened. None if that is no cluster's, damaged or put back.
+    pub(crate) fn remains(&self, dice: u64) -> Option<Store> {
+        let is_sound = |state: &State| !state.damaged && state.outdated != Some(Outdated::Copied);
+        let node = Some(self.state()).filter(|state| is_sound(state))?.id?;
+        let Copied { disk, engine, .. } = self.copy(dice);
+        let seams = Seams {
+            disk: Arc::new(disk),
+            engine: Box::new(move |check| {
+                check(&engine)?;
+                Ok(Arc::new(engine))
+            }),
+            writer: WriterMode::Inline,
+            fatal: Arc::new(|what| panic!("a copy of a disk has failed: {what}")),
+        };
+        let options = self.options(Options::small("/copied", FreshIdentity { store: [0; 16], node }));
+        Store::open(options, seams).ok().filter(|store| store.identity().cluster.is_some())
     }
 
     /// Whether a copy is of the data directory that the machine has now, and may use.

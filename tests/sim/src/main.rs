@@ -21,6 +21,7 @@ mod net;
 mod operator;
 mod os;
 mod recovery;
+mod remains;
 mod run;
 mod runner;
 mod seed;

@@ -1,11 +1,14 @@
-//! The operator: lets new nodes in, decommissions lost ones, moves replicas and leaders about, and says for how long texts are kept, all
-//! through a router.
+//! The operator: lets new nodes in, decommissions lost ones, moves replicas and leaders about, and says for how long texts are kept and
+//! what a hold keeps, all through a router.
 
 use std::{cell::RefCell, collections::BTreeSet, rc::Rc, time::Duration};
 
 use hansard_client::{
     Client, ClientError,
-    v1::{GetClusterStatusResponse, NodeState, Retention, SetRetentionRequest, Shard, retention::Of},
+    v1::{
+        Extent, GetClusterStatusResponse, NodeState, PlaceHoldRequest, Retention, SaveCaseRequest, SetRetentionRequest,
+        Shard, retention::Of,
+    },
 };
 use hansard_domain::level::NEWEST;
 use rand::{
@@ -15,7 +18,12 @@ use rand::{
 };
 use tokio::time::sleep;
 
-use crate::{layout::FOUNDERS, seed::Plan, tokens::token, trace::note, workload::connect_as};
+use crate::{history::History, layout::FOUNDERS, seed::Plan, tokens::token, trace::note, workload::connect_as};
+
+/// For how long texts are kept: longer than any run.
+const KEPT: Duration = Duration::from_secs(3_600);
+/// And in the room that a hold keeps.
+const HELD: Duration = Duration::from_secs(1);
 
 /// What the operator is to see to. One thread, so clones share it.
 pub(crate) type Orders = Rc<RefCell<Wanted>>;
@@ -32,12 +40,12 @@ pub(crate) struct Wanted {
 }
 
 /// The operator's life, until the cluster is calm and whole.
-pub(crate) async fn run(seed: u64, orders: Orders) -> turmoil::Result {
+pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil::Result {
     let mut rng = Plan::new(seed).rng("operator", 0);
     let token = token("operator", true);
     let mut client = connect_as(token.clone(), &mut rng).await?;
     let mut left = Left::new();
-    let mut is_kept = false;
+    let (mut is_kept, mut is_held) = (false, false);
     loop {
         sleep(Duration::from_millis(rng.random_range(300..1_500))).await;
         let status = match client.cluster_status().await {
@@ -58,7 +66,11 @@ pub(crate) async fn run(seed: u64, orders: Orders) -> turmoil::Result {
             tell("upgrade the cluster", client.upgrade_cluster().await);
         }
         if risen && !is_kept {
-            is_kept = keep_for_an_hour(&client, &mut rng).await?;
+            is_kept = keep(&client, Of::Everything(true), KEPT, &mut rng).await?;
+        }
+        let room = history.with(|inner| inner.rooms.get(&0).cloned());
+        if let Some(room) = room.filter(|_| is_kept && !is_held) {
+            is_held = hold(&client, &room).await && keep(&client, Of::Room(room), HELD, &mut rng).await?;
         }
         if !orders.borrow().calm {
             if whole && rng.random_ratio(1, 4) {
@@ -74,14 +86,28 @@ pub(crate) async fn run(seed: u64, orders: Orders) -> turmoil::Result {
     }
 }
 
-/// Says that texts are kept for an hour, to which a second operator says yes; whether that was done.
-async fn keep_for_an_hour(client: &Client, rng: &mut StdRng) -> Result<bool, ClientError> {
-    let keep = Duration::from_secs(3_600).try_into().ok();
-    let retention = Some(Retention { of: Some(Of::Everything(true)), keep });
+/// Has a hold keep all that is said in a room; whether that was done.
+async fn hold(client: &Client, room: &str) -> bool {
+    let (case, reason) = ("1".to_owned(), "a claim".to_owned());
+    let extent = Some(Extent { rooms: vec![room.to_owned()], ..Default::default() });
+    let placed = async {
+        client.save_case(SaveCaseRequest { number: case.clone(), title: reason.clone(), ..Default::default() }).await?;
+        client.place_hold(PlaceHoldRequest { case, reason, extent, ..Default::default() }).await
+    };
+    let placed = placed.await;
+    let is_placed = placed.is_ok();
+    tell("place a hold", placed);
+    is_placed
+}
+
+/// Says for how long texts are kept, to which a second operator says yes; whether that was done.
+async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdRng) -> Result<bool, ClientError> {
+    let what = format!("keep texts of {of:?} for {time:?}");
+    let retention = Some(Retention { of: Some(of), keep: time.try_into().ok() });
     let act = match client.set_retention(SetRetentionRequest { retention, ..Default::default() }).await {
         Ok(asked) => asked.act,
         Err(error) => {
-            note(&format!("OPERATOR keep texts for an hour: {error}"));
+            note(&format!("OPERATOR {what}: {error}"));
             return Ok(false);
         }
     };
@@ -89,7 +115,7 @@ async fn keep_for_an_hour(client: &Client, rng: &mut StdRng) -> Result<bool, Cli
     let second = connect_as(token("second", true), rng).await?;
     let done = second.confirm_act(&act.id).await;
     let is_done = done.is_ok();
-    tell("keep texts for an hour", done);
+    tell(&what, done);
     Ok(is_done)
 }
 

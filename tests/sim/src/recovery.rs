@@ -99,7 +99,7 @@ fn wanted(view: &MetaView, stores: &[(usize, Store)], keeper: &Keeper) -> Option
 }
 
 /// The newest entry that a replica has applied.
-fn applied(store: &Store, shard: ShardId) -> Option<u64> {
+pub(crate) fn applied(store: &Store, shard: ShardId) -> Option<u64> {
     // One that is not there would be made.
     if !store.shards().contains(&shard) {
         return None;

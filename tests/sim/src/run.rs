@@ -23,6 +23,7 @@ use crate::{
     operator::{self, Orders},
     os,
     recovery::Recovery,
+    remains,
     seed::Plan,
     tokens,
     trace::{self, note},
@@ -35,6 +36,8 @@ const TICK: Duration = Duration::from_millis(2);
 const START: Duration = Duration::from_secs(60);
 /// How long after the start there are faults.
 const FAULTS: Duration = Duration::from_secs(25);
+/// Between two looks at what a disaster would leave, while there are faults.
+const DISASTERS: Duration = Duration::from_secs(4);
 /// How long a run may take from the heal until all have done what they had in mind, and as long again until lost nodes are replaced.
 const LIVENESS: Duration = Duration::from_secs(120);
 /// Steps between two looks at what takes long to look at.
@@ -84,7 +87,7 @@ pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
     for index in 0..CLIENTS {
         sim.client(client_name(index), workload::run(index, seed, history.clone()));
     }
-    sim.client(OPERATOR, operator::run(seed, Rc::clone(&orders)));
+    sim.client(OPERATOR, operator::run(seed, Rc::clone(&orders), history.clone()));
     let mut keeper = Keeper::new(&plan, machines, Rc::clone(&orders), findings.clone());
     for (number, _) in plan.switched_on.iter().enumerate() {
         keeper.start_at(FOUNDERS + number, Duration::MAX);
@@ -141,8 +144,13 @@ impl Run<'_> {
             self.keeper.start_at(FOUNDERS + number, start + *after);
         }
         let mut faults = Faults::new(plan, start);
+        let (mut disaster_at, mut dice) = (start, plan.rng("disasters", 0));
         while self.sim.elapsed() < start + FAULTS {
             let now = self.sim.elapsed();
+            if now >= disaster_at {
+                disaster_at += DISASTERS;
+                remains::check(&self.keeper, &mut dice).iter().for_each(|what| self.findings.add("recoverable", what));
+            }
             faults.step(&mut self.sim, &mut self.keeper, now);
             self.step()?;
         }

@@ -3,7 +3,8 @@
 //! Some more are looked at while the simulation runs, in [`crate::machine`], [`crate::keeper`] and [`crate::leaders`]:
 //! what was synced is there after a restart, a node refuses to start with damaged or outdated data only, and with
 //! outdated data always, a process ends after an error of its disk, no id is used again, there is no panic, and a term
-//! has one leader; and in [`crate::votes`]: no vote is forgotten.
+//! has one leader; in [`crate::votes`]: no vote is forgotten; and in [`crate::remains`]: a recovery finds what there
+//! is, and says so where something may be missing.
 
 mod acked_once;
 mod client_order;

@@ -1,4 +1,5 @@
-//! What was said stays for the hour that it is kept, whatever the clocks say: no run takes so long.
+//! What was said stays for the hour that it is kept, whatever the clocks say: no run takes so long. In one room it
+//! is due after a second, and a hold keeps it.
 
 use hansard_domain::Kind;
 
