@@ -2,12 +2,14 @@
 //! faults that overlap; every client's history goes to `hansard-checker`. See docs/testing.md.
 
 mod args;
+mod beside;
 mod calm;
 mod campaign;
 mod claims;
 mod damage;
 mod drill;
 mod dump;
+mod expiring;
 mod faults;
 mod files;
 mod folder;
@@ -17,6 +19,7 @@ mod inspect;
 mod journal;
 mod keeping;
 mod kept;
+mod ledger;
 mod load;
 mod members;
 mod operator;

@@ -8,12 +8,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use hansard_tokens::{AUDIENCE, ISSUER, Issuer};
 
+use crate::beside;
 use crate::calm::Calm;
 use crate::claims::Claims;
 use crate::host::network::{self, SITES};
 use crate::host::process::Process;
 use crate::journal::Journal;
 use crate::kept;
+use crate::ledger::Ledger;
 use crate::operator::{Operator, host_of};
 use crate::signals::Signals;
 use crate::slot::{PORTS, Slot, listens};
@@ -23,6 +25,8 @@ pub(crate) const FOUNDERS: usize = 5;
 /// Places for nodes: one is free, for joins.
 const SLOTS: usize = 6;
 pub(crate) const ROUTERS: usize = 2;
+/// The number of the router of a cluster that is made beside.
+pub(crate) const BESIDE: usize = ROUTERS;
 
 /// Where things are.
 #[derive(Debug, Clone)]
@@ -37,16 +41,19 @@ pub(crate) struct Paths {
     pub(crate) histories: PathBuf,
     /// The store of the files that people send.
     pub(crate) files: PathBuf,
+    /// The store of backups.
+    pub(crate) backups: PathBuf,
 }
 
 impl Paths {
     /// Makes the directories; those of an earlier run are emptied, and its histories put aside.
     pub(crate) fn make(root: &Path) -> Result<Self> {
         let root = std::path::absolute(root)?;
-        let [config, logs, histories, files] = ["config", "logs", "histories", "files"].map(|name| root.join(name));
-        let paths = Self { root, config, logs, histories, files };
+        let [config, logs, histories, files, backups] =
+            ["config", "logs", "histories", "files", "backups"].map(|name| root.join(name));
+        let paths = Self { root, config, logs, histories, files, backups };
         kept::put_aside(&paths.histories, &paths.root.join("earlier"))?;
-        for directory in [&paths.config, &paths.logs, &paths.histories, &paths.files] {
+        for directory in [&paths.config, &paths.logs, &paths.histories, &paths.files, &paths.backups] {
             if directory.exists() {
                 std::fs::remove_dir_all(directory)?;
             }
@@ -58,6 +65,8 @@ impl Paths {
 
 /// The cluster with everything around it.
 pub(crate) struct Rig {
+    /// The program under test.
+    pub(crate) hansard: String,
     pub(crate) paths: Paths,
     pub(crate) journal: Journal,
     pub(crate) slots: Vec<Slot>,
@@ -66,6 +75,7 @@ pub(crate) struct Rig {
     pub(crate) issuer: Arc<Issuer>,
     /// When no fault was at work.
     pub(crate) calm: Calm,
+    pub(crate) ledger: Arc<Ledger>,
     pub(crate) operator: Operator,
     /// How often all nodes have changed their addresses.
     changes: AtomicUsize,
@@ -84,6 +94,7 @@ impl Rig {
         let issuer = Arc::new(Issuer::new()?);
         issuer.write_jwks(&paths.config.join("jwks.json"))?;
         let routers = (0..ROUTERS).map(|number| router(number, hansard, &paths)).collect::<Result<Vec<Process>>>()?;
+        network::attach(beside::NAME, router_site(BESIDE), &router_address(BESIDE))?;
         for slot in &slots[..FOUNDERS] {
             slot.process.start()?;
         }
@@ -94,6 +105,7 @@ impl Rig {
         let sites = slots.iter().map(|slot| slot.site).chain((0..ROUTERS).map(router_site));
         let claims = Claims::new(sites.collect(), SLOTS, FOUNDERS);
         Ok(Self {
+            hansard: hansard.to_owned(),
             paths,
             journal: Journal::new(),
             slots,
@@ -101,6 +113,7 @@ impl Rig {
             claims,
             issuer,
             calm: Calm::default(),
+            ledger: Arc::default(),
             operator,
             changes: AtomicUsize::new(0),
             signals,
@@ -176,7 +189,7 @@ fn router_site(number: usize) -> usize {
     number % SITES.len()
 }
 
-fn router_address(number: usize) -> String {
+pub(crate) fn router_address(number: usize) -> String {
     network::address(50 + number)
 }
 
@@ -187,7 +200,12 @@ pub(crate) fn router_http(number: usize) -> String {
 
 /// Where clients reach the routers.
 pub(crate) fn router_urls() -> Vec<String> {
-    (0..ROUTERS).map(|number| format!("http://{}:7500", router_address(number))).collect()
+    (0..ROUTERS).map(router_url).collect()
+}
+
+/// Where clients reach one.
+pub(crate) fn router_url(number: usize) -> String {
+    format!("http://{}:7500", router_address(number))
 }
 
 fn router_settings(number: usize, paths: &Paths) -> PathBuf {
@@ -196,17 +214,21 @@ fn router_settings(number: usize, paths: &Paths) -> PathBuf {
 
 /// Writes the settings with which a router starts next; all nodes listen on this port then.
 fn configure_router(number: usize, port: u16, paths: &Paths) -> Result<()> {
-    let (name, address) = (format!("router{number}"), router_address(number));
     let nodes: Vec<String> = (0..SLOTS).map(|node| listens(&network::address(10 + node), port)).collect();
-    let text = format!(
+    let text = router_text(number, &nodes, &paths.files, paths);
+    std::fs::write(router_settings(number, paths), text).context("writing a router's settings")
+}
+
+/// The settings of a router before these nodes and this store of files.
+pub(crate) fn router_text(number: usize, nodes: &[String], files: &Path, paths: &Paths) -> String {
+    let (name, address) = (format!("router{number}"), router_address(number));
+    format!(
         "name = {name:?}\nsite = {:?}\ngrpc_listen = \"{address}:7500\"\nws_listen = \"{address}:7501\"\n\
          metrics_listen = \"{address}:7502\"\nnodes = {nodes:?}\njwks = {:?}\nissuer = {ISSUER:?}\n\
-         audience = {AUDIENCE:?}\nallow_plaintext = true\ndrain_seconds = 2\nfiles = {:?}\n",
+         audience = {AUDIENCE:?}\nallow_plaintext = true\ndrain_seconds = 2\nfiles = {files:?}\n",
         SITES[router_site(number)],
         paths.config.join("jwks.json"),
-        paths.files,
-    );
-    std::fs::write(router_settings(number, paths), text).context("writing a router's settings")
+    )
 }
 
 fn router(number: usize, hansard: &str, paths: &Paths) -> Result<Process> {

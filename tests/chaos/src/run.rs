@@ -12,6 +12,7 @@ use hansard_checker::{Summary, Writer, check_files};
 
 use crate::args;
 use crate::drill::drill;
+use crate::expiring::Expiring;
 use crate::files::Files;
 use crate::host::clean::clean;
 use crate::host::network;
@@ -101,7 +102,8 @@ fn take_turn() -> Result<std::fs::File> {
 /// since the rules forbid them.
 fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
     let mut load = Load::start(rig, args.rate)?;
-    let keeping = Keeping::start(rig, &args.hansard, &load.rooms()[0])?;
+    let expiring = Expiring::start(rig)?;
+    let keeping = Keeping::start(rig, &load.rooms()[0], &expiring.room)?;
     let (rules, mut files) = (Rules::start(rig, load.rooms())?, Files::start(rig)?);
     rig.journal.say("the cluster serves");
     rig.linger(WARM_UP);
@@ -116,9 +118,11 @@ fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Pla
     rig.journal.say(format!("all faults are healed; {} sends were acked, {rate:.0}/s under faults", load.acked()));
     network::heal()?;
     let healed = Instant::now();
+    expiring.stop();
     load.finish_sending(rig)?;
     files.finish_sending(rig)?;
     let forbidden = rules.finish(rig, healed)?;
+    expiring.finish(rig)?;
     let (placement, equal) = converge(rig, healed)?;
     load.finish_following(rig)?;
     files.open_all(rig)?;

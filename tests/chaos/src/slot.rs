@@ -15,7 +15,7 @@ use crate::host::volume::Volume;
 use crate::rig::{FOUNDERS, Paths};
 
 /// What lets a node's time of day be another; Debian's place for it.
-const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
+pub(crate) const FAKETIME: &str = "/usr/lib/x86_64-linux-gnu/faketime/libfaketimeMT.so.1";
 /// How long a node may take to hand over, flush and end.
 pub(crate) const STOP: Duration = Duration::from_secs(60);
 /// Shards of the cluster: few, so that each has much to do on a small machine.

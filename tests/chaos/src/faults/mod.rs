@@ -17,6 +17,8 @@ mod memory;
 mod old_machine;
 mod pause;
 mod power_cut;
+mod recovery;
+mod restore;
 mod restored_folder;
 mod returned_replica;
 mod rolling;
@@ -67,7 +69,7 @@ pub(crate) enum Outcome {
 pub(crate) enum Lane {
     /// Several at once. Nothing that was synced is lost by it.
     Disturb,
-    /// One at a time, as it takes a replica of some shards away for good; other faults go on meanwhile.
+    /// One at a time, as it takes a replica of some shards away for good, or needs all of them; other faults go on meanwhile.
     Displace,
 }
 
@@ -86,7 +88,7 @@ pub(crate) struct Kind {
 }
 
 /// All kinds.
-pub(crate) const KINDS: [Kind; 29] = [
+pub(crate) const KINDS: [Kind; 31] = [
     addresses::KIND,
     blackout::KIND,
     clock::KIND,
@@ -107,6 +109,8 @@ pub(crate) const KINDS: [Kind; 29] = [
     links::PARTITION,
     pause::KIND,
     power_cut::KIND,
+    recovery::KIND,
+    restore::KIND,
     restored_folder::KIND,
     returned_replica::KIND,
     rolling::KIND,

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, bail};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_checker::Writer;
 use hansard_checker::format::Kind;
@@ -20,12 +20,15 @@ use serde_json::{Value, json};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
+use crate::ledger::Ledger;
 use crate::load::{Diary, Outcome, connect};
 use crate::rig::{ROUTERS, Rig};
 use http::{Answer, Ask, ask};
 use judge::{judge_member, judge_stranger};
 use upload::upload;
 
+/// Who is in the rooms beside the sender.
+const MEMBER: &str = "reader";
 /// Private rooms that files go to, on several shards.
 const ROOMS: usize = 4;
 /// Bytes of a file.
@@ -74,10 +77,12 @@ struct Sent {
 }
 
 /// The one file of an acked message.
-#[derive(Clone)]
-struct File {
+#[derive(Debug, Clone)]
+pub(crate) struct File {
     /// Its content is drawn from it.
     number: u64,
+    /// The id of who sent it.
+    pub(crate) sender: String,
     room: String,
     seq: u64,
 }
@@ -104,7 +109,7 @@ impl Files {
     /// Makes rooms, and begins to send.
     pub(crate) fn start(rig: &Rig) -> Result<Self> {
         let token = |name: &str| rig.issuer.token(name, &[]);
-        let people = People { sender: token("filer")?, member: token("reader")?, stranger: token("stranger")? };
+        let people = People { sender: token("filer")?, member: token(MEMBER)?, stranger: token("stranger")? };
         let (people, enough, sent) = (Arc::new(people), Arc::new(AtomicBool::new(false)), Arc::default());
         let rooms = rig.block_on(async {
             let (sender, member) = (connect(&people.sender, 0).await?, connect(&people.member, 0).await?.person());
@@ -114,12 +119,12 @@ impl Files {
                 sender.invite(&room, &member, Role::Member).await?;
                 rooms.push(room);
             }
-            Ok(rooms)
+            Ok((rooms, sender.person()))
         });
-        let rooms = rooms.context("making rooms for files")?;
+        let (rooms, person) = rooms.context("making rooms for files")?;
         let history = Writer::create(&rig.paths.histories, Kind::Client, "filer")?;
         let diary = Diary::new(history, rig.journal.clock());
-        let sending = send(people.clone(), rooms, diary, enough.clone(), Arc::clone(&sent));
+        let sending = send(people.clone(), person, rooms, diary, enough.clone(), Arc::clone(&sent), rig.ledger.clone());
         let sender = rig.operator.runtime.spawn(sending);
         Ok(Self { people, enough, sent, sender })
     }
@@ -149,13 +154,15 @@ impl Files {
     }
 }
 
-/// Uploads and sends one after the other.
+/// Uploads and sends one after the other, as the person with this id.
 async fn send(
     people: Arc<People>,
+    person: String,
     rooms: Vec<String>,
     diary: Diary,
     enough: Arc<AtomicBool>,
     sent: Arc<Mutex<Sent>>,
+    ledger: Arc<Ledger>,
 ) -> Result<()> {
     let mut dice = StdRng::seed_from_u64(0);
     for number in 0.. {
@@ -171,7 +178,9 @@ async fn send(
         let text = &format!("file {number}");
         let send = |id| send_one(&people.sender, id, room, text, &file, first);
         if let Outcome::Acked(seq) = diary.note(room, text, send).await? {
-            lock(&sent).files.push(File { number, room: room.clone(), seq });
+            let file = File { number, sender: person.clone(), room: room.clone(), seq };
+            ledger.sent(&file);
+            lock(&sent).files.push(file);
         }
         // Meanwhile somebody opens an earlier one.
         let earlier = lock(&sent).files.iter().rev().nth(dice.random_range(0..8)).cloned();
@@ -227,7 +236,7 @@ async fn glance(people: &People, file: &File, router: usize) -> Option<String> {
 
 /// Opens a file as all may who can, at each router, and as a stranger; what is wrong.
 async fn open(people: &People, file: &File) -> Result<Option<String>> {
-    let (path, content, until) = (file.path(), content(file.number), Instant::now() + OPENS);
+    let (content, until) = (content(file.number), Instant::now() + OPENS);
     for router in 0..ROUTERS {
         let judges: [(&String, &Judge<'_>); 3] = [
             (&people.member, &|answer| judge_member(&content, answer)),
@@ -235,26 +244,35 @@ async fn open(people: &People, file: &File) -> Result<Option<String>> {
             (&people.stranger, &judge_stranger),
         ];
         for (token, judge) in judges {
-            loop {
-                let answer = ask(router, token, Ask { method: "GET", path: &path, ..Ask::default() }).await;
-                let said = match &answer {
-                    Ok(answer) => judge(answer),
-                    Err(_) => Ok(false),
-                };
-                match said {
-                    Ok(true) => break,
-                    Err(why) => return Ok(Some(format!("{path}: {why}"))),
-                    Ok(false) if Instant::now() > until => {
-                        let last =
-                            answer.map(|answer| (answer.code, String::from_utf8_lossy(&answer.body).into_owned()));
-                        return Ok(Some(format!("{path} was not answered as it should within {OPENS:?}: {last:?}")));
-                    }
-                    Ok(false) => sleep(GLANCE).await,
-                }
+            if let Err(wrong) = insist(router, token, file, judge, until).await {
+                return Ok(Some(wrong.to_string()));
             }
         }
     }
     Ok(None)
+}
+
+/// A member gets a file from a router, whole and within so long.
+pub(crate) async fn comes_back(rig: &Rig, router: usize, file: &File, within: Duration) -> Result<()> {
+    let (token, content) = (rig.issuer.token(MEMBER, &[])?, content(file.number));
+    insist(router, &token, file, &|answer| judge_member(&content, answer), Instant::now() + within).await
+}
+
+/// Asks for a file until the answer is the last word.
+async fn insist(router: usize, token: &str, file: &File, judge: &Judge<'_>, until: Instant) -> Result<()> {
+    let path = file.path();
+    loop {
+        let answer = ask(router, token, Ask { method: "GET", path: &path, ..Ask::default() }).await;
+        match answer.as_ref().map_or(Ok(false), judge) {
+            Ok(true) => return Ok(()),
+            Err(why) => bail!("{path}: {why}"),
+            Ok(false) if Instant::now() > until => {
+                let last = answer.map(|answer| (answer.code, String::from_utf8_lossy(&answer.body).into_owned()));
+                bail!("{path} was not answered as it should in time: {last:?}");
+            }
+            Ok(false) => sleep(GLANCE).await,
+        }
+    }
 }
 
 #[cfg(test)]

@@ -90,6 +90,7 @@ impl Load {
                 token,
                 rooms: rooms.clone(),
                 tally: tally.clone(),
+                ledger: rig.ledger.clone(),
                 enough: enough.clone(),
                 clock,
                 rate: rate as f64 * SHARES[number % 2],

@@ -19,6 +19,7 @@ use tokio::time::{Instant, sleep_until};
 use super::connect;
 use super::tally::Tally;
 use crate::journal::RunClock;
+use crate::ledger::{Ledger, Said};
 
 /// Sends under way of one who does not wait for each ack: as many as a router takes from a session.
 const WINDOW: usize = 256;
@@ -36,6 +37,7 @@ pub(super) struct Sender {
     pub(super) token: String,
     pub(super) rooms: Arc<Vec<String>>,
     pub(super) tally: Arc<Tally>,
+    pub(super) ledger: Arc<Ledger>,
     pub(super) enough: Arc<AtomicBool>,
     pub(super) clock: RunClock,
     /// Messages per second, at most.
@@ -51,6 +53,7 @@ pub(super) struct Sender {
 struct Sent {
     op: String,
     room: usize,
+    text: String,
     invoked: u64,
     outcome: Result<Receipt, ClientError>,
 }
@@ -109,8 +112,8 @@ impl Sender {
         self.history.line(&Line::Invoke { op: &op, room: &room_id, text: (&*text).into(), at: invoked })?;
         let client = client.clone();
         Ok(async move {
-            let outcome = client.send_with(&room_id, text, id, Instant::now() + patience).await;
-            Sent { op, room, invoked, outcome }
+            let outcome = client.send_with(&room_id, text.clone(), id, Instant::now() + patience).await;
+            Sent { op, room, text, invoked, outcome }
         })
     }
 
@@ -120,6 +123,7 @@ impl Sender {
         match &sent.outcome {
             Ok(receipt) => {
                 self.tally.ack(sent.room, sent.invoked, now);
+                self.ledger.said(&self.rooms[sent.room], Said { seq: receipt.seq, text: sent.text.clone() });
                 self.history.line(&Line::Ack { op, seq: receipt.seq, at: now })
             }
             Err(ClientError::Refused(detail)) => self.history.line(&Line::Refused { op, why: &detail.reason }),

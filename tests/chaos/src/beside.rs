@@ -1,0 +1,155 @@
+//! A cluster of one node beside that of the run, made from its backups or from what is left of its disks. It knows no
+//! other node, and is gone once it has shown what came back.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context, Result, ensure};
+use hansard_client::{Client, Config};
+
+use crate::files;
+use crate::host::network::{self, SITES};
+use crate::host::process::Process;
+use crate::host::shell::attempt;
+use crate::ledger::{Acked, Said};
+use crate::rig::{BESIDE, Rig, router_address, router_text, router_url};
+use crate::slot::{FAKETIME, PORTS, listens};
+
+/// Its network namespace.
+pub(crate) const NAME: &str = "beside";
+/// How long a restore may take, and the cluster to serve, on a machine that is busy with the run.
+const PATIENCE: Duration = Duration::from_secs(600);
+/// By how much its clock is ahead, if it is: far more than texts are kept.
+const AHEAD: &str = "+730d";
+/// How long the node has to erase what it takes for due, or to delete files: some of its rounds.
+const ROUNDS: Duration = Duration::from_secs(8);
+/// How old the notes of uploads are made: older than any file stays that is in no message.
+const STALE: Duration = Duration::from_secs(3 * 86_400);
+
+/// See the module.
+pub(crate) struct Beside {
+    folder: PathBuf,
+}
+
+impl Beside {
+    /// With nothing in it.
+    pub(crate) fn new(rig: &Rig) -> Result<Self> {
+        let folder = rig.paths.root.join(NAME);
+        if folder.exists() {
+            fs::remove_dir_all(&folder)?;
+        }
+        fs::create_dir_all(&folder)?;
+        let (beside, address) = (Self { folder }, router_address(BESIDE));
+        let (listen, data, files) = (listens(&address, PORTS[0]), beside.path("data"), beside.path("files"));
+        let node = format!(
+            "name = {NAME:?}\nsite = {:?}\nlisten = {listen:?}\nmetrics_listen = \"{address}:7401\"\ndata = {data:?}\n\
+             seeds = [{listen:?}]\nbootstrap_expect = 1\nallow_plaintext = true\nfiles = {files:?}\nscan = \"none\"\n",
+            SITES[0],
+        );
+        fs::write(beside.path("node.toml"), node)?;
+        fs::write(beside.path("router.toml"), router_text(BESIDE, &[listen], &files, &rig.paths))?;
+        Ok(beside)
+    }
+
+    /// A place for something of its own.
+    pub(crate) fn path(&self, name: &str) -> PathBuf {
+        self.folder.join(name)
+    }
+
+    /// Runs a command that makes its node: the exit code, and what it said.
+    pub(crate) fn make(&self, rig: &Rig, words: &[&str]) -> Result<(Option<i32>, String)> {
+        let words = [words, &["--by", "Ann", "--by", "Ben", "--keep-tokens"]].concat();
+        let process = Process { log: self.path("said"), ..self.process(rig, &words, "node") };
+        fs::write(&process.log, "")?;
+        process.start()?;
+        let mut status = None;
+        rig.wait(PATIENCE, || {
+            status = process.ended();
+            status.is_some()
+        });
+        process.kill()?;
+        let status = status.with_context(|| format!("{words:?} did not end within {PATIENCE:?}"))?;
+        Ok((status.code(), fs::read_to_string(&process.log)?))
+    }
+
+    /// Starts it, with a clock that is years `ahead` or with a right one, and looks for what was acked.
+    pub(crate) fn show(&self, rig: &Rig, acked: &Acked, ahead: bool) -> Result<()> {
+        self.copy_files(rig, acked)?;
+        let [node, router] = ["node", "router"].map(|role| self.process(rig, &[role, "--exit-with-parent"], role));
+        if ahead {
+            node.set("LD_PRELOAD", FAKETIME.to_owned());
+            node.set("FAKETIME", AHEAD.to_owned());
+            node.set("FAKETIME_DONT_FAKE_MONOTONIC", "1".to_owned());
+        }
+        let shown = node.start().and(router.start()).and_then(|()| rig.block_on(look(rig, acked)));
+        router.kill().and(node.kill())?;
+        shown.with_context(|| format!("its node said last: {}", node.last_words()))
+    }
+
+    fn process(&self, rig: &Rig, words: &[&str], role: &str) -> Process {
+        let config = self.path(&format!("{role}.toml")).display().to_string();
+        let command = [&[&*rig.hansard], words, &["--config", &config]].concat();
+        Process {
+            namespace: network::namespace(NAME),
+            command: command.into_iter().map(str::to_owned).collect(),
+            environment: Mutex::new(BTreeMap::new()),
+            cgroups: vec![],
+            log: rig.paths.logs.join(format!("{NAME}-{role}.log")),
+            child: None.into(),
+        }
+    }
+
+    /// Gives it the store of files as a replication leaves it that deletes nothing: all that was ever sent is noted as
+    /// an upload of long ago.
+    fn copy_files(&self, rig: &Rig, acked: &Acked) -> Result<()> {
+        let store = self.path("files");
+        // Some of it goes while it is copied.
+        attempt(&format!("cp -a {} {}", rig.paths.files.display(), store.display()));
+        let Some(sent) = &acked.files else { return Ok(()) };
+        let notes = store.join("uploads").join(&sent.oldest.sender);
+        fs::create_dir_all(&notes)?;
+        for message in below(&store.join("messages")).iter().flat_map(|room| below(room)) {
+            for file in fs::read_to_string(message)?.lines() {
+                fs::write(notes.join(file), "\n")?;
+                fs::File::open(notes.join(file))?.set_modified(SystemTime::now() - STALE)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Drop for Beside {
+    fn drop(&mut self) {
+        // What is left is removed by the next one.
+        let _ = fs::remove_dir_all(&self.folder);
+    }
+}
+
+fn below(folder: &Path) -> Vec<PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
+}
+
+/// All that was acked is there and stays, and rooms go on beyond all seqs that were given out.
+async fn look(rig: &Rig, acked: &Acked) -> Result<()> {
+    let config = Config::new(vec![router_url(BESIDE)], rig.issuer.token("sender0", &[])?);
+    let client = Client::connect(Config { connect_deadline: PATIENCE, deadline: PATIENCE, ..config }).await?;
+    for (room, given) in rig.ledger.now().rooms {
+        let seq = client.send(&room, "it goes on").await?.seq;
+        ensure!(seq > given.newest.seq, "seq {seq} of room {room} is given out twice");
+    }
+    tokio::time::sleep(ROUNDS).await;
+    for (room, ends) in &acked.rooms {
+        for Said { seq, text } in [&ends.oldest, &ends.newest] {
+            let page = client.history(room, seq - 1, 0, 1).await?;
+            let is_there = page.events.first().is_some_and(|event| (event.seq, &event.text) == (*seq, text));
+            ensure!(is_there, "seq {seq} of room {room} was acked as {text:?}, and is {page:?}");
+        }
+    }
+    for file in acked.files.iter().flat_map(|ends| [&ends.oldest, &ends.newest]) {
+        files::comes_back(rig, BESIDE, file, PATIENCE).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,77 @@
+//! A room whose texts are due after seconds, and go while faults strike. Its history has them as empty, which is how
+//! the checker reads what is erased: so it finds each one that a replica still has at the end.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use hansard_checker::Writer;
+use hansard_checker::format::Kind;
+use hansard_client::v1::Visibility;
+use tokio::task::JoinHandle;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::load::{Diary, connect};
+use crate::rig::Rig;
+
+/// Between two messages.
+const PAUSE: Duration = Duration::from_millis(500);
+/// How long the writer insists on one.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// How long the last one may take to be sent and to go, once all is healed.
+const GONE: Duration = Duration::from_secs(120);
+/// Entries in which the last messages are looked for.
+const PAGE: i32 = 200;
+
+/// See the module.
+pub(crate) struct Expiring {
+    pub(crate) room: String,
+    enough: Arc<AtomicBool>,
+    writer: JoinHandle<Result<()>>,
+}
+
+impl Expiring {
+    /// Makes the room, and begins to write.
+    pub(crate) fn start(rig: &Rig) -> Result<Self> {
+        let token = rig.issuer.token("hasty", &[])?;
+        let made = async { Ok(connect(&token, 0).await?.create_room("expiring", "", Visibility::Private).await?.id) };
+        let room = rig.block_on(made).context("making a room whose texts go")?;
+        let diary = Diary::new(Writer::create(&rig.paths.histories, Kind::Client, "hasty")?, rig.journal.clock());
+        let enough = Arc::new(AtomicBool::new(false));
+        let writer = rig.operator.runtime.spawn(write(token, room.clone(), diary, enough.clone()));
+        Ok(Self { room, enough, writer })
+    }
+
+    /// No more is written.
+    pub(crate) fn stop(&self) {
+        self.enough.store(true, Ordering::SeqCst);
+    }
+
+    /// Waits until the last text has gone.
+    pub(crate) fn finish(self, rig: &Rig) -> Result<()> {
+        rig.block_on(async { timeout(GONE, self.writer).await.context("texts whose time is over do not go")?? })
+    }
+}
+
+/// Writes until it is enough, and waits until nothing of it is left.
+async fn write(token: String, room: String, diary: Diary, enough: Arc<AtomicBool>) -> Result<()> {
+    let mut client = connect(&token, 0).await?;
+    loop {
+        sleep(PAUSE).await;
+        if client.ended().is_some() {
+            client = connect(&token, 1).await?;
+        }
+        let (client, room) = (&client, &room);
+        if !enough.load(Ordering::SeqCst) {
+            let until = Instant::now() + PATIENCE;
+            let send =
+                |id| async move { client.send_with(room, "soon gone", id, until).await.map(|sent| sent.seq).into() };
+            diary.note(room, "", send).await?;
+        } else if let Ok(page) = client.history(room, 0, u64::MAX, PAGE).await
+            && page.events.iter().all(|event| event.kind != "message")
+        {
+            return diary.finish();
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! All nodes lose their power at once, and `hansard recover` makes a cluster of copies of all disks but one, beside the
+//! cluster that goes on. Where it says that nothing is missing, all that was acked must be there.
+
+use std::thread;
+
+use anyhow::{Context, Result, ensure};
+use hansard_storage::{Preview, RealDisk};
+use rand::Rng;
+
+use super::{Fault, Kind, Lane, Outcome};
+use crate::beside::Beside;
+use crate::claims::Needs;
+use crate::host::shell::sh;
+use crate::ledger::Acked;
+use crate::rig::Rig;
+use crate::slot::{Slot, lose_power};
+
+pub(super) const KIND: Kind = Kind {
+    name: "recovery",
+    lane: Lane::Displace,
+    needs: Needs::Everything,
+    seconds: 0..=0,
+    draw: |dice, _| Box::new(Recovery { lost: dice.random_range(0..1_000), ahead: dice.random(), left: None }),
+};
+
+/// The exit code by which it asks for the word.
+const ASKS: i32 = 3;
+
+struct Recovery {
+    /// Which disk is lost.
+    lost: usize,
+    /// The clock of the recovered node is years ahead.
+    ahead: bool,
+    left: Option<Left>,
+}
+
+/// What is left of the cluster.
+struct Left {
+    beside: Beside,
+    copies: Vec<String>,
+    acked: Acked,
+}
+
+impl Fault for Recovery {
+    fn install(&mut self, rig: &Rig, nodes: &[usize]) -> Result<Outcome> {
+        let (beside, mut slots) = (Beside::new(rig)?, nodes.iter().map(|node| &rig.slots[*node]).collect::<Vec<_>>());
+        let cut = lose_power(&slots);
+        let acked = rig.ledger.now();
+        let lost = slots.remove(self.lost % slots.len());
+        let copies = cut.and_then(|()| copy(&slots, &beside));
+        slots.iter().chain([&lost]).try_for_each(|slot| slot.process.start())?;
+        self.left = Some(Left { beside, copies: copies?, acked });
+        Ok(Outcome::Installed(format!("without {}, clock ahead: {}", lost.name, self.ahead)))
+    }
+
+    fn undo(&mut self, rig: &Rig, _: &[usize]) -> Result<()> {
+        let Some(Left { beside, copies, acked }) = self.left.take() else { return Ok(()) };
+        let recover: Vec<&str> = ["recover"].into_iter().chain(copies.iter().map(String::as_str)).collect();
+        let (code, told) = beside.make(rig, &recover)?;
+        let word = told.split_once("--accept ").and_then(|(_, word)| word.split_whitespace().next());
+        let word = word.filter(|_| code == Some(ASKS)).with_context(|| format!("nothing can be recovered: {told}"))?;
+        let (code, said) = beside.make(rig, &[&recover[..], &["--accept", word]].concat())?;
+        ensure!(code == Some(0), "the recovery ended with {code:?}: {said}");
+        if is_whole(&told) {
+            return beside.show(rig, &acked, self.ahead);
+        }
+        // A replica was on its way to another node.
+        rig.journal.say(format!("recovery: the newest may be missing, and is not looked for:\n{told}"));
+        beside.show(rig, &acked.oldest(), self.ahead)
+    }
+}
+
+/// Copies the data of those that belong to the cluster, all at once: nobody is served meanwhile. Where the copies are.
+fn copy(slots: &[&Slot], beside: &Beside) -> Result<Vec<String>> {
+    let one = |slot: &Slot| {
+        let found = Preview::of(&RealDisk::new(slot.data()))?;
+        if found.is_none_or(|found| found.identity.cluster.is_none()) {
+            return Ok(None);
+        }
+        let to = beside.path(&slot.name).display().to_string();
+        sh(&format!("cp -a --sparse=always {} {to}", slot.data().display())).map(|_| Some(to))
+    };
+    thread::scope(|scope| {
+        let copying: Vec<_> = slots.iter().map(|slot| scope.spawn(|| one(slot))).collect();
+        copying.into_iter().filter_map(|copy| copy.join().expect("copies don't panic").transpose()).collect()
+    })
+}
+
+/// Whether it says of every shard that nothing is missing.
+fn is_whole(told: &str) -> bool {
+    let is_shard = |line: &&str| line.starts_with("shard ") || line.starts_with("the cluster's own shard");
+    told.lines().map(str::trim).filter(is_shard).all(|line| line.ends_with("nothing"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_shard_that_may_lack_something_is_enough() {
+        let whole = "the cluster's own shard  4 of 5  /a  nothing\nshard 0  2 of 3  /b  nothing\nnot here: node1\n";
+        assert!(is_whole(whole));
+        assert!(!is_whole(&format!("{whole}shard 1  1 of 3  /a  perhaps the newest entries\n")));
+    }
+}
