@@ -301,6 +301,28 @@ async fn backups_go_on_where_old_ones_cannot_be_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_backup() {
+    let folders = tempfile::tempdir().unwrap();
+    let (store, log) = (folders.path().join("backup"), folders.path().join("log"));
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
+    let mut schedule = worker(&cluster, &["backup", "--every", "1s", "--log", "info"]);
+    schedule.arg("--store").arg(&store).stderr(std::fs::File::create(&log).unwrap());
+    let mut schedule = tokio::process::Command::from(schedule).kill_on_drop(true).spawn().unwrap();
+    let said = || std::fs::read_to_string(&log).unwrap();
+    eventually("a backup is there", || said().contains("a backup is there")).await;
+    let below = |folder: &Path| std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+    let chain = below(&store).find(|chain| chain.is_dir()).unwrap();
+    let lost = below(&chain.join(chain.file_name().unwrap())).find(|part| part.to_string_lossy().contains("-rows-"));
+    std::fs::remove_file(lost.unwrap()).unwrap();
+    let is_mended = |said: String| {
+        said.split_once("can't be restored any more").is_some_and(|(_, then)| then.contains("a backup is there"))
+    };
+    eventually("it is missed, and another backup is there", || is_mended(said())).await;
+    schedule.kill().await.unwrap();
+    verify(&store, folders.path()).expect("the newest is good");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let folders = tempfile::tempdir().unwrap();
     let store = folders.path().join("backup");

@@ -4,6 +4,7 @@ use std::{
     io::{Cursor, Write},
     net::TcpStream,
     path::{Path, PathBuf},
+    time::{Duration, SystemTime},
 };
 
 use hansard_client::{
@@ -192,4 +193,30 @@ async fn a_file_that_the_rule_book_bars_is_refused_for_good_with_its_note_and_ca
     ann.send_draft(&own, &draft).await.expect("nobody else is there");
     let texts = ann.history(&shared, 0, 0, 100).await.expect("a page").events;
     assert!(texts.iter().all(|event| event.files.is_empty()), "{texts:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_store_that_was_copied_with_its_old_notes_loses_no_file_of_a_message() {
+    let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
+    let (place, room, store) = (tempfile::tempdir().unwrap(), room(&cluster, "alice"), cluster.data().join("files"));
+    let [sent, got] = ["plan.txt", "again.txt"].map(|name| place.path().join(name).display().to_string());
+    std::fs::write(&sent, "the only copy").unwrap();
+    cluster.run("alice", 0, &["send", &room, "--file", &sent]);
+    let noted = || below(&store.join("uploads"));
+    eventually("the keeper has seen the message", || noted().is_empty()).await;
+    let file = std::fs::read_to_string(&below(&store.join("messages"))[0]).unwrap();
+    let begun = ask(&cluster, 0, "alice", "/v1/files", &["-X", "POST", "-H", "upload-length: 5"]);
+    assert_eq!(begun.code, 201, "{begun:?}");
+    cluster.stop();
+
+    // Beside the note of the upload that was never sent, that of the other comes back. Both are days old.
+    std::fs::write(noted()[0].with_file_name(file), "\n").unwrap();
+    for note in noted() {
+        std::fs::File::open(note).unwrap().set_modified(SystemTime::now() - Duration::from_secs(3 * 86_400)).unwrap();
+    }
+    cluster.restart();
+    eventually("the keeper has looked at both", || noted().is_empty()).await;
+    assert_eq!(ask(&cluster, 0, "alice", begun.header("location")[0], &["-I"]).code, 404, "what was never sent goes");
+    cluster.run("alice", 0, &["file", "get", &room, "2", "--to", &got]);
+    assert_eq!(std::fs::read_to_string(got).unwrap(), "the only copy");
 }

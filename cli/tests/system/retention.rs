@@ -1,4 +1,4 @@
-//! How long what somebody wrote is kept when they leave.
+//! How long what somebody wrote is kept when they leave, and when the clock leaps.
 
 use std::time::Duration;
 
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     audit::by_two,
-    harness::Cluster,
+    harness::{Cluster, eight_days_ago, eventually},
     people::{http, provisioner},
     policy::staff,
     talk::client,
@@ -48,4 +48,26 @@ async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their
         tokio::time::sleep(Duration::from_millis(100)).await;
     };
     assert!(page.events.iter().any(|event| event.text == "sold"), "{page:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_rest_once_two_people_say_so() {
+    let args = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];
+    let mut cluster = Cluster::start_by(eight_days_ago(), &args);
+    for room in ["due", "kept"] {
+        cluster.run("alice", 0, &["room", "create", room]);
+        cluster.run("alice", 0, &["send", room, "said before"]);
+    }
+    cluster.restart();
+    let is_doubted = || cluster.run("alice", 0, &["cluster", "status"]).contains("CLOCKS NOT BELIEVED");
+    let has_it = |room| cluster.run("alice", 0, &["history", room]).contains("said before");
+    eventually("the status tells of the leap", is_doubted).await;
+    cluster.run("alice", 0, &["send", "kept", "its date proves nothing"]);
+    by_two(&cluster, &["audit", "retention", "set", "2d"]);
+    by_two(&cluster, &["audit", "retention", "set", "1s", "--room", "due"]);
+    eventually("what is due by the time of before is gone", || !has_it("due")).await;
+    assert!(has_it("kept") && is_doubted());
+
+    by_two(&cluster, &["operator", "believe-clocks"]);
+    eventually("what is due by the clock is gone", || !has_it("kept") && !is_doubted()).await;
 }

@@ -1,6 +1,7 @@
 //! A cluster of processes, people, and connections over either protocol.
 
 mod browser;
+mod clock;
 mod cluster;
 mod conn;
 mod domain;
@@ -13,6 +14,7 @@ mod slapd;
 mod tls_router;
 
 pub use browser::{Browser, Page};
+pub use clock::eight_days_ago;
 pub use cluster::{Cluster, Router, hansard, shared};
 pub use conn::{Conn, Over, Raw};
 pub use domain::Domain;
