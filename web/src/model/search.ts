@@ -58,10 +58,16 @@ export function requestOf(query: Query): SearchMessagesRequestJson {
     rooms,
     mentionsMe: toMe,
     order: best ? 'SEARCH_ORDER_BEST' : 'SEARCH_ORDER_NEWEST',
-    utcOffsetMinutes: -new Date().getTimezoneOffset(),
+    utcOffsetMinutes: offsetFor(text),
     ...(since ? { after: beginOf(since) } : {}),
     ...(until ? { before: beginOf(until, 1) } : {}),
   };
+}
+
+/** The server takes one offset for all dates that are typed: that of the first, as a day in July has summer time in winter as well. */
+function offsetFor(text: string): number {
+  const [, day] = /(?:^|\s)(?:on|after|before):(\d{4}(?:-\d\d?){0,2})(?!\S)/i.exec(text) ?? [];
+  return -(day ? new Date(beginOf(day)) : new Date()).getTimezoneOffset();
 }
 
 /** When a day begins where the reader is, or one so many days later. */

@@ -4,6 +4,7 @@ import { type Inline, inlinesOf } from './inline.ts';
 
 export type Block =
   | { kind: 'paragraph'; inside: Inline[] }
+  | { kind: 'heading'; inside: Inline[] }
   | { kind: 'code'; text: string }
   | { kind: 'quote'; blocks: Block[] }
   | { kind: 'list'; start?: number | undefined; items: Item[] }
@@ -44,6 +45,7 @@ function read(lines: string[], depth: number): Block[] {
     const taken =
       code(lines, at) ??
       (depth < DEEPEST ? (quote(lines, at, depth) ?? list(lines, at, depth)) : undefined) ??
+      heading(lines, at) ??
       table(lines, at) ??
       columns(lines, at);
     if (taken) {
@@ -69,6 +71,13 @@ function code(lines: string[], at: number): Taken {
   const isLanguage = !last.trim() && /^[\w+#.-]*\s*$/.test(first);
   const text = [...(isLanguage ? [] : [first]), ...inside, ...(last.trim() ? [last] : [])].join('\n');
   return [{ kind: 'code', text }, to < 0 ? lines.length : to + 1];
+}
+
+/** `# of boxes` and `# 5` speak of numbers. Comments of scripts follow one another, and headings don't. */
+function heading(lines: string[], at: number): Taken {
+  const [, words] = /^#{1,3} ([\p{Lu}\p{Lo}][^\t]*)$/u.exec(lines[at] as string) ?? [];
+  if (!words || lines[at - 1]?.startsWith('#') || lines[at + 1]?.startsWith('#')) return undefined;
+  return [{ kind: 'heading', inside: inlinesOf(words) }, at + 1];
 }
 
 /** `> 5 pieces` says more than five. */
@@ -176,7 +185,7 @@ export function plainText(text: string): string {
   const walk = (blocks: Block[]): string =>
     blocks
       .map(block => {
-        if (block.kind === 'paragraph') return words(block.inside);
+        if (block.kind === 'paragraph' || block.kind === 'heading') return words(block.inside);
         if (block.kind === 'code') return block.text;
         if (block.kind === 'quote') return walk(block.blocks);
         if (block.kind === 'table') return [...(block.head ? [block.head] : []), ...block.rows].map(cells).join(' ');

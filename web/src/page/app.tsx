@@ -16,7 +16,7 @@ import { Sidebar } from './sidebar.tsx';
 import { SignIn } from './sign-in.tsx';
 import { AbsenceDialog } from './status-menu.tsx';
 import { Icon } from './ui/icon.tsx';
-import { hasCommand, isMac, letterOf } from './ui/keys.ts';
+import { commandKey, hasCommand, isMac, isNarrow, isTouch, letterOf } from './ui/keys.ts';
 import { lazy } from './ui/lazy.tsx';
 import { Empty, Loading } from './ui/states.tsx';
 import { Toast } from './ui/toast.tsx';
@@ -39,14 +39,15 @@ const People = lazy(async () => (await import('./operate/operate.tsx')).People);
 const Join = lazy(async () => (await import('./more.ts')).Join);
 
 const LAST = 'hansard.last-room';
-const PHONE = '(max-width: 719px)';
 
 export function App(): VNode {
   if (route()[0] === 'join') return <Join />;
   if (link.value === 'signed-out') return <SignIn />;
   if (link.value === 'notice') return <Notice />;
+  // On a phone the list of rooms is the first page, unless there is nothing in it.
+  const isAtHome = !route().length && !(roomsKnown.value && !rooms.value.length);
   return (
-    <div class={route().length ? 'app' : 'app at-home'}>
+    <div class={isAtHome ? 'app at-home' : route().length ? 'app' : 'app welcome'}>
       <Title />
       <Keys />
       <Offline />
@@ -109,7 +110,7 @@ function Home(): VNode {
   const last = localStorage.getItem(LAST);
   const next = known.find(({ id }) => id === last) ?? known[0];
   useEffect(() => {
-    if (next && !matchMedia(PHONE).matches) go(`/rooms/${next.id}`, true);
+    if (next && !isNarrow()) go(`/rooms/${next.id}`, true);
   }, [next]);
   if (!roomsKnown.value || next) return <Loading />;
   return (
@@ -125,6 +126,7 @@ function Home(): VNode {
           {t('create-room')}
         </button>
       </div>
+      {!isTouch() && <small>{t('welcome-keys', { jump: commandKey('K'), keys: commandKey('/') })}</small>}
     </Empty>
   );
 }

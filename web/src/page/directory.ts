@@ -1,4 +1,5 @@
 // Finding people by their names, and public rooms by theirs.
+import { useEffect, useState } from 'preact/hooks';
 import type { FindPeopleResponseJson, ListPeopleResponseJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListRoomsResponseJson, RoomFilterJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
@@ -51,7 +52,25 @@ export async function findPeople(words: string, most = 50): Promise<PersonJson[]
     // Who has no name yet is found by their token's subject alone.
     if (found.people?.length) return found.people;
   }
-  const people = await everybody();
-  const told = (person: PersonJson): string => [nameOf(person), person.title, person.office].filter(Boolean).join(' ');
-  return people.filter(person => matches(told(person), words)).slice(0, most);
+  return (await everybody()).filter(person => fits(person, words)).slice(0, most);
+}
+
+function fits(person: PersonJson, words: string): boolean {
+  return matches([nameOf(person), person.title, person.office].filter(Boolean).join(' '), words);
+}
+
+/** The people for what somebody is typing, by name. Enter may come before the answer, and must not take somebody who was found for earlier words. */
+export function useFoundPeople(words: string, most: number): PersonJson[] {
+  const [found, setFound] = useState({ words, people: [] as PersonJson[] });
+  useEffect(() => {
+    let isWanted = true;
+    findPeople(words, most).then(
+      people => isWanted && setFound({ words, people: people.sort(byName) }),
+      () => undefined,
+    );
+    return () => {
+      isWanted = false;
+    };
+  }, [words]);
+  return found.words === words ? found.people : found.people.filter(person => fits(person, words));
 }

@@ -8,6 +8,7 @@ import { followLinks } from './route.ts';
 import { begin } from './session.ts';
 import './sync.ts';
 import { serviceWorker } from './trusted.ts';
+import { followLongPresses } from './ui/long-press.ts';
 import { choose, load } from './words.ts';
 
 const wanted = preferences.peek().language;
@@ -20,6 +21,7 @@ await load(chosen, regional);
 begin(sessionStorage.getItem('hansard.token') ?? undefined);
 addEventListener('click', followLinks);
 followClock();
+followLongPresses();
 render(<App />, document.body);
 // Browsers allow it on https and on this machine; without it the page needs a network to open.
 if (import.meta.env.PROD) navigator.serviceWorker?.register(serviceWorker).catch(() => undefined);

@@ -43,7 +43,7 @@ export function Mentions(): VNode {
                 <Excerpt
                   key={`${room}/${event.seq}`}
                   event={{ ...event, room }}
-                  where={known && titleOf(known)}
+                  where={known && (known.peer ? t('direct-talk') : titleOf(known))}
                   isNew={unread}
                 />
               )

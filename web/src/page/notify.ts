@@ -69,7 +69,7 @@ async function show(event: EventJson): Promise<void> {
   const title = room && !room.peer ? `${who} · ${titleOf(room)}` : who;
   const path = `/rooms/${id}`;
   const options = {
-    body: plainText(event.text ?? '').slice(0, LONGEST),
+    body: (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
     // One of a room takes the place of the last one, and makes a sign as that did.
     tag: id,
     renotify: true,

@@ -3,21 +3,20 @@ import { signal } from '@preact/signals';
 import { Activity, BookText, Compass, Gavel, Handshake, Hash, Inbox, Plus, Search, Settings, UsersRound } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
-import { findPeople, publicRooms } from './directory.ts';
+import { publicRooms, useFoundPeople } from './directory.ts';
 import { creating } from './new-room.tsx';
 import { tellOf } from './parted.ts';
 import { RoomIcon, titleOf } from './room/title.tsx';
 import { go } from './route.ts';
 import { canSearch, hasContacts, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
-import { me, refresh, request, rooms } from './session.ts';
+import { me, personOf, refresh, request, rooms } from './session.ts';
 import { Avatar } from './ui/avatar.tsx';
 import { Choice, type ChoiceItem } from './ui/choice.tsx';
 import { Dialog } from './ui/dialog.tsx';
 import { Icon } from './ui/icon.tsx';
-import { byName, nameOf } from './ui/name.ts';
+import { nameOf, whatOf } from './ui/name.ts';
 import { t } from './words.ts';
 
 /** Whether it is open, and for what: all, or people alone. */
@@ -39,22 +38,12 @@ export function Palette(): VNode | null {
 
 function Open(): VNode {
   const [words, setWords] = useState('');
-  const [people, setPeople] = useState<PersonJson[]>([]);
+  const people = useFoundPeople(words, MOST_PEOPLE + 1);
   const [others, setOthers] = useState<RoomJson[]>([]);
   useEffect(readRoles, []);
   useEffect(() => {
     publicRooms().then(setOthers, () => undefined);
   }, []);
-  useEffect(() => {
-    let isWanted = true;
-    findPeople(words, MOST_PEOPLE + 1).then(
-      found => isWanted && setPeople(found),
-      () => undefined,
-    );
-    return () => {
-      isWanted = false;
-    };
-  }, [words]);
 
   const close = (): void => {
     palette.value = undefined;
@@ -67,9 +56,9 @@ function Open(): VNode {
   const own = new Set(rooms.value.map(({ id }) => id));
   const isForPeople = palette.value === 'people';
   const title = t(isForPeople ? 'write-somebody' : 'jump');
+  const named = rooms.value.filter(room => matches(titleOf(room), words) && (!isForPeople || room.peer));
   const items: ChoiceItem[] = [
-    ...rooms.value
-      .filter(room => matches(titleOf(room), words) && (!isForPeople || room.peer))
+    ...named
       .sort((a, b) => Number(b.unread > 0) - Number(a.unread > 0) || b.active - a.active || b.created - a.created)
       .slice(0, MOST_ROOMS)
       .map(room => ({
@@ -79,13 +68,13 @@ function Open(): VNode {
         content: (
           <>
             <RoomIcon room={room} /> <span class="name">{titleOf(room)}</span>
+            {room.peer && <small>{whatOf(personOf(room.peer).value)}</small>}
             {room.unread > 0 && <span class="badge">{room.unread}</span>}
           </>
         ),
       })),
     ...people
-      .filter(({ id }) => id !== me.value && !rooms.value.some(room => room.peer === id))
-      .sort(byName)
+      .filter(({ id }) => id !== me.value && !named.some(room => room.peer === id))
       .slice(0, MOST_PEOPLE)
       .map(person => ({
         key: person.id as string,
@@ -94,7 +83,7 @@ function Open(): VNode {
         content: (
           <>
             <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
-            <small>{[person.title, person.office].filter(Boolean).join(' · ')}</small>
+            <small>{whatOf(person)}</small>
           </>
         ),
       })),

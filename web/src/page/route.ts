@@ -17,8 +17,14 @@ export function asked(): URLSearchParams {
   return new URLSearchParams(current.value.split('?')[1]);
 }
 
+/** Ascends when somebody follows a link to where they are: they may have scrolled away from it since. */
+export const revisits = signal(0);
+
 export function go(path: string, instead = false): void {
-  if (path === here()) return;
+  if (path === here()) {
+    revisits.value++;
+    return;
+  }
   history[instead ? 'replaceState' : 'pushState'](null, '', path);
   current.value = path;
 }

@@ -16,6 +16,7 @@ export function ShortcutsDialog(): VNode {
     ['↑', t('key-edit')],
     ['⇧ Tab', t('key-messages')],
     ['Enter', t('tools')],
+    ['←  →', t('key-parts')],
     ['@  :', t('key-complete')],
     [[commandKey('B'), commandKey('I'), commandKey('E')].join('  '), [t('bold'), t('italic'), t('code')].join(', ')],
     [commandKey('/'), t('keys')],

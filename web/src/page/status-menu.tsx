@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useRef } from 'preact/hooks';
 import type { AbsenceJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { AvailabilityJson } from '../gen/hansard/v1/session_pb.ts';
+import { clusterNow } from '../shared/clock.ts';
 import { tell } from './room/actions.ts';
 import { hasAccounts } from './server.ts';
 import { learnPeople, me, personOf, request, setPresence } from './session.ts';
@@ -114,8 +115,8 @@ export function AbsenceDialog(): VNode | null {
 
 /** What people mostly mean: half an hour, an hour, the rest of the day. */
 function soon(): [label: string, time: Date][] {
-  const after = (minutes: number): Date => new Date(Date.now() + minutes * 60_000);
-  const midnight = new Date();
+  const after = (minutes: number): Date => new Date(clusterNow() + minutes * 60_000);
+  const midnight = new Date(clusterNow());
   midnight.setHours(23, 59, 0, 0);
   return [
     [t('minutes', { minutes: 30 }), after(30)],

@@ -52,6 +52,7 @@ invited-back = Sie sind wieder eingeladen
 no-public-rooms = Es gibt noch keine öffentlichen Räume.
 welcome = Willkommen
 welcome-text = In Räumen sprechen alle miteinander, die zu einem Team oder einer Sache gehören, und zu zweit direkt. Sie sind noch in keinem Raum: Finden Sie einen, oder schreiben Sie jemandem.
+welcome-keys = { $jump } springt zu jedem Raum und jeder Person. { $keys } zeigt alle Tasten.
 no-room = Diesen Raum gibt es nicht
 no-room-text = Es gibt ihn nicht, oder er steht Ihnen nicht offen.
 past-room = Sie sind nicht mehr in diesem Raum. Was Sie gelesen hatten, bleibt hier.
@@ -131,6 +132,7 @@ key-unread = Zum nächsten Raum mit Ungelesenem
 key-line = Neue Zeile
 key-edit = Im leeren Feld: die eigene neueste Nachricht ändern
 key-messages = Vom Text zu den Nachrichten; ↑ und ↓ gehen durch sie
+key-parts = In einer Nachricht: ihre Links, Dateien, Reaktionen und Antworten
 key-complete = Namen und Emoji
 write-to = Nachricht an { $room }
 send = Senden
@@ -176,7 +178,7 @@ attach = Dateien anhängen
 take-picture = Foto aufnehmen
 choose-files = Dateien wählen
 drop-here = Dateien hier ablegen, um sie anzuhängen
-files-in-the-way = Eine Datei lässt sich nicht senden. Nehmen Sie sie zuerst weg.
+files-in-the-way = Eine Datei lässt sich nicht senden. Entfernen Sie sie zuerst.
 
 ## Threads, Erwähnungen und Angeheftetes
 thread = Thread
@@ -220,7 +222,7 @@ so-many-found = { $hits ->
        *[other] { $hits } Nachrichten gefunden.
     }
 more-found = Mehr zeigen
-nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder nehmen Sie einen Filter weg.
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
 searched-until = Durchsucht ist alles, was bis { $time } gesagt wurde.
 searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
 search-silent = Die Suche antwortet nicht
@@ -473,6 +475,7 @@ refused-too-many-uploads = Zu viele Ihrer Dateien sind in keiner Nachricht. Send
 refused-managed = Das steht im Verzeichnis des Unternehmens. Lassen Sie es dort ändern.
 refused-own-act = Das haben Sie selbst beantragt. Jemand anderes muss zustimmen.
 refused-act-ended = Das ist schon entschieden.
+refused-wrong-zone = Diese Adresse ist für die eigenen Leute des Unternehmens. Melden Sie sich unter der Adresse an, die Sie bekommen haben.
 refused-sign-in-refused = Damit kommen Sie nicht hinein. Prüfen Sie es, oder wählen Sie einen anderen Weg.
 refused-bad-password = Dieses Passwort geht nicht. Nehmen Sie ein längeres, das niemand errät.
 refused-bad-name = Dieser Name geht nicht.

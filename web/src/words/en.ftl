@@ -52,6 +52,7 @@ invited-back = You are invited to come back
 no-public-rooms = There are no public rooms yet.
 welcome = Welcome
 welcome-text = People talk in rooms, each for a team or a matter, and directly with each other. You are in no room yet: find one, or write to somebody.
+welcome-keys = { $jump } jumps to any room or person. { $keys } shows all keys.
 no-room = No such room
 no-room-text = It does not exist, or it is not open to you.
 past-room = You are not in this room any more. What you had read stays here.
@@ -131,6 +132,7 @@ key-unread = The next room with something unread
 key-line = A new line
 key-edit = In an empty field: edit your newest message
 key-messages = From the text to the messages; ↑ and ↓ walk them
+key-parts = Within a message: its links, files, reactions and replies
 key-complete = Names and emoji
 write-to = Write to { $room }
 send = Send
@@ -176,7 +178,7 @@ attach = Attach files
 take-picture = Take a picture
 choose-files = Choose files
 drop-here = Drop files here to attach them
-files-in-the-way = A file can't be sent. Take it away first.
+files-in-the-way = A file can't be sent. Remove it first.
 
 ## Threads, mentions and pins
 thread = Thread
@@ -206,7 +208,7 @@ notify-choice = { $notify ->
        *[other] Mentions
     }
 event-pinned = { $who } pinned a message
-event-unpinned = { $who } took a pin away
+event-unpinned = { $who } unpinned a message
 
 ## Search
 search = Search
@@ -220,7 +222,7 @@ so-many-found = { $hits ->
        *[other] { $hits } messages found.
     }
 more-found = Show more
-nothing-found-text = Try fewer words, or take a filter away.
+nothing-found-text = Try fewer words, or remove a filter.
 searched-until = Searched all that was said until { $time }.
 searched-behind = Searched until { $time }. What is newer may be missing for a while.
 search-silent = Search does not answer
@@ -278,7 +280,7 @@ event-role = { $role ->
     }
 event-owner-named = An operator made { $whom } an owner
 event-topic = { $named ->
-        [no] { $who } took the topic away
+        [no] { $who } removed the topic
        *[yes] { $who } set the topic: { $topic }
     }
 event-closed = An operator closed this room

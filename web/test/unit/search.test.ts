@@ -19,6 +19,17 @@ test('the last day counts to its end, where the reader is', () => {
   assert.deepEqual([new Date(before).getDate(), new Date(before).getHours()], [1, 0]);
 });
 
+test('a date that is typed has the offset of its own season', t => {
+  const { TZ } = process.env;
+  t.after(() => {
+    if (TZ) process.env.TZ = TZ;
+    else delete process.env.TZ;
+  });
+  process.env.TZ = 'Europe/Berlin';
+  const offset = (text: string): unknown => requestOf(read(`/search?text=${text}`)).utcOffsetMinutes;
+  assert.deepEqual([offset('offer+on:2026-07-01'), offset('after:2026-01')], [120, 60]);
+});
+
 test('a filter that is being written is completed, and leaves the words before it', () => {
   assert.deepEqual(wordOf('two words from:an'), { filter: 'from', begin: 'an', rest: 'two words' });
   assert.deepEqual(wordOf('in:'), { filter: 'in', begin: '', rest: '' });

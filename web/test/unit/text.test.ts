@@ -16,6 +16,7 @@ const shown = (text: string): string => {
     blocks
       .map(block => {
         if (block.kind === 'paragraph') return words(block.inside);
+        if (block.kind === 'heading') return `<h>${words(block.inside)}</>`;
         if (block.kind === 'code') return `<pre>${block.text}</>`;
         if (block.kind === 'quote') return `<quote>${walk(block.blocks)}</>`;
         if (block.kind === 'line') return '<hr>';
@@ -56,6 +57,9 @@ test('what people type without a thought of marks stays as it was typed', () => 
     '***',
     '~5 to ~10 pieces',
     '# no heading',
+    '# 5 is broken',
+    '#Denver',
+    '# Starts the import\n# Run it as root',
     'Title\n=====',
     '[a]: b',
     'f(a)[1](2)',
@@ -78,6 +82,7 @@ test('marks that are meant are understood', () => {
     '*einmal* und **Denver**-Büro': '<em>einmal</> und <strong>Denver</>-Büro',
     '- one\n- two\n  more\n  - deep\n  - deeper': '<li>one</><li>two\nmore<li>deep</><li>deeper</></>',
     '1. one\n2. two': '<li>one</><li>two</>',
+    '# Plan for *Monday*\nall meet at nine': '<h>Plan for <em>Monday</></>all meet at nine',
     '- [x] done': '<li>done</>',
     'so:\n\n* 3 apples\n* 4 pears\n\nthat is all': 'so:<li>3 apples</><li>4 pears</>that is all',
     '> said\n> so\nanswer': '<quote>said\nso</>answer',

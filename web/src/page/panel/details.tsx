@@ -13,7 +13,7 @@ import { canTalk } from '../server.ts';
 import { call, me, personOf, refresh, request, roomOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
-import { nameOf } from '../ui/name.ts';
+import { nameOf, whatOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
 import { MenuItem, Popup } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
@@ -47,16 +47,7 @@ export function Details({ id }: { id: string }): VNode | null {
             </button>
           )}
         </header>
-        {isInviting && (
-          <PersonPicker
-            onPick={person => {
-              const who = nameOf(personOf(person).peek());
-              const invited = request('RoomService/InviteMember', { room: id, person });
-              invited.then(() => say(t('invited', { name: who })), tellOf(person));
-            }}
-          />
-        )}
-        <Members id={id} count={room.members} isOwner={isOwner} />
+        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting} />
       </section>
       {canTalk.value && <Notify id={id} />}
       <label class="choice-line">
@@ -119,7 +110,14 @@ function Topic({ id, mayChange }: { id: string; mayChange: boolean }): VNode | n
   );
 }
 
-function Members({ id, count, isOwner }: { id: string; count: number; isOwner: boolean }): VNode {
+interface MembersProps {
+  id: string;
+  count: number;
+  isOwner: boolean;
+  isInviting: boolean;
+}
+
+function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
   const [members, setMembers] = useState<MemberJson[]>([]);
   const [next, setNext] = useState('');
   const [asked, ask] = useState(0);
@@ -139,9 +137,16 @@ function Members({ id, count, isOwner }: { id: string; count: number; isOwner: b
   const rank = ({ person = '', role }: MemberJson): string =>
     `${ROLES.indexOf(role ?? 'ROLE_MEMBER')} ${nameOf(personOf(person).value)}`;
   const sorted = [...members].sort((a, b) => rank(a).localeCompare(rank(b)));
+  const bearers = Map.groupBy(members, ({ person = '' }) => nameOf(personOf(person).value));
+  const hasNamesake = (person: string): boolean => bearers.get(nameOf(personOf(person).value))?.length !== 1;
   const then = (done: Promise<unknown>): void => void done.then(() => ask(asked + 1), tell);
+  const invite = (person: string): void => {
+    const name = nameOf(personOf(person).peek());
+    request('RoomService/InviteMember', { room: id, person }).then(() => say(t('invited', { name })), tellOf(person));
+  };
   return (
     <>
+      {isInviting && <PersonPicker without={members.map(({ person = '' }) => person)} onPick={invite} />}
       <ul class="people">
         {sorted.map(({ person = '', role }) => (
           <li key={person}>
@@ -151,6 +156,7 @@ function Members({ id, count, isOwner }: { id: string; count: number; isOwner: b
                 <PersonName id={person} />
               </span>
               <Outsider id={person} />
+              {hasNamesake(person) && <small>{whatOf(personOf(person).value)}</small>}
             </button>
             {role !== 'ROLE_MEMBER' && <small>{t('role', { role: role ?? '' })}</small>}
             {isOwner && person !== me.value && (

@@ -1,7 +1,7 @@
 // What stands beside a room: on a phone, over it.
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
-import { useEffect } from 'preact/hooks';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -26,9 +26,23 @@ export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): V
     addEventListener('keydown', key);
     return () => removeEventListener('keydown', key);
   }, []);
+  // Whoever has no mouse goes on in the panel, and afterwards where they came from.
+  const aside = useRef<HTMLElement>(null);
+  useLayoutEffect(() => {
+    const before = document.activeElement as HTMLElement;
+    // A message's buttons are gone by the time that the panel closes.
+    const from = before.closest<HTMLElement>('.room-main [data-seq]') ?? before;
+    const shown = aside.current;
+    shown?.focus({ preventScroll: true });
+    return () => {
+      if (!shown?.contains(document.activeElement)) return;
+      // On a phone the room can take the focus only once nothing covers it.
+      queueMicrotask(() => from.focus({ preventScroll: true }));
+    };
+  }, []);
   const [title, content] = contentOf(what, open);
   return (
-    <aside class="panel" aria-label={title}>
+    <aside ref={aside} class="panel" aria-label={title} tabIndex={-1}>
       <header class="page-head">
         <h2>
           {title}

@@ -12,6 +12,7 @@ import { Avatar } from '../ui/avatar.tsx';
 import { readEmoji } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { insert } from '../ui/insert.ts';
+import { whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { membersOf, readMembers } from './members.ts';
 
@@ -103,12 +104,6 @@ export function useCompletion(room: string, onChosen: (id: string, from: number,
   return { list, look, key };
 }
 
-/** What tells two people of one name apart. */
-function whatOf(id: string): string {
-  const { title, office, userName } = personOf(id).peek() ?? {};
-  return [title, office].filter(Boolean).join(' · ') || userName || '';
-}
-
 async function people(room: string, word: string): Promise<Offer[]> {
   if (!canTalk.peek()) return [];
   await readMembers(room);
@@ -123,7 +118,7 @@ async function people(room: string, word: string): Promise<Offer[]> {
     text: `@${name}`,
     content: (
       <>
-        <Avatar id={id} size="s" /> {name} <small>{whatOf(id)}</small>
+        <Avatar id={id} size="s" /> {name} <small>{whatOf(personOf(id).peek())}</small>
       </>
     ),
   }));

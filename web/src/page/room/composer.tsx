@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks';
 import { saidWith } from '../../model/files.ts';
 import { type Chosen, moveChosen } from '../../model/mentions.ts';
+import { withMarks } from '../../model/pasted.ts';
 import { drafted, draftOf, draftsRead, dropDraft, editIn, refilled, setDraft } from '../drafts.ts';
 import { AttachButton, paste } from '../files/attach.tsx';
 import { attachedTo, attaching, going, letGo } from '../files/attached.ts';
@@ -110,7 +111,7 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
   };
 
   const pasted = (event: ClipboardEvent): void => {
-    if ((!edits && paste(place, event)) || linkChosen(event)) event.preventDefault();
+    if ((!edits && paste(place, event)) || linkChosen(event) || keepMarks(event)) event.preventDefault();
   };
 
   if (roomOf(room).value?.closed) return <p class="closed-note">{t('closed-note')}</p>;
@@ -163,6 +164,8 @@ export function Composer({ open }: { open: OpenRoom }): VNode {
           class="send"
           aria-label={t('send')}
           title={t('send')}
+          // The field keeps the focus, and with it a phone its keyboard.
+          onMouseDown={event => event.preventDefault()}
           disabled={(isEmpty && !files.length) || goes}
         >
           <Icon of={ArrowUp} size={20} />
@@ -186,6 +189,17 @@ function linkChosen(event: ClipboardEvent): boolean {
   if (!words.trim() || /[\n[\]]|:\/\//.test(words) || !/^https?:\/\/[^\s()]+$/.test(address)) return false;
   insert(field, `[${words}](${address})`);
   return true;
+}
+
+/** Links and bold words that were copied from a page or a mail stay such. */
+function keepMarks({ clipboardData, currentTarget }: ClipboardEvent): boolean {
+  const field = currentTarget as HTMLTextAreaElement;
+  const text = clipboardData?.getData('text/plain').replaceAll('\r\n', '\n') ?? '';
+  const isInCode = field.value.slice(0, field.selectionStart).split(/`+/).length % 2 === 0;
+  if (isInCode || text.length > MOST_BYTES) return false;
+  const marked = withMarks(text, clipboardData?.getData('text/html') ?? '');
+  if (marked !== text) insert(field, marked);
+  return marked !== text;
 }
 
 const growsByItself = CSS.supports('field-sizing', 'content');

@@ -4,9 +4,11 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import { momentOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
+import { coversRoom } from '../panel/open.ts';
 import { me, roomOf, unsent } from '../session.ts';
 import { type AnchoredList, type Hold, useAnchoredList } from '../ui/anchored.ts';
 import { Icon } from '../ui/icon.tsx';
+import { focusNext } from '../ui/keys.ts';
 import { t } from '../words.ts';
 import { Row } from './message.tsx';
 import type { OpenRoom } from './open-room.ts';
@@ -15,6 +17,8 @@ import { UnsentRow } from './unsent.tsx';
 
 /** More is read when so few rows are left before an end. */
 const AHEAD = 30;
+/** What can be pressed within a message: its writer, links, files, reactions and replies. */
+const PARTS = ':is(a, button):not(.tools *, dialog *)';
 
 export function MessageList({ open }: { open: OpenRoom }): VNode {
   const scroller = useRef<HTMLDivElement>(null);
@@ -28,6 +32,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   });
   const waitingIds = waiting.map(({ id }) => id).join();
   const newAbove = open.newAbove.value;
+  const isCovered = coversRoom();
   const [active, setActive] = useState(open.sought);
 
   const keys = useMemo(() => [...rows.map(({ seq }) => seq), ...waiting.map(({ id }) => id)], [rows, waitingIds]);
@@ -37,7 +42,7 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     keys,
     isWhole: open.hasNewest.value,
     initial: placeIn(open),
-    onRest: () => look(open, list),
+    onRest: () => isCovered || look(open, list),
   });
 
   useLayoutEffect(() => {
@@ -55,10 +60,11 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
   }, [open, list.first, list.last, rows]);
 
   useEffect(() => {
+    if (isCovered) return;
     const focused = (): void => look(open, list);
     addEventListener('focus', focused);
     return () => removeEventListener('focus', focused);
-  }, [open, list]);
+  }, [open, list, isCovered]);
 
   const isAtEnd = list.isNearEnd && open.hasNewest.value;
   const activeSeq = rows[open.indexOf(active)]?.seq === active && active ? active : last;
@@ -67,11 +73,18 @@ export function MessageList({ open }: { open: OpenRoom }): VNode {
     const target = event.target as HTMLElement;
     const row = target.closest<HTMLElement>('[data-seq]');
     // Buttons and menus have their own keys; from a link in a text one goes on to the next message.
-    if (!row || target.closest('.tools, [popover], textarea, input')) return;
+    if (!row || target.closest('.tools, [popover], dialog, textarea, input')) return;
+    // Alt and an arrow lead to another room, or back.
+    if (event.altKey || event.metaKey) return;
     if (event.key === 'Enter' && target === row) {
       event.preventDefault();
       comeNear(event);
       requestAnimationFrame(() => row.querySelector<HTMLElement>('.tools button')?.focus());
+    } else if (event.key === 'Escape' && target !== row) {
+      event.preventDefault();
+      row.focus();
+    } else if ((event.key === 'ArrowLeft' || event.key === 'ArrowRight') && !target.matches('pre, .table')) {
+      focusNext(event, row, PARTS, true);
     }
     const at = open.indexOf(Number(row.dataset.seq));
     const next = { ArrowUp: at - 1, ArrowDown: at + 1, Home: 0, End: rows.length - 1 }[event.key];

@@ -130,8 +130,7 @@ function Message({ entry, goesOn, goesOnThread, isActive, isInThread, isSought }
             <strong>
               <PersonName id={sender} />
             </strong>
-            <Outsider id={sender} />
-            <time dateTime={time}>{timeOf(entry.time)}</time>
+            <Outsider id={sender} /> <time dateTime={time}>{timeOf(entry.time)}</time>{' '}
             {automatic && <small>{t('automatic')}</small>}
             {/* Somebody looked at it first. */}
             {written && <small>{t('written-at', { time: dayAndTimeOf(Date.parse(written)) })}</small>}

@@ -14,8 +14,11 @@ export function News({ open }: { open: OpenRoom }): VNode {
   const rows = open.rows.value;
   const told = useRef(rows.at(-1)?.seq ?? 0);
   const [said, say] = useState('');
+  const reading = useRef(open.readings.peek());
   useEffect(() => {
-    if (!open.hasNewest.peek()) {
+    // What was there when the room was opened is no news.
+    if (!open.hasNewest.peek() || reading.current !== open.readings.peek()) {
+      reading.current = open.readings.peek();
       told.current = rows.at(-1)?.seq ?? 0;
       return;
     }

@@ -244,6 +244,8 @@ export class OpenRoom implements Watcher {
     const [from, to] = [this.timeline.rows[first], this.timeline.rows[Math.min(last, this.timeline.rows.length - 1)]];
     // Replies stand in the room's one order: there they are read.
     if (this.root || !from || !to) return;
+    // What was kept of last time may begin far below what was read.
+    if (this.loading.peek() !== 'ready') return;
     const read = Math.max(this.marked, roomOf(this.id).peek()?.read ?? 0);
     if (this.isAside && this.isUnreadBetween(read, from.seq)) return;
     this.isAside = false;
@@ -267,6 +269,11 @@ export class OpenRoom implements Watcher {
     if (!room?.unread) return;
     this.newAbove.value = room.read;
     this.place = undefined;
+    // A link has led elsewhere last time: to go on from there would count all that lies between as read.
+    const isElsewhere = this.timeline.from > room.read + 1 || this.timeline.to < room.read;
+    if (this.loading.peek() !== 'ready' || !isElsewhere) return;
+    this.loading.value = 'loading';
+    void this.open();
   }
 
   /** The reader goes elsewhere: what is here now is old news when they come back. */

@@ -4,10 +4,11 @@ import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { cameFrom } from '../came-from.ts';
 import { DropPlace } from '../files/attach.tsx';
-import { panel } from '../panel/open.ts';
+import { coversRoom, panel } from '../panel/open.ts';
 import { Panel } from '../panel/panel.tsx';
 import { Absent, PersonSummary } from '../people.tsx';
 import { preferences, toggle as toggleList } from '../preferences.ts';
+import { revisits } from '../route.ts';
 import { canSearch, canTalk } from '../server.ts';
 import { link, personOf, roomOf, roomsKnown, typing } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
@@ -31,8 +32,10 @@ export function RoomPage({ id, at }: { id: string; at: number }): VNode {
 function Known({ id, at }: { id: string; at: number }): VNode {
   const open = useMemo(() => openRoom(id), [id]);
   useEffect(() => {
-    if (at) void open.show(at);
-  }, [open, at]);
+    if (!at) return;
+    void open.show(at);
+    if (coversRoom()) panel.value = undefined;
+  }, [open, at, revisits.value]);
   useEffect(() => {
     panel.value = undefined;
     return () => {
@@ -112,7 +115,7 @@ function Head({ id }: { id: string }): VNode | null {
       </div>
       <button
         type="button"
-        class="icon-button star"
+        class={room.peer ? 'icon-button star' : 'icon-button star also-in-details'}
         aria-label={t('favourite')}
         title={t('favourite')}
         aria-pressed={preferences.value.favourites.includes(id)}

@@ -9,9 +9,10 @@ import { t } from '../words.ts';
 import { mentionsIn } from './members.ts';
 import { whomAnswers } from './open-room.ts';
 
-/** Without the blanks around it. Of several lines the first keeps its own: it may be a row of a table, or code. */
+/** Without the blanks around it. Of several lines the first keeps its own: it may be a row of a table, or code. The
+ * last keeps its tabs, which are empty cells. */
 export function trimmed({ text, chosen = [] }: Writing): { text: string; chosen: Chosen[] } {
-  const lines = text.replace(/^(?:[^\S\n]*\n)+|\s+$/g, '');
+  const lines = text.replace(/^(?:[^\S\n]*\n)+|(?:\n\s*| +)$/g, '');
   const left = lines.includes('\n') ? lines : lines.trim();
   return { text: left, chosen: moveChosen(chosen, text, left) };
 }

@@ -49,6 +49,11 @@ function walk(event: KeyboardEvent): void {
   } else focusNext(event, toolbar, ':scope > button', true);
 }
 
+/** A message is changed in the field below it: on a phone that of the room can't be seen from a thread. */
+function threadPlaceOf({ event, seq }: Entry): string {
+  return `${event.room}/${Number(event.threadSeq ?? 0) || seq}`;
+}
+
 interface ToolsProps {
   entry: Entry;
   isInThread: boolean;
@@ -118,7 +123,10 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
           return (
             <>
               {isOwn && !room?.closed && (
-                <MenuItem icon={<Icon of={Pencil} />} onClick={then(() => edit(entry))}>
+                <MenuItem
+                  icon={<Icon of={Pencil} />}
+                  onClick={then(() => edit(entry, isInThread ? threadPlaceOf(entry) : undefined))}
+                >
                   {t('edit')}
                 </MenuItem>
               )}

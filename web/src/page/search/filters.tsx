@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks';
 import { matches } from '../../model/find.ts';
 import { dayText, type Query } from '../../model/search.ts';
 import { dateOf } from '../../model/time.ts';
+import { clusterNow } from '../../shared/clock.ts';
 import { RoomIcon, RoomTitle, titleOf } from '../room/title.tsx';
 import { me, personOf, rooms } from '../session.ts';
 import { Choice } from '../ui/choice.tsx';
@@ -152,7 +153,7 @@ interface DaysProps {
 }
 
 function Days({ since, until, change, close }: DaysProps): VNode {
-  const back = (days: number): string => dayText(new Date(Date.now() - days * DAY_MS));
+  const back = (days: number): string => dayText(new Date(clusterNow() - days * DAY_MS));
   return (
     <div class="days">
       {SPANS.map(days => (

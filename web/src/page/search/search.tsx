@@ -4,6 +4,7 @@ import type { VNode } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { addressOf, type Query, readQuery, wordOf } from '../../model/search.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
+import { clusterNow } from '../../shared/clock.ts';
 import { asked, go } from '../route.ts';
 import { Icon } from '../ui/icon.tsx';
 import { Empty, Loading } from '../ui/states.tsx';
@@ -143,7 +144,7 @@ function Until({ found: { until, hits } }: { found: Found }): VNode {
   return (
     <>
       <span class="unseen">{t('so-many-found', { hits: hits.length })} </span>
-      {until > 0 && t(Date.now() - until > BEHIND_MS ? 'searched-behind' : 'searched-until', { time })}
+      {until > 0 && t(clusterNow() - until > BEHIND_MS ? 'searched-behind' : 'searched-until', { time })}
     </>
   );
 }

@@ -7,7 +7,8 @@ import { findPeople } from '../directory.ts';
 import { RoomIcon, titleOf } from '../room/title.tsx';
 import { me, personOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
-import { nameOf } from '../ui/name.ts';
+import { isComposing } from '../ui/keys.ts';
+import { nameOf, whatOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
 const MOST = 6;
@@ -55,7 +56,7 @@ export function useSuggestions(
   };
   const key = (event: KeyboardEvent): boolean => {
     const offer = offers[at];
-    if (!offer || event.isComposing) return false;
+    if (!offer || isComposing(event)) return false;
     const step = { ArrowDown: 1, ArrowUp: -1 }[event.key];
     if (step) setAt((at + step + offers.length) % offers.length);
     else if (event.key === 'Enter' || event.key === 'Tab') take(offer);
@@ -93,7 +94,7 @@ async function people(begin: string): Promise<Offer[]> {
     id,
     content: (
       <>
-        <Avatar id={id} size="s" /> {nameOf(personOf(id).peek())}
+        <Avatar id={id} size="s" /> {nameOf(personOf(id).peek())} <small>{whatOf(personOf(id).peek())}</small>
       </>
     ),
   }));

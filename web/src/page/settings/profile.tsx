@@ -19,9 +19,13 @@ const RENAMED: Record<string, string> = {
   'Europe/Kiev': 'Europe/Kyiv',
 };
 
+const current = (zone: string): string => RENAMED[zone] ?? zone;
+
 export function Profile(): VNode {
   const person = personOf(me.value).value;
-  const own = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const chosen = current(person?.timeZone || Intl.DateTimeFormat().resolvedOptions().timeZone);
+  // Browsers list no UTC, and a directory may name any zone.
+  const zones = [...new Set([chosen, ...Intl.supportedValuesOf('timeZone').map(current)])].sort();
   const save = (event: SubmitEvent): void => {
     event.preventDefault();
     const form = new FormData(event.currentTarget as HTMLFormElement);
@@ -48,9 +52,9 @@ export function Profile(): VNode {
         <label>
           {t('time-zone')}
           <select name="timeZone">
-            {Intl.supportedValuesOf('timeZone').map(zone => (
-              <option key={zone} selected={zone === (person?.timeZone || own)}>
-                {RENAMED[zone] ?? zone}
+            {zones.map(zone => (
+              <option key={zone} value={zone} selected={zone === chosen}>
+                {zone.replaceAll('_', ' ')}
               </option>
             ))}
           </select>

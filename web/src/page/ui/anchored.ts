@@ -12,8 +12,9 @@ const ESTIMATE = 48;
 /** How far beyond the screen rows are drawn, and how near their end may come until there are more. */
 const BEYOND = 480;
 const NEAR = 360;
-/** So many rows are added at once at either end, and more with each frame: no key, wheel or click waits for all of them. */
-const MOST_AT_ONCE = 6;
+/** So many rows are added at once, and more with each frame: no key, wheel or click waits for all of them. The first ones take longest,
+ * and a list that moves has to keep up. */
+const MOST_AT_ONCE = { first: 2, still: 4, moving: 6 };
 /** Whoever is so near to the end when something is added there wants to see it. */
 const FOLLOW = 60;
 /** A list that has not moved for so long stands still. */
@@ -71,8 +72,10 @@ export class AnchoredList {
       const [was, until] = [this.placeOf(start), this.placeOf(end) + 1];
       if (was < bottom && until > top) [from, to] = [Math.min(from, was), Math.max(to, until)];
     }
-    this.first = Math.max(first, from - MOST_AT_ONCE);
-    this.last = Math.min(last, to + MOST_AT_ONCE);
+    const state = !this.scroller ? 'first' : this.moving ? 'moving' : 'still';
+    const most = MOST_AT_ONCE[state] / (first < from && last > to ? 2 : 1);
+    this.first = Math.max(first, from - most);
+    this.last = Math.min(last, to + most);
     if (this.first > first || this.last < last) this.drawSoon();
   }
 
@@ -239,8 +242,7 @@ export class AnchoredList {
     const [first, last] = this.range(NEAR);
     const isOther = isNearEnd !== this.isNearEnd;
     this.isNearEnd = isNearEnd;
-    if (isOther) this.draw();
-    else if (first < this.first || last > this.last) this.drawSoon();
+    if (isOther || first < this.first || last > this.last) this.drawSoon();
   }
 
   /** After what is on the screen was painted. */

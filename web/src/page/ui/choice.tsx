@@ -70,6 +70,8 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
               class="option"
               aria-selected={index === chosen}
               onPointerMove={() => index !== chosen && setAt(index)}
+              // The next one is looked for in the same field.
+              onMouseDown={event => event.preventDefault()}
               onClick={pick}
             >
               {content}

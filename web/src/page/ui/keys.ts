@@ -29,5 +29,8 @@ export function letterOf({ key, code }: KeyboardEvent): string {
 /** Whether a key belongs to an input method that makes a word of it, as for Japanese. Safari ends the word first and tells of its Enter then. */
 export const isComposing = (event: KeyboardEvent): boolean => event.isComposing || event.keyCode === 229;
 
+/** As narrow as a phone: the list of rooms, a room and what stands beside it each take the whole screen. */
+export const isNarrow = (): boolean => matchMedia('(width < 720px)').matches;
+
 /** A phone or a tablet, without a mouse. */
 export const isTouch = (): boolean => matchMedia('(pointer: coarse) and (hover: none)').matches;

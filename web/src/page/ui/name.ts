@@ -10,4 +10,9 @@ export function nameOf(person: PersonJson | undefined): string {
   return seen(person?.name || person?.userName || person?.subject || '') || '\u00a0';
 }
 
+/** What tells two people of one name apart. */
+export function whatOf({ title, office, userName }: PersonJson = {}): string {
+  return [title, office].filter(Boolean).join(' · ') || userName || '';
+}
+
 export const byName = (a: PersonJson, b: PersonJson): number => nameOf(a).localeCompare(nameOf(b));

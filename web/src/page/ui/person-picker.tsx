@@ -1,35 +1,30 @@
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
-import { findPeople } from '../directory.ts';
+import { useState } from 'preact/hooks';
+import { useFoundPeople } from '../directory.ts';
 import { me } from '../session.ts';
 import { t } from '../words.ts';
 import { Avatar } from './avatar.tsx';
 import { Choice } from './choice.tsx';
-import { byName, nameOf } from './name.ts';
+import { nameOf, whatOf } from './name.ts';
 
 const MOST = 8;
+/** Some of them may be left out. */
+const MOST_ASKED = 50;
 
 interface Props {
   onPick: (person: string) => void;
   /** The reader can be picked, too. */
   withReader?: boolean;
+  /** Who need not be offered, by their ids. */
+  without?: readonly string[];
 }
 
 /** A field in which one finds a person by name. */
-export function PersonPicker({ onPick, withReader = false }: Props): VNode {
+export function PersonPicker({ onPick, withReader = false, without = [] }: Props): VNode {
   const [words, setWords] = useState('');
-  const [found, setFound] = useState<PersonJson[]>([]);
-  useEffect(() => {
-    let isWanted = true;
-    findPeople(words, MOST).then(
-      people => isWanted && setFound(people.filter(({ id }) => withReader || id !== me.peek()).sort(byName)),
-      () => undefined,
-    );
-    return () => {
-      isWanted = false;
-    };
-  }, [words]);
+  const found = useFoundPeople(words, MOST_ASKED)
+    .filter(({ id = '' }) => (withReader || id !== me.peek()) && !without.includes(id))
+    .slice(0, MOST);
   return (
     <Choice
       label={t('find-person')}
@@ -37,14 +32,14 @@ export function PersonPicker({ onPick, withReader = false }: Props): VNode {
       onWords={setWords}
       items={found.map(person => ({
         key: person.id as string,
-        // The next one is looked for in the same field.
         pick: () => {
           setWords('');
           onPick(person.id as string);
         },
         content: (
           <>
-            <Avatar id={person.id as string} size="s" /> {nameOf(person)}
+            <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
+            <small>{whatOf(person)}</small>
           </>
         ),
       }))}

@@ -18,6 +18,12 @@ function block(of: Block, names: Names): VNode {
   switch (of.kind) {
     case 'paragraph':
       return <p dir="auto">{inlines(of.inside, names)}</p>;
+    case 'heading':
+      return (
+        <h3 class="heading" dir="auto">
+          {inlines(of.inside, names)}
+        </h3>
+      );
     case 'code':
       return (
         // It scrolls sideways, so the keyboard has to reach it.

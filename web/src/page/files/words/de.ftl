@@ -1,7 +1,7 @@
 files-with-it = Dateien dazu
 files-going = Das geht von selbst hinaus, sobald die Dateien da sind.
 files-not-yet = Noch nicht
-file-away = { $name } wegnehmen
+file-away = { $name } entfernen
 file-sending = { $name } ist unterwegs
 file-sent = { $sent } von { $size }
 file-waiting = Wartet auf die Verbindung
@@ -10,7 +10,7 @@ file-state = { $state ->
         [FILE_STATE_UNSCANNABLE] Für alle geschlossen: Sie ließ sich nicht auf Viren prüfen, etwa wegen eines Passworts. Die Aufsicht kann sie öffnen.
        *[FILE_STATE_WAITING] Wird auf Viren geprüft und öffnet sich dann hier von selbst.
     }
-file-save = { $name } sichern
+file-save = { $name } speichern
 save-file = Speichern
 picture-open = { $name } zeigen
 files-most = Eine Nachricht nimmt { $most } Dateien. Senden Sie die übrigen mit der nächsten.

@@ -1,7 +1,7 @@
 files-with-it = Files that go with it
 files-going = This goes out by itself once its files are there.
 files-not-yet = Not yet
-file-away = Take { $name } away
+file-away = Remove { $name }
 file-sending = { $name } is on its way
 file-sent = { $sent } of { $size }
 file-waiting = Waits for the connection
