@@ -21,6 +21,12 @@ function nameOf({ facadeModuleId }: { facadeModuleId?: string | null }): string 
   return kind ? `assets/${kind}-[name]-[hash].js` : 'assets/[name]-[hash].js';
 }
 
+/** Each further file of the first visit costs its headers, and packs worse. The entry stays apart, as it waits for its words. */
+const groups = [
+  { name: 'opening', tags: ['$initial' as const], test: (id: string) => !/(\.html|main\.tsx)$/.test(id) },
+  { name: 'files', test: /src\/(page\/files\/(shown|tray|uploads|opened)|model\/size|shared\/files)\.tsx?$/ },
+];
+
 export default defineConfig({
   plugins: [preact(), licences(), serviceWorker(), compressed()],
   // Routers answer OPTIONS themselves.
@@ -32,6 +38,11 @@ export default defineConfig({
     modulePreload: { polyfill: false },
     assetsInlineLimit: 0,
     reportCompressedSize: false,
-    rolldownOptions: { output: { chunkFileNames: nameOf } },
+    rolldownOptions: {
+      output: {
+        chunkFileNames: nameOf,
+        codeSplitting: { groups },
+      },
+    },
   },
 });

@@ -9,8 +9,8 @@ import { build } from 'vite';
 
 const BUILT = 'node_modules/.tests';
 const FIRST_VISIT = 100_000;
-/** Of each answer. */
-const HEADERS = 300;
+/** Of each answer, as a router sends them by HTTP/1.1. */
+const HEADERS = 750;
 const [, , wanted = '', word] = process.argv;
 const sum = { passed: 0, failed: 0 };
 
@@ -57,16 +57,20 @@ await holds('the built files are those of this source', async () => {
 await holds('the first visit takes less than 100 kB on the wire', () => {
   // All that the service worker keeps, in both languages: more than anybody's browser reads before the first room is there.
   const [, list] = /FILES = (\[.*?\]);/.exec(readFileSync('dist/sw.js', 'utf8'));
-  const bytes = JSON.parse(list).reduce((sum, path) => {
+  const beside = ['/sw.js', '/again.js', '/manifest.webmanifest'];
+  const bytes = [...JSON.parse(list), ...beside].reduce((sum, path) => {
     const file = `dist${path === '/' ? '/index.html' : path}`;
     return sum + HEADERS + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
   }, 0);
-  return bytes < FIRST_VISIT ? '' : `${bytes} bytes`;
+  console.log(`ℹ ${bytes} bytes`);
+  return bytes < FIRST_VISIT ? '' : 'load more of it only when it is needed: see src/page/more.ts';
 });
 
 const tests = readdirSync('test', { recursive: true })
   .map(name => `test/${name}`)
-  .filter(name => name.endsWith('.test.ts') && name.includes(wanted));
+  .filter(name => name.endsWith('.test.ts') && name.includes(wanted))
+  // These need a company, which tests/company/check.py makes for them.
+  .filter(name => process.env.COMPANY || !name.startsWith('test/company/'));
 if (tests.length) {
   const input = Object.fromEntries(tests.map(path => [path.slice('test/'.length, -'.ts'.length), path]));
   const output = { entryFileNames: '[name].mjs', chunkFileNames: 'shared/[name]-[hash].mjs' };
