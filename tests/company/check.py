@@ -7,8 +7,10 @@ check.py HANSARD [--seed N] [--messages N], or with --data DATA for a company th
 import argparse
 import concurrent.futures
 import json
+import os
 import pathlib
 import random
+import subprocess
 import tempfile
 import time
 
@@ -129,12 +131,20 @@ def drawn(seed: int, messages: int) -> object:
     return people, draw_rooms(rng, people, messages)
 
 
+def use_in_browser(hansard: pathlib.Path, data: pathlib.Path) -> None:
+    run = pathlib.Path(__file__).resolve().parents[2] / "web" / "run.sh"
+    named = {"PROGRAM": str(hansard.resolve()), "COMPANY": str(data.resolve())}
+    if subprocess.run([run, "test", "company"], env=os.environ | named, check=False).returncode:
+        raise SystemExit("company: the web client's tests fail in it")
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("hansard", type=pathlib.Path, help="the program")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--messages", type=int, default=MESSAGES, help=HOW_MANY)
     parser.add_argument("--data", type=pathlib.Path, help="a company that is there already")
+    parser.add_argument("--browser", action="store_true", help="runs the web client's tests in it afterwards")
     asked = parser.parse_args()
     expect(
         "whether a seed draws the same twice",
@@ -152,10 +162,13 @@ def main() -> None:
             look.everybody()
             look.all_rooms()
             look.rules()
-    print(
-        f"company: {len(look.people)} people and {len(look.rooms)} rooms are as they were made; "
-        f"opened and read in {time.monotonic() - began:.0f} s"
-    )
+        print(
+            f"company: {len(look.people)} people and {len(look.rooms)} rooms are as they were made; "
+            f"opened and read in {time.monotonic() - began:.0f} s",
+            flush=True,
+        )
+        if asked.browser:
+            use_in_browser(asked.hansard, data)
 
 
 if __name__ == "__main__":

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, write } from './people.ts';
+import { hears, type People } from './people.ts';
 
 declare const axe: { run(): Promise<AxeResults> };
 
@@ -62,37 +62,67 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     assert.deepEqual(found, []);
   });
 
-  test('rooms and messages are reached by keyboard, with one tab stop for the list', async () => {
+  test('by keyboard alone one signs in, finds a room, reacts and replies, and a screen reader can follow', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('keyboard', ['alice', 'bob']);
-    for (const text of ['first', 'second', 'third']) await cluster.say('bob', room, text);
-    const alice = await people.sit('alice');
-    await alice.getByRole('navigation').waitFor();
-    await alice.keyboard.press('Control+k');
-    await alice.keyboard.type('keyb');
-    await alice.getByRole('option', { name: 'keyboard' }).waitFor();
-    await alice.keyboard.press('Enter');
-    await hears(alice, 'third');
-    await field(alice).focus();
-    await alice.keyboard.press('Shift+Tab');
-    const focused = (): Promise<string> => alice.evaluate(() => document.activeElement?.textContent ?? '');
-    assert.match(await focused(), /third/);
-    await alice.keyboard.press('ArrowUp');
-    await alice.locator('.message:focus', { hasText: 'second' }).waitFor();
-    await alice.keyboard.press('Enter');
-    await alice.locator('.tools :focus').waitFor();
-    assert.equal(await alice.locator('.reactions').count(), 0, 'to come to the buttons presses none');
-    await alice.keyboard.press('ArrowRight');
-    await alice.keyboard.press('Enter');
-    await alice.getByRole('button', { name: '✅ 1' }).waitFor();
-    await alice.keyboard.press('End');
-    await alice.keyboard.press('Enter');
-    await alice.getByRole('menuitem', { name: 'Pin' }).waitFor();
-    await alice.keyboard.press('Escape');
-    await alice.keyboard.press('Escape');
-    await alice.locator('.message:focus', { hasText: 'second' }).waitFor();
-    await write(alice, 'by keyboard alone');
-    await hears(alice, 'by keyboard alone');
-    await alice.context().close();
+    const room = await cluster.room('keyboard', ['carol', 'bob']);
+    for (const text of ['first', 'second', 'see https://example.com']) await cluster.say('bob', room, text);
+    const carol = await people.sit('');
+    const press = async (...keys: string[]): Promise<void> => {
+      for (const key of keys) await carol.keyboard.press(key);
+    };
+    const isAt = (selector: string, hasText = ''): Promise<void> =>
+      carol.locator(`${selector}:focus`, { hasText }).waitFor();
+    await carol.getByText('Continue as carol').waitFor();
+    await press('Tab', 'Tab', 'Tab');
+    await isAt('button', 'Continue as carol');
+    await press('Enter');
+    await carol.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
+    await press('Control+k');
+    await isAt('[role=combobox]');
+    await carol.keyboard.type('keyb');
+    await carol.getByRole('option', { name: 'keyboard' }).waitFor();
+    await press('Enter');
+    await hears(carol, 'example.com');
+    await isAt('textarea');
+    await press('Shift+Tab');
+    await isAt('.message', 'example.com');
+    await press('ArrowUp');
+    await isAt('.message', 'second');
+    await press('Enter');
+    await isAt('.tools button');
+    await press('ArrowRight', 'Enter');
+    await carol.getByRole('button', { name: '✅ 1' }).waitFor();
+    assert.equal(await carol.locator('.reactions button').count(), 1, 'to come to the buttons presses none');
+    await press('End', 'Enter');
+    await isAt('[role=menuitem]', 'Pin');
+    await press('Escape', 'Escape');
+    await isAt('.message', 'second');
+
+    // What stands in a message is reached, too.
+    await press('ArrowLeft');
+    await isAt('.reactions button');
+    await press('Escape', 'Enter');
+    await isAt('.tools button');
+    await press('End', 'ArrowLeft', 'Enter');
+    await isAt('.thread textarea');
+    await carol.keyboard.type('by keyboard alone\n');
+    await carol.getByRole('button', { name: 'One reply' }).waitFor();
+    await press('Escape');
+    await isAt('.room-main .message', 'second');
+
+    const tree = await carol.getByRole('main').ariaSnapshot();
+    for (const line of [
+      /heading "keyboard" \[level=1\]/,
+      /article "bob [\d:]+ first"/,
+      /article "bob.* second"/,
+      /button "✅ 1" \[pressed\]/,
+      /link "https:\/\/example.com"/,
+      /textbox "Write to keyboard"/,
+    ])
+      assert.match(tree, line);
+    assert.equal(await carol.locator('main [aria-live]').innerText(), '', 'what was there is no news');
+    await cluster.say('bob', room, '24. Dezember: **closed**');
+    await carol.locator('[aria-live]', { hasText: 'bob: 24. Dezember: closed' }).waitFor();
+    await carol.context().close();
   });
 }

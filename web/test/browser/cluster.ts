@@ -6,16 +6,19 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 import { preview } from 'vite';
+import type { EventJson } from '../../src/shared/news.ts';
 import { type Company, startCompany } from './company.ts';
 
 const PATIENCE_MS = 30_000;
 const AGAIN_MS = 500;
+const AT_ONCE = 40;
 
 interface Ready {
   routers: { name: string; ws: string }[];
 }
 
-export const program = resolve(process.env.CARGO_TARGET_DIR ?? '../target', 'tests/release/hansard');
+export const program =
+  process.env.PROGRAM ?? resolve(process.env.CARGO_TARGET_DIR ?? '../target', 'tests/release/hansard');
 
 export class Cluster {
   private readonly tokens = new Map<string, string>();
@@ -23,21 +26,24 @@ export class Cluster {
   private constructor(
     private readonly child: ChildProcess,
     private readonly folder: string,
+    private readonly data: string,
     private readonly ready: Ready,
     private readonly pages: Served[],
   ) {}
 
-  static async start(): Promise<Cluster> {
+  /** A new one, or the one whose data directory is given. */
+  static async start(given?: string): Promise<Cluster> {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-web-'));
     const file = join(folder, 'ready.json');
-    const options = ['dev', '--data', join(folder, 'data'), '--ready-file', file, '--exit-with-parent'];
+    const data = given ?? join(folder, 'data');
+    const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent'];
     const child = spawn(program, options, { stdio: ['pipe', 'ignore', 'inherit'] });
     const ended = once(child, 'exit').then(() => Promise.reject(new Error('the cluster ended')));
     ended.catch(() => undefined);
     await Promise.race([appears(folder, file), ended]);
     const ready = JSON.parse(readFileSync(file, 'utf8')) as Ready;
     const pages = await Promise.all(ready.routers.map(({ ws }) => pageOf(httpOf(ws))));
-    return new Cluster(child, folder, ready, pages);
+    return new Cluster(child, folder, data, ready, pages);
   }
 
   /** The page's address at a router: 0 stands in Boston, 1 in Denver. */
@@ -47,7 +53,7 @@ export class Cluster {
 
   /** A router of its own for a company whose people sign in. */
   company(name: string, settings: Record<string, string> = {}): Promise<Company> {
-    return startCompany(join(this.folder, 'data/dev/router1.toml'), name, settings);
+    return startCompany(join(this.data, 'dev/router1.toml'), name, settings);
   }
 
   /** Its address for programs. */
@@ -57,13 +63,13 @@ export class Cluster {
 
   /** `kill` ends a process as a crash does, `restart` brings it back and waits until it is ready. */
   command(act: 'kill' | 'restart', name: string): void {
-    execFileSync(program, ['dev', act, name, '--data', join(this.folder, 'data')], { stdio: 'ignore' });
+    execFileSync(program, ['dev', act, name, '--data', this.data], { stdio: 'ignore' });
   }
 
   token(person: string): string {
     const known = this.tokens.get(person);
     if (known) return known;
-    const said = execFileSync(program, ['dev', 'env', person, '--data', join(this.folder, 'data')], {
+    const said = execFileSync(program, ['dev', 'env', person, '--data', this.data], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
     });
@@ -74,7 +80,7 @@ export class Cluster {
 
   /** From now on somebody is an operator, as alice is. */
   makeOperator(person: string): void {
-    const options = ['--subject', person, '--role', 'operator', '--data', join(this.folder, 'data')];
+    const options = ['--subject', person, '--role', 'operator', '--data', this.data];
     this.tokens.set(person, execFileSync(program, ['token', 'issue', ...options], { encoding: 'utf8' }).trim());
   }
 
@@ -118,6 +124,33 @@ export class Cluster {
     const body = { room, text };
     const { commit } = await this.call<{ commit: { seq: string } }>(person, 'MessageService/SendMessage', body);
     return Number(commit.seq);
+  }
+
+  /** Says numbered lines, many at once: their order is anybody's. */
+  async fill(person: string, room: string, word: string, count: number): Promise<void> {
+    for (let at = 0; at < count; at += AT_ONCE) {
+      const length = Math.min(AT_ONCE, count - at);
+      await Promise.all(Array.from({ length }, (_, on) => this.say(person, room, `${word} ${at + on}`)));
+    }
+  }
+
+  async history(person: string, room: string): Promise<EventJson[]> {
+    const body = { room, pageSize: 1000 };
+    return (await this.call<{ events: EventJson[] }>(person, 'MessageService/ListHistory', body)).events;
+  }
+
+  /** Waits until a word is found in a room: the index follows the record a moment later. */
+  async indexed(person: string, room: string, text: string): Promise<void> {
+    const body = { text, rooms: [room] };
+    while (!(await this.call<{ hits?: object[] }>(person, 'SearchService/SearchMessages', body)).hits?.length)
+      await wait(AGAIN_MS);
+  }
+
+  /** How many messages of a room somebody has not read. */
+  async unread(person: string, room: string): Promise<number> {
+    type Answer = { unread: { messages?: string }[] };
+    const { unread } = await this.call<Answer>(person, 'MessageService/ListUnread', { rooms: [room] });
+    return Number(unread[0]?.messages ?? 0);
   }
 
   async stop(): Promise<void> {

@@ -20,6 +20,8 @@ export async function startCompany(
   more: Record<string, string> = {},
 ): Promise<Company> {
   const provider = createServer((_, answer) => answer.writeHead(503).end()).listen(0, '127.0.0.1');
+  // Where the router does not start, this alone must not keep the tests from ending.
+  provider.unref();
   await once(provider, 'listening');
   const issuer = `http://127.0.0.1:${(provider.address() as AddressInfo).port}`;
   const own = {

@@ -10,6 +10,10 @@ import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 
 const FIREFOX = process.env.FIREFOX ?? '/usr/bin/firefox-esr';
+/** The machine may be full. */
+const PATIENCE_MS = 120_000;
+const [ENTER, UP] = ['\uE007', '\uE013'];
+const MESSAGE = '.message[data-seq]';
 
 /** What there is of a WebSocket in Node 20: the one that playwright has along. */
 type Socket = { on(event: string, heard: (data: Buffer) => void): void; send(text: string): void };
@@ -18,13 +22,13 @@ const { ws } = createRequire(`${process.cwd()}/package.json`)('playwright-core/l
 };
 
 interface Firefox {
-  /** Runs an expression in the page, and waits for what it promises. */
-  run(expression: string): Promise<unknown>;
+  shows(selector: string, text?: string): Promise<{ x: number; y: number }>;
+  click(selector: string, text?: string): Promise<void>;
   type(text: string): Promise<void>;
   close(): void;
 }
 
-async function open(address: string, token: string): Promise<Firefox> {
+async function open(address: string): Promise<Firefox> {
   const profile = mkdtempSync(join(tmpdir(), 'hansard-firefox-'));
   const options = ['--headless', '--no-remote', '--profile', profile, '--remote-debugging-port', '0'];
   const child = spawn(FIREFOX, options, {
@@ -54,16 +58,23 @@ async function open(address: string, token: string): Promise<Firefox> {
     });
   await send('session.new', { capabilities: {} });
   const { context } = await send<{ context: string }>('browsingContext.create', { type: 'tab' });
-  const functionDeclaration = `() => sessionStorage.setItem('hansard.token', '${token}')`;
-  await send('script.addPreloadScript', { functionDeclaration, contexts: [context] });
   await send('browsingContext.navigate', { context, url: address, wait: 'complete' });
+  const shows: Firefox['shows'] = async (selector, text = '') => {
+    type Answer = { result?: { value: string }; exceptionDetails?: { text: string } };
+    const wanted = { expression: middleOf(selector, text), target: { context }, awaitPromise: true };
+    const { result, exceptionDetails } = await send<Answer>('script.evaluate', wanted);
+    if (!result) throw new Error(exceptionDetails?.text);
+    return JSON.parse(result.value) as { x: number; y: number };
+  };
   return {
-    async run(expression) {
-      type Answer = { result?: { value?: unknown }; exceptionDetails?: { text: string } };
-      const wanted = { expression, target: { context }, awaitPromise: true };
-      const { result, exceptionDetails } = await send<Answer>('script.evaluate', wanted);
-      if (exceptionDetails) throw new Error(exceptionDetails.text);
-      return result?.value;
+    shows,
+    async click(selector, text) {
+      const actions = [
+        { type: 'pointerMove', ...(await shows(selector, text)) },
+        { type: 'pointerDown', button: 0 },
+        { type: 'pointerUp', button: 0 },
+      ];
+      await send('input.performActions', { context, actions: [{ type: 'pointer', id: 'mouse', actions }] });
     },
     async type(text) {
       const actions = [...text].flatMap(value => [
@@ -79,35 +90,53 @@ async function open(address: string, token: string): Promise<Firefox> {
   };
 }
 
-/** In the page: resolves once a selector finds something with a text in it. */
-const shows = (selector: string, text: string): string => `new Promise(resolve => {
-  const look = () => [...document.querySelectorAll('${selector}')].some(one => one.textContent.includes('${text}')) && resolve(true);
-  new MutationObserver(look).observe(document, { childList: true, subtree: true, characterData: true, attributes: true });
+/** In the page: the middle of the last element that a selector finds with a text in it, once there is one. */
+const middleOf = (selector: string, text: string): string => `new Promise((resolve, reject) => {
+  const look = () => {
+    const found = [...document.querySelectorAll('${selector}')].findLast(one => one.textContent.includes('${text}'));
+    if (!found) return requestAnimationFrame(look);
+    const { x, y, width, height } = found.getBoundingClientRect();
+    resolve(JSON.stringify({ x: Math.round(x + width / 2), y: Math.round(y + height / 2) }));
+  };
+  setTimeout(() => reject(new Error('there is no ${selector} with "${text}"')), ${PATIENCE_MS});
   look();
 })`;
 
 export function firefox(world: () => { cluster: Cluster }): void {
   const skip = !existsSync(FIREFOX) && `there is no ${FIREFOX}`;
-  test('Firefox opens a room, reads, writes and changes what was written', { skip }, async () => {
+  test('in Firefox people sign in, write, edit, react, reply and search', { skip }, async () => {
     const { cluster } = world();
-    const room = await cluster.room('firefox', ['fay', 'bob']);
-    await cluster.say('bob', room, 'do you hear me?');
-    const fay = await open(`${cluster.address(0)}/rooms/${room}`, cluster.token('fay'));
+    const room = await cluster.room('firefox', ['dave', 'bob']);
+    await cluster.say('bob', room, 'do you hear the cuckoo?');
+    const dave = await open(`${cluster.address(0)}/rooms/${room}`);
     try {
-      await fay.run(shows('.message[data-seq]', 'do you hear me?'));
-      await fay.run(`document.querySelector('.room-main textarea').focus()`);
-      await fay.type('loud and clear\uE007');
-      await fay.run(shows('.message[data-seq]', 'loud and clear'));
-      // ↑ brings it back to be changed.
-      await fay.type('\uE013, thanks\uE007');
-      await fay.run(shows('.message[data-seq]', 'loud and clear, thanks'));
-      const { events } = await cluster.call<{ events: { text?: string }[] }>('bob', 'MessageService/ListHistory', {
-        room,
-        pageSize: 100,
-      });
-      assert.equal(events.at(-1)?.text, 'loud and clear, thanks');
+      await dave.click('.demo button', 'dave');
+      await dave.shows(MESSAGE, 'the cuckoo?');
+      await dave.click('.room-main textarea');
+      await dave.type(`loud and clear${ENTER}`);
+      await dave.shows(MESSAGE, 'loud and clear');
+      await dave.type(`${UP}, thanks${ENTER}`);
+      await dave.shows(MESSAGE, 'loud and clear, thanks');
+
+      await dave.click(`${MESSAGE} .text`, 'the cuckoo?');
+      await dave.click('.tools button', '👍');
+      await dave.shows('.reactions button', '👍');
+      await dave.click('.tools [aria-label="Reply in a thread"]');
+      await dave.click('.thread textarea');
+      await dave.type(`twice${ENTER}`);
+      await dave.shows(`.thread ${MESSAGE}`, 'twice');
+
+      await cluster.indexed('dave', room, 'cuckoo');
+      await dave.click('.jump');
+      await dave.click('[role=combobox]');
+      await dave.type('cuckoo');
+      await dave.click('[role=option]', 'Search messages for');
+      await dave.click('.hits a', 'cuckoo');
+      await dave.shows('.message.sought', 'the cuckoo?');
     } finally {
-      fay.close();
+      dave.close();
     }
+    const said = (await cluster.history('bob', room)).flatMap(({ text, reaction }) => text || reaction || []);
+    assert.deepEqual(said, ['do you hear the cuckoo?', 'loud and clear', 'loud and clear, thanks', '👍', 'twice']);
   });
 }

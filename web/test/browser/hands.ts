@@ -1,64 +1,108 @@
-// What people's hands do: fingers, input methods, two tabs, and lines written one right after the other.
+// What people's hands do: links, input methods, the clipboard, two tabs, and Enter before an answer has come.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, write } from './people.ts';
-
-const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
-
-/** Whether all of a row is on the screen. */
-async function isInSight(page: Page, row: Locator): Promise<boolean> {
-  const [box, edge] = await Promise.all([row.boundingBox(), page.locator('.scroller').first().boundingBox()]);
-  return !!box && !!edge && box.y >= edge.y - 1 && box.y + box.height <= edge.y + edge.height + 1;
-}
+import { field, hears, type People, sees, slowDown, write } from './people.ts';
 
 export function hands(world: () => { cluster: Cluster; people: People }): void {
-  test('a finger reacts to a message, and what one sends is seen as a whole', async () => {
+  test('on a busy machine a link leads to its message in a long room, and what it passes over stays unread', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('fingers', ['alice', 'bob']);
-    await Promise.all(Array.from({ length: 30 }, (_, at) => cluster.say('bob', room, `cake ${at}`)));
-    await cluster.call('alice', 'MessageService/MarkRead', { room, seq: '33' });
-    const alice = await people.sit('alice', { path: `/rooms/${room}`, ...PHONE });
-    const row = alice.locator('.message[data-seq]').last();
-    for (let tap = 0; tap < 3; tap++) await row.locator('.text').tap();
-    await alice.getByRole('button', { name: 'React with 👍' }).tap();
-    await alice.getByRole('button', { name: '👍 1' }).waitFor();
-    await field(alice).tap();
-    await alice.getByRole('toolbar').waitFor({ state: 'detached' });
-    for (const text of ['one', 'two', 'three']) {
-      await field(alice).fill(text);
-      await alice.getByRole('button', { name: 'Send' }).tap();
-      await hears(alice, text);
-      assert.ok(await isInSight(alice, alice.locator('.message[data-seq]').last()), text);
-    }
+    const [room, other] = [await cluster.room('long way', ['bob', 'lea']), await cluster.room('rest', ['lea'])];
+    await cluster.fill('bob', room, 'step', 400);
+    const lea = await people.sit('lea', { path: `/rooms/${room}/350`, prepare: slowDown });
+    const wanted = lea.locator('.message[data-seq="350"]');
+    await sees(wanted);
+    // Older messages come above it, and what is read is told after a moment.
+    await lea.waitForTimeout(700);
+    await sees(wanted);
+    assert.equal(await cluster.unread('lea', room), 400);
+
+    // Whoever comes back goes on where they stopped reading, and not where the link had led.
+    await lea.locator(`.room-link[href="/rooms/${other}"]`).click();
+    await lea.getByRole('heading', { name: 'rest' }).waitFor();
+    await lea.locator(`.room-link[href="/rooms/${room}"]`).click();
+    await sees(lea.locator('.message[data-seq="5"]'));
+    assert.ok((await cluster.unread('lea', room)) > 350);
+
+    await lea.getByRole('button', { name: 'To the newest' }).click();
+    await lea.locator('.room-link[aria-current]:not(.unread)').waitFor();
+    assert.equal(await cluster.unread('lea', room), 0);
+    await lea.context().close();
+  });
+
+  test('Japanese and Chinese are composed without being sent, and Hebrew runs from the right', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('scripts', ['alice', 'bob']);
+    const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    await field(alice).click();
+    const devtools = await alice.context().newCDPSession(alice);
+    const compose = async (typed: string, word: string): Promise<void> => {
+      const end = typed.length;
+      await devtools.send('Input.imeSetComposition', { text: typed, selectionStart: end, selectionEnd: end });
+      await devtools.send('Input.dispatchKeyEvent', { type: 'rawKeyDown', key: 'Enter', windowsVirtualKeyCode: 229 });
+      await devtools.send('Input.insertText', { text: word });
+    };
+    await compose('にほん', '日本');
+    // Safari tells of the Enter that ends a word after the word has ended.
+    await field(alice).dispatchEvent('keydown', { key: 'Enter', keyCode: 229 });
+    await compose('huiyi', '会议');
+    await alice.keyboard.press('Enter');
+    await hears(alice, '日本会议');
+
+    await field(alice).fill('האם נפגשים מחר?');
+    assert.ok(await field(alice).evaluate(field => field.matches(':dir(rtl)')));
+    await alice.keyboard.press('Enter');
+    await alice.locator('.message[data-seq] p:dir(rtl)', { hasText: 'נפגשים' }).waitFor();
+    const said = (await cluster.history('bob', room)).flatMap(({ text }) => text ?? []);
+    assert.deepEqual(said, ['日本会议', 'האם נפגשים מחר?']);
     await alice.context().close();
   });
 
-  test('a link leads to its message in a long room, and what it passes over stays unread', async () => {
+  test('what is pasted keeps its links and its cells, and a mark can be undone', async () => {
     const { cluster, people } = world();
-    const room = await cluster.room('long way', ['bob', 'alice']);
-    for (let at = 0; at < 400; at += 40)
-      await Promise.all(Array.from({ length: 40 }, (_, on) => cluster.say('bob', room, `step ${at + on}`)));
-    const alice = await people.sit('alice', { path: `/rooms/${room}/250` });
-    const wanted = alice.locator('.message[data-seq="250"]');
-    await wanted.waitFor();
-    // Older and newer messages come around it, and what is read is told after a moment.
-    await alice.waitForTimeout(700);
-    assert.ok(await isInSight(alice, wanted));
-    const unread = async (): Promise<number> => {
-      const wanted = { rooms: [room] };
-      const answer = await cluster.call<{ unread: { messages?: string }[] }>(
-        'alice',
-        'MessageService/ListUnread',
-        wanted,
-      );
-      return Number(answer.unread[0]?.messages ?? 0);
-    };
-    assert.equal(await unread(), 400);
-    await alice.getByRole('button', { name: 'To the newest' }).click();
-    await alice.locator('.room-link[aria-current]:not(.unread)').waitFor();
-    assert.equal(await unread(), 0);
+    const room = await cluster.room('clipboard', ['alice', 'bob']);
+    const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    await field(alice).evaluate(field => {
+      const clipboardData = new DataTransfer();
+      clipboardData.setData('text/plain', 'Boston\t\t800\r\nDenver\t\t\r\n');
+      clipboardData.setData('text/html', '<td><a href="https://example.com/b">Boston</a><td><td>800<tr><td>Denver');
+      field.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true, cancelable: true }));
+    });
+    await field(alice).press('Enter');
+    await alice.locator('.message[data-seq] td a[href="https://example.com/b"]').waitFor();
+    assert.deepEqual(await alice.getByRole('cell').allInnerTexts(), ['Boston', '', '800', 'Denver', '', '']);
+
+    await field(alice).pressSequentially('now');
+    for (const key of ['Control+a', 'Control+b']) await field(alice).press(key);
+    assert.equal(await field(alice).inputValue(), '**now**');
+    await field(alice).press('Control+z');
+    assert.equal(await field(alice).inputValue(), 'now');
+    await alice.context().close();
+  });
+
+  test('people are invited one after the other, and a quick Enter takes nobody who was found before', async () => {
+    const { cluster, people } = world();
+    for (const [person, title] of Object.entries({ 'uma.1': 'Buyer', 'uma.2': 'Welder' }))
+      await cluster.call(person, 'PersonService/SetProfile', { name: 'Uma Roy', title });
+    const room = await cluster.room('guests', ['alice']);
+    const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    await alice.getByRole('button', { name: 'Invite people' }).click();
+    await alice.locator('[role=combobox]:focus').waitFor();
+    await alice.keyboard.type('uma');
+    await alice.getByRole('option', { name: 'Uma Roy Welder' }).click();
+    await alice.getByRole('heading', { name: '2 members' }).waitFor();
+
+    await alice.locator('[role=combobox]:focus').fill('uma');
+    await alice.getByRole('option', { name: 'Uma Roy Buyer' }).waitFor();
+    await alice.getByRole('option', { name: 'Uma Roy Welder' }).waitFor({ state: 'detached' });
+    const offered = await alice.getByRole('combobox', { name: 'Find' }).evaluate(async (field: HTMLInputElement) => {
+      field.value = 'bob';
+      field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+      // The page is drawn by then, and no answer can have come.
+      await Promise.resolve();
+      return document.querySelector('[role=listbox]')?.textContent;
+    });
+    assert.equal(offered, '');
     await alice.context().close();
   });
 
@@ -84,11 +128,6 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await second.goto(`/rooms/${room}`);
     await field(first).pressSequentially('order 40 chairs');
     await second.waitForFunction(() => document.querySelector('textarea')?.value === 'order 40 chairs');
-    // Safari tells of the Enter that ends a word of Japanese after the word has ended.
-    await field(first).evaluate(field => {
-      const key = { key: 'Enter', code: 'Enter', keyCode: 229, bubbles: true, cancelable: true };
-      field.dispatchEvent(new KeyboardEvent('keydown', key));
-    });
     await field(first).press('Enter');
     await hears(second, 'order 40 chairs');
     assert.equal(await field(second).inputValue(), '');
@@ -106,15 +145,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByRole('option', { name: 'Ann Smith Legal' }).click();
     await field(alice).press('Enter');
     await hears(alice, 'İyi günler @Ann Smith');
-    const { events } = await cluster.call<{ events: { mentions?: string[] }[] }>(
-      'alice',
-      'MessageService/ListHistory',
-      {
-        room,
-        pageSize: 100,
-      },
-    );
-    assert.deepEqual(events.at(-1)?.mentions, [await cluster.person('ann.2')]);
+    assert.deepEqual((await cluster.history('alice', room)).at(-1)?.mentions, [await cluster.person('ann.2')]);
     await alice.context().close();
   });
 }

@@ -6,9 +6,13 @@ const QUIET = ['--disable-background-networking', '--disable-component-update', 
 /** The machine may be full. */
 const PATIENCE_MS = 30_000;
 
+export const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
+
 export interface Seat extends BrowserContextOptions {
   router?: 0 | 1;
   path?: string;
+  /** Is done before the page opens. */
+  prepare?: (page: Page) => Promise<unknown>;
 }
 
 export class People {
@@ -25,7 +29,7 @@ export class People {
     return new People(await chromium.launch({ executablePath, args: ['--no-sandbox', ...QUIET] }), cluster);
   }
 
-  async sit(person: string, { router = 0, path = '/', ...options }: Seat = {}): Promise<Page> {
+  async sit(person: string, { router = 0, path = '/', prepare, ...options }: Seat = {}): Promise<Page> {
     const context = await this.browser.newContext({
       baseURL: this.cluster.address(router),
       viewport: { width: 1280, height: 800 },
@@ -45,6 +49,7 @@ export class People {
       const token = this.cluster.token(person);
       await page.addInitScript(token => sessionStorage.setItem('hansard.token', token), token);
     }
+    await prepare?.(page);
     await page.goto(path);
     return page;
   }
@@ -60,6 +65,24 @@ export async function write(page: Page, text: string): Promise<void> {
 /** Waits until a message is shown as being on the record. */
 export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
+}
+
+/** Waits until all of a row is on the screen. */
+export async function sees(row: Locator): Promise<void> {
+  await row.waitFor();
+  await row.page().waitForFunction(
+    row => {
+      const [box, edge] = [row?.getBoundingClientRect(), row?.closest('.scroller')?.getBoundingClientRect()];
+      return box && edge && box.top >= edge.top - 1 && box.bottom <= edge.bottom + 1;
+    },
+    await row.elementHandle(),
+  );
+}
+
+/** Has the page run as on an old phone, or beside a compiler. */
+export async function slowDown(page: Page): Promise<void> {
+  const devtools = await page.context().newCDPSession(page);
+  await devtools.send('Emulation.setCPUThrottlingRate', { rate: 4 });
 }
 
 /** The newest messages of each room as the browser keeps them. */

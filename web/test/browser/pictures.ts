@@ -7,7 +7,7 @@ import pixelmatch from 'pixelmatch';
 import type { Page } from 'playwright-core';
 import { PNG } from 'pngjs';
 import type { Cluster } from './cluster.ts';
-import { hears, type People, type Seat } from './people.ts';
+import { hears, type People, PHONE, type Seat } from './people.ts';
 import { type Scene, scene, settle } from './scene.ts';
 
 const KEPT = 'test/pictures';
@@ -20,7 +20,7 @@ const SHARE = 0.004;
 const LOOKS: Record<string, Seat> = {
   light: {},
   dark: { colorScheme: 'dark' },
-  phone: { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true },
+  phone: PHONE,
 };
 
 type State = (page: Page, scene: Scene) => Promise<void>;

@@ -48,7 +48,7 @@ export function webkit(world: () => { cluster: Cluster }): void {
       await bob.click('.picture:has(img[src])');
       await bob.click('dialog.large .icon-button');
 
-      while (!(await isFound(cluster, room, 'walnut')));
+      await cluster.indexed('carol', room, 'walnut');
       await bob.type('k', CONTROL);
       await bob.shows('[role=combobox]:focus');
       await bob.type('walnut');
@@ -59,21 +59,7 @@ export function webkit(world: () => { cluster: Cluster }): void {
     } finally {
       await bob.close();
     }
-    const { events } = await cluster.call<{ events: { text?: string; reaction?: string }[] }>(
-      'carol',
-      'MessageService/ListHistory',
-      { room, pageSize: 100 },
-    );
-    const said = events.flatMap(({ text, reaction }) => text || reaction || []);
+    const said = (await cluster.history('carol', room)).flatMap(({ text, reaction }) => text || reaction || []);
     assert.deepEqual(said, ['Which walnut table?', 'the long one', 'the long one, please', '👍', '✅', 'like this']);
   });
-}
-
-/** The index follows the record a moment later. */
-async function isFound(cluster: Cluster, room: string, text: string): Promise<boolean> {
-  const { hits = [] } = await cluster.call<{ hits?: object[] }>('carol', 'SearchService/SearchMessages', {
-    text,
-    rooms: [room],
-  });
-  return hits.length > 0;
 }

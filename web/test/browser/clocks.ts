@@ -1,0 +1,42 @@
+// A page stays open over midnights, on computers whose clocks are wrong, in any time zone.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Cluster } from './cluster.ts';
+import { hears, type People } from './people.ts';
+
+const HOUR_MS = 3_600_000;
+
+export function clocks(world: () => { cluster: Cluster; people: People }): void {
+  test('where the computer’s clock is days behind, today is today, and half an hour ends in half an hour', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('clocks', ['cleo', 'bob']);
+    const cleo = await people.sit('cleo', {
+      path: `/rooms/${room}`,
+      prepare: page => page.clock.install({ time: Date.now() - 72 * HOUR_MS }),
+    });
+    await cluster.say('bob', room, 'good night');
+    await hears(cleo, 'good night');
+    await cleo.getByRole('button', { name: 'Attach files' }).waitFor();
+    await cleo.locator('.own-button').click();
+    await cleo.getByRole('menuitemradio', { name: 'Busy' }).click();
+    await cleo.getByRole('button', { name: '30 minutes' }).click();
+    await cleo.getByRole('button', { name: 'Save' }).click();
+    await cleo.locator('.own').getByText('Busy until').waitFor();
+    await cleo.getByRole('heading', { name: 'Today' }).waitFor();
+
+    await cleo.clock.fastForward(24 * HOUR_MS);
+    await cleo.getByRole('heading', { name: 'Today' }).waitFor({ state: 'detached' });
+    await cleo.context().close();
+  });
+
+  test('a time zone stays chosen, whatever browsers call it', async () => {
+    const { cluster, people } = world();
+    for (const timeZone of ['Asia/Kolkata', 'UTC']) {
+      await cluster.call('cleo', 'PersonService/SetProfile', { name: 'Cleo', timeZone });
+      const cleo = await people.sit('cleo', { path: '/settings' });
+      await cleo.getByRole('button', { name: /^Cleo/ }).waitFor();
+      assert.equal(await cleo.getByLabel('Time zone').inputValue(), timeZone);
+      await cleo.context().close();
+    }
+  });
+}

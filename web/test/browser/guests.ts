@@ -1,0 +1,27 @@
+import { test } from 'node:test';
+import type { Cluster } from './cluster.ts';
+import type { People } from './people.ts';
+
+/** People from outside can be invited only while a rule book is in force. */
+export function guests(world: () => { cluster: Cluster; people: People }): void {
+  test('a customer who comes to the company’s own address is told where to go', async () => {
+    const { cluster, people } = world();
+    const company = await cluster.company('Acme');
+    try {
+      const alice = await people.sit('alice', { path: '/people' });
+      await alice.getByRole('button', { name: 'Invite' }).click();
+      await alice.getByLabel('Name', { exact: true }).fill('Gus');
+      await alice.getByLabel('E-mail').fill('gus@partner.example');
+      await alice.getByRole('radio', { name: /^Customers and partners/ }).check();
+      await alice.getByLabel('Address at which they sign in').fill(company.address);
+      await alice.getByRole('button', { name: 'Make a link' }).click();
+      const gus = await people.sit('', { path: await alice.getByLabel('Send this link to them').inputValue() });
+      await gus.getByLabel('Password').fill('a sentence to remember');
+      await gus.getByRole('button', { name: 'Join' }).click();
+      await gus.getByText('sign in at the address that you were given').waitFor();
+      await Promise.all([alice, gus].map(page => page.context().close()));
+    } finally {
+      await company.stop();
+    }
+  });
+}

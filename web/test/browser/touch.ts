@@ -1,0 +1,97 @@
+// On a phone: taps, long presses, and a keyboard that takes half of the screen.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import type { Cluster } from './cluster.ts';
+import { field, hears, type People, PHONE, sees } from './people.ts';
+
+/** What is left above the keyboard. */
+const ABOVE_KEYS = { width: 390, height: 420 };
+
+/** Keeps a finger on something until the page has answered. */
+async function press(target: Locator, answer: Locator): Promise<void> {
+  const page = target.page();
+  const { x = 0, y = 0, height = 0 } = (await target.boundingBox()) ?? {};
+  const devtools = await page.context().newCDPSession(page);
+  const touchPoints = [{ x: x + 12, y: y + height / 2 }];
+  await devtools.send('Input.dispatchTouchEvent', { type: 'touchStart', touchPoints });
+  await answer.waitFor();
+  await devtools.send('Input.dispatchTouchEvent', { type: 'touchEnd', touchPoints: [] });
+}
+
+async function choose(page: Page, row: Locator, item: string): Promise<void> {
+  await row.locator('.text').tap();
+  await page.getByRole('button', { name: 'More', exact: true }).tap();
+  await page.getByRole('menuitem', { name: item }).tap();
+}
+
+export function touch(world: () => { cluster: Cluster; people: People }): void {
+  test('a finger reacts to a message, and what one sends is seen as a whole above the keyboard', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('fingers', ['alice', 'bob']);
+    await cluster.fill('bob', room, 'cake', 30);
+    await cluster.call('alice', 'MessageService/MarkRead', { room, seq: '32' });
+    const alice = await people.sit('alice', { path: `/rooms/${room}`, ...PHONE });
+    const row = alice.locator('.message[data-seq="32"]');
+    for (let tap = 0; tap < 3; tap++) await row.locator('.text').tap();
+    await alice.getByRole('button', { name: 'React with 👍' }).tap();
+    await sees(alice.getByRole('button', { name: '👍 1' }));
+    await press(alice.getByRole('button', { name: '👍 1' }), alice.locator('.toast').getByText('alice'));
+    const above = alice.locator('.message[data-seq="25"]');
+    await press(above.locator('.text'), above.getByRole('toolbar'));
+
+    assert.equal((await cluster.history('bob', room)).at(-1)?.kind, 'reaction', 'a long press takes nothing back');
+
+    await field(alice).tap();
+    await alice.getByRole('toolbar').waitFor({ state: 'detached' });
+    await alice.setViewportSize(ABOVE_KEYS);
+    await sees(row);
+    for (const text of ['one', 'two', 'three']) {
+      await alice.keyboard.insertText(text);
+      await alice.getByRole('button', { name: 'Send' }).tap();
+      await sees(alice.locator('.message[data-seq]', { hasText: text }));
+    }
+    // Enter begins a new line there, and what one answers stays in sight.
+    await alice.keyboard.type('a\nb\nc\nd');
+    assert.equal(await field(alice).inputValue(), 'a\nb\nc\nd');
+    await sees(alice.locator('.message[data-seq]', { hasText: 'three' }));
+    await alice.context().close();
+  });
+
+  test('a finger replies, edits and pins, and nothing counts as read behind the thread', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('thumbs', ['alice', 'bob']);
+    await cluster.say('bob', room, 'Who drives?');
+    const alice = await people.sit('alice', { path: `/rooms/${room}`, ...PHONE });
+    const question = alice.locator('.room-main .message', { hasText: 'Who drives?' }).first();
+    await choose(alice, question, 'Pin');
+    await alice.getByText('pinned a message').waitFor();
+    await question.locator('.text').tap();
+    await alice.getByRole('button', { name: 'Reply in a thread' }).tap();
+    const reply = alice.getByRole('textbox', { name: 'Reply' });
+    await reply.fill('I do');
+    await alice.getByRole('button', { name: 'Send' }).tap();
+    await choose(alice, alice.locator('.thread .message[data-seq]', { hasText: 'I do' }), 'Edit');
+    await alice.locator('.thread').getByText('Editing').waitFor();
+    await reply.fill('I do, at nine');
+    await alice.getByRole('button', { name: 'Send' }).tap();
+    await hears(alice, 'at nine');
+
+    await cluster.say('bob', room, 'unseen');
+    await alice.locator('.room-main .message', { hasText: 'unseen' }).waitFor({ state: 'attached' });
+    // What is read is told after a moment.
+    await alice.waitForTimeout(700);
+    assert.equal(await cluster.unread('alice', room), 1);
+    await alice.getByRole('button', { name: 'Close' }).tap();
+    await alice.locator('.room-link[aria-current]:not(.unread)').waitFor({ state: 'attached' });
+
+    // A pin leads to its message each time, and out of the way.
+    for (let time = 0; time < 2; time++) {
+      await alice.getByRole('button', { name: 'Pinned messages' }).tap();
+      await alice.locator('.excerpts .text').tap();
+      await alice.locator('.panel').waitFor({ state: 'detached' });
+      await sees(alice.locator('.message.sought'));
+    }
+    await alice.context().close();
+  });
+}

@@ -1,0 +1,120 @@
+// The client in a company with hundreds of people and rooms: COMPANY is a data directory that tests/company/make.py has made.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import type { Page } from 'playwright-core';
+import { Cluster } from '../browser/cluster.ts';
+import { field, People, PHONE } from '../browser/people.ts';
+import { longestTask } from '../browser/tasks.ts';
+
+interface Company {
+  busiest: { room: string };
+  rooms: Record<string, { id: string; members: string[] }>;
+  special: Record<string, { room: string; seq: number }>;
+}
+
+/** What is promised, for a processor that is so many times slower than this one. */
+const MOST_MS = 50;
+const SLOWER = 4;
+/** A busy machine makes even CPU time longer, by the caches that it shares. */
+const ALLOWED_MS = process.env.TIMES_COUNT ? MOST_MS : MOST_MS * SLOWER;
+const TIMES = 5;
+
+const data = process.env.COMPANY ?? '';
+const company = JSON.parse(readFileSync(join(data, 'company.json'), 'utf8')) as Company;
+const pathOf = (room: string): string => `/rooms/${company.rooms[room]?.id}`;
+
+describe('in a lived-in company', () => {
+  let cluster: Cluster;
+  let people: People;
+  before(async () => {
+    cluster = await Cluster.start(data);
+    people = await People.start(cluster);
+  });
+  after(async () => {
+    await people?.browser.close();
+    await cluster?.stop();
+  });
+
+  test('on a phone a link leads to one message of each kind, and none is wider than the screen', async () => {
+    const kinds = ['code', 'table', 'long word', 'long link', 'text in ar', 'several files', 'a file with a long name'];
+    const alice = await people.sit('alice', PHONE);
+    for (const kind of kinds) {
+      const { room = '', seq } = company.special[kind] ?? {};
+      await alice.goto(`${pathOf(room)}/${seq}`);
+      await alice.locator(`.message.sought[data-seq="${seq}"]:focus`).waitFor();
+      const over = await alice.locator('.scroller').evaluate(list => list.scrollWidth - list.clientWidth);
+      assert.equal(over, 0, kind);
+    }
+    await alice.context().close();
+  });
+
+  test('among many rooms one finds what is unread, the room that one is in, and people by their office', async () => {
+    const carol = await people.sit('carol', {
+      path: pathOf(company.busiest.room),
+      viewport: { width: 1280, height: 500 },
+    });
+    const isInList = (selector: string): Promise<unknown> =>
+      carol.waitForFunction(selector => {
+        const [link, list] = [selector, 'nav'].map(one => document.querySelector(one)?.getBoundingClientRect());
+        return link && list && link.top >= list.top && link.bottom <= list.bottom;
+      }, selector);
+    await isInList('.room-link[aria-current]');
+    await carol.locator('.out-of-sight.below').click();
+    await carol.locator('.out-of-sight.above').waitFor();
+    await carol.getByRole('button', { name: 'Favourite' }).click();
+    await carol.locator('nav > ul').first().getByText(company.busiest.room, { exact: true }).waitFor();
+    await carol.getByRole('button', { name: 'Favourite' }).click();
+    await carol.keyboard.press('Control+k');
+    await carol.getByRole('combobox').fill('Bangalore');
+    await carol
+      .getByRole('option', { name: /· Bangalore/ })
+      .first()
+      .waitFor();
+    await carol.context().close();
+  });
+
+  test('typing, scrolling and switching rooms keep nobody waiting on a slow processor', async t => {
+    const alice = await people.sit('alice', { path: pathOf(company.busiest.room) });
+    await alice.locator('.message').last().waitFor();
+    const rooms = Object.keys(company.rooms).filter(room => company.rooms[room]?.members.includes('alice'));
+    const acts: Record<string, (time: number) => Promise<unknown>> = {
+      typing: () => field(alice).pressSequentially('a sentence that somebody writes ', { delay: 30 }),
+      scrolling: () => scroll(alice),
+      'switching rooms': time => enter(alice, rooms[time * 3] ?? ''),
+    };
+    for (const [name, act] of Object.entries(acts)) {
+      const longest: number[] = [];
+      for (let time = 0; time < TIMES; time++) longest.push(SLOWER * (await longestTask(alice, () => act(time))));
+      const median = longest.sort((a, b) => a - b)[Math.floor(TIMES / 2)] ?? 0;
+      t.diagnostic(`${name}: ${longest.map(Math.round).join(', ')} ms`);
+      assert.ok(median < ALLOWED_MS, `${name}: ${median} ms`);
+    }
+    await alice.context().close();
+  });
+
+  test('no page said that anything went wrong', () => assert.deepEqual(people.faults, []));
+});
+
+/** Up by two screens, as a wheel does it. */
+async function scroll(page: Page): Promise<void> {
+  await page.mouse.move(700, 400);
+  for (let notch = 0; notch < 12; notch++) {
+    await page.mouse.wheel(0, -120);
+    await page.waitForTimeout(40);
+  }
+}
+
+/** Without locators, whose looks would be tasks of the page. */
+async function enter(page: Page, room: string): Promise<void> {
+  await page.evaluate(async path => {
+    const next = (): Promise<unknown> => new Promise(resolve => setTimeout(resolve, 100));
+    document.querySelector<HTMLElement>(`.room-link[href="${path}"]`)?.click();
+    // Rows come a few at a time.
+    for (let [rows, before] = [0, 0]; !rows || rows !== before; ) {
+      await next();
+      [before, rows] = [rows, document.querySelectorAll('.row').length];
+    }
+  }, pathOf(room));
+}
