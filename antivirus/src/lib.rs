@@ -16,9 +16,11 @@ mod date;
 mod error;
 mod icap;
 mod inside;
+mod lzma;
 mod packing;
 mod proof;
 mod scanner;
+mod seven_zip;
 mod wire;
 mod zip;
 

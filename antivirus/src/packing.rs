@@ -7,32 +7,44 @@ use crate::proof::harmless;
 use crate::zip;
 
 /// See the module.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Packing {
     Rar,
-    /// A ZIP archive by another method than the three that all programs know.
+    ZipByLzma,
+    /// A ZIP archive by a method that few programs know.
     Zip,
-    /// A document of Word, Excel or PowerPoint with a password.
+    /// The same of 7z, or one whose methods can't be told.
+    SevenZip,
+    /// A text, workbook or presentation with a password.
     Office,
     Lzma,
     Zstandard,
+    /// A format that few scanners know.
+    Rare,
+    /// Too deep or too large to tell what is within.
+    TooMuch,
 }
 
 impl Packing {
-    pub(crate) const ALL: [Self; 5] = [Self::Rar, Self::Zip, Self::Office, Self::Lzma, Self::Zstandard];
+    pub(crate) const ALL: [Self; 9] = [
+        Self::Rar,
+        Self::ZipByLzma,
+        Self::Zip,
+        Self::SevenZip,
+        Self::Office,
+        Self::Lzma,
+        Self::Zstandard,
+        Self::Rare,
+        Self::TooMuch,
+    ];
 
-    /// Its bit in a set.
-    pub(crate) fn bit(self) -> u8 {
-        1 << self as u8
-    }
-
-    /// The harmless file, packed so. None where nobody could look into it.
+    /// The harmless file, packed so. None where one sample would not stand for all of the kind: no scanner is believed
+    /// of these.
     pub(crate) fn sample(self) -> Option<Vec<u8>> {
         let virus = harmless();
         match self {
             Self::Rar => Some(rar(&virus)),
-            Self::Zip => Some(zip_by_lzma()),
-            Self::Office => None,
+            Self::ZipByLzma => Some(zip_by_lzma()),
             Self::Lzma => {
                 // Any length, told by the end of the stream.
                 Some([&LZMA[..5], &[0xff; 8], &LZMA[5..]].concat())
@@ -43,6 +55,7 @@ impl Packing {
                 let block = ((virus.len() as u32) << 3 | 1).to_le_bytes();
                 Some([&head[..], &block[..3], &virus].concat())
             }
+            Self::Zip | Self::SevenZip | Self::Office | Self::Rare | Self::TooMuch => None,
         }
     }
 }
@@ -51,11 +64,33 @@ impl fmt::Display for Packing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             Self::Rar => "a RAR archive, which this scanner does not open",
-            Self::Zip => "a ZIP archive packed in a way that this scanner does not know",
+            Self::ZipByLzma | Self::Zip => "a ZIP archive packed in a way that this scanner does not know",
+            Self::SevenZip => "a 7z archive that is not whole, or packed in a way that few scanners know",
             Self::Office => "an Office document with a password",
             Self::Lzma => "an LZMA archive, which this scanner does not open",
             Self::Zstandard => "a Zstandard archive, which this scanner does not open",
+            Self::Rare => "an archive of a kind that few scanners open",
+            Self::TooMuch => "archives within archives, too deep or too large to tell what they hold",
         })
+    }
+}
+
+/// A set of them.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Packings(u16);
+
+impl Packings {
+    pub(crate) fn add(&mut self, packing: Packing) {
+        self.0 |= 1 << packing as u8;
+    }
+
+    pub(crate) fn has(self, packing: Packing) -> bool {
+        self.0 & (1 << packing as u8) != 0
+    }
+
+    /// The first that is not among the others.
+    pub(crate) fn beyond(self, others: Self) -> Option<Packing> {
+        Packing::ALL.into_iter().find(|packing| self.has(*packing) && !others.has(*packing))
     }
 }
 

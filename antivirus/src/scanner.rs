@@ -1,7 +1,6 @@
 //! One scanner, whatever it speaks.
 
 use std::io;
-use std::sync::atomic::{AtomicU8, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
@@ -11,8 +10,8 @@ use crate::clamd;
 use crate::content::Content;
 use crate::error::ScanError;
 use crate::icap::{self, Place, Service};
-use crate::inside::{Found, Inside};
-use crate::packing::Packing;
+use crate::inside::Inside;
+use crate::packing::{Packing, Packings};
 use crate::wire::{self, Trouble};
 
 /// Characters of what a scanner found that are kept.
@@ -74,13 +73,13 @@ pub struct Scanner {
     /// What an ICAP service has said of itself lately.
     service: Mutex<Option<Service>>,
     /// The ways of packing into which it has shown that it looks.
-    opens: AtomicU8,
+    opens: Mutex<Packings>,
 }
 
 impl Scanner {
     /// Nothing is asked yet. `largest`: bytes of the largest file that it is to be given. Before it judges any, it must [prove](Self::prove) itself.
     pub fn new(address: Address, largest: u64) -> Self {
-        Self { address, largest, service: Mutex::default(), opens: AtomicU8::default() }
+        Self { address, largest, service: Mutex::default(), opens: Mutex::default() }
     }
 
     /// Where it is.
@@ -120,10 +119,11 @@ impl Scanner {
             return Ok(Verdict::Clean);
         }
         let content = Whole { content, left: size };
-        let mut content = Inspected { content, inside: Inside::default(), found: Found::default() };
+        let mut content = Inspected { content, inside: Inside::new() };
         let verdict = self.ask(size, &mut content).await?;
         // Most scanners call clean what they can't open.
-        let unseen = content.found.beyond(self.opens.load(Ordering::Relaxed)).filter(|_| verdict == Verdict::Clean);
+        let opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
+        let unseen = content.inside.finish().beyond(opens).filter(|_| verdict == Verdict::Clean);
         Ok(unseen.map_or(verdict, |packing| Verdict::Unscannable(packing.to_string())))
     }
 
@@ -138,15 +138,20 @@ impl Scanner {
 
     /// Finds out into which packings it looks: files that are packed otherwise are not clean because it says so.
     pub(crate) async fn try_packings(&self) -> Result<(), ScanError> {
-        let mut opens = 0;
+        let is_clean = async |file: Vec<u8>| {
+            let verdict = self.ask(file.len() as u64, vec![Bytes::from(file)].into_iter()).await?;
+            Ok::<_, ScanError>(verdict == Verdict::Clean)
+        };
+        let mut opens = Packings::default();
         for packing in Packing::ALL {
             let Some(sample) = packing.sample() else { continue };
-            let size = sample.len() as u64;
-            if self.ask(size, vec![Bytes::from(sample)].into_iter()).await? != Verdict::Clean {
-                opens |= packing.bit();
+            // Some samples hold the virus as it is. A scanner that finds it without their signature has opened nothing.
+            let unsigned = [&b"none"[..], &sample[4..]].concat();
+            if !is_clean(sample).await? && is_clean(unsigned).await? {
+                opens.add(packing);
             }
         }
-        self.opens.store(opens, Ordering::Relaxed);
+        *self.opens.lock().unwrap_or_else(PoisonError::into_inner) = opens;
         Ok(())
     }
 
@@ -177,14 +182,13 @@ impl Scanner {
 struct Inspected<C> {
     content: C,
     inside: Inside,
-    found: Found,
 }
 
 impl<C: Content> Content for Inspected<C> {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         let piece = self.content.piece().await?;
         if let Some(piece) = &piece {
-            self.inside.take(piece, &mut self.found);
+            self.inside.take(piece);
         }
         Ok(piece)
     }

@@ -42,6 +42,9 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
             matches!(scan(&scanner, rar).await.unwrap(), Verdict::Unscannable(why) if why.contains("RAR")),
             "{address}"
         );
+        let (by_bzip2, by_lzma2) = (include_bytes!("samples/bzip2.7z"), include_bytes!("samples/lzma2.7z"));
+        assert!(matches!(scan(&scanner, by_bzip2).await.unwrap(), Verdict::Unscannable(why) if why.contains("7z")));
+        assert_eq!(scan(&scanner, by_lzma2).await.unwrap(), Verdict::Clean, "{address}");
         let cut = scanner.scan(7, vec![Bytes::from_static(b"Hello.")].into_iter()).await;
         assert!(matches!(cut, Err(ScanError::Content(_))), "{cut:?}");
     }

@@ -1,0 +1,153 @@
+use std::io::Write;
+
+use flate2::write::DeflateEncoder;
+use flate2::{Compression, GzBuilder};
+
+use super::*;
+use crate::zip;
+
+/// An archive that 7-Zip has made of two short texts, by the method that it is named after.
+macro_rules! by_7zip {
+    ($name:literal) => {
+        include_bytes!(concat!("../../tests/samples/", $name, ".7z")).to_vec()
+    };
+}
+
+fn found_in_pieces(file: &[u8], size: usize) -> Vec<Packing> {
+    let mut inside = Inside::new();
+    file.chunks(size).for_each(|piece| inside.take(piece));
+    let packings = inside.finish();
+    Packing::ALL.into_iter().filter(|packing| packings.has(*packing)).collect()
+}
+
+/// What is found, however the file is cut into pieces.
+fn found(file: &[u8]) -> Vec<Packing> {
+    let whole = found_in_pieces(file, usize::MAX);
+    for size in [1, 7, 1_500] {
+        assert_eq!(found_in_pieces(file, size), whole, "in pieces of {size}");
+    }
+    whole
+}
+
+/// A member of a ZIP archive as it is written into a pipe, with its length behind it.
+fn streamed(method: u8, content: &[u8]) -> Vec<u8> {
+    let header = [&b"PK\x03\x04\x14\0\x08\0"[..], &[method], &[0; 17], &[1, 0, 0, 0, b'a']].concat();
+    [&header[..], content, b"PK\x07\x08............"].concat()
+}
+
+fn deflated(content: &[u8]) -> Vec<u8> {
+    let mut packed = DeflateEncoder::new(Vec::new(), Compression::default());
+    packed.write_all(content).unwrap();
+    streamed(8, &packed.finish().unwrap())
+}
+
+fn gzip(content: &[u8]) -> Vec<u8> {
+    let named = GzBuilder::new().filename("a.tar").extra(*b"ab\0\0").comment("mine");
+    let mut packed = named.write(Vec::new(), Compression::default());
+    packed.write_all(content).unwrap();
+    packed.finish().unwrap()
+}
+
+fn tar(members: &[&[u8]]) -> Vec<u8> {
+    let mut archive = Vec::new();
+    for content in members {
+        archive.extend([&[0; 257][..], b"ustar\0", &[0; 249], content].concat());
+        archive.resize(archive.len().next_multiple_of(512), 0);
+    }
+    archive
+}
+
+fn compound(part: &[u8]) -> Vec<u8> {
+    [COMPOUND_FILE, &[0; 504], part, &[0; 1_200]].concat()
+}
+
+/// What a text of Word 97 begins with.
+fn word(flags: u8) -> Vec<u8> {
+    compound(&[0xec, 0xa5, 0xc1, 0, 0, 0, 9, 4, 0, 0, 0xf0, flags, 0xbf, 0])
+}
+
+fn workbook(second_record: &[u8]) -> Vec<u8> {
+    compound(&[WORKBOOK, &[0; 12], second_record].concat())
+}
+
+fn samples() -> Vec<(Packing, Vec<u8>)> {
+    let tried = Packing::ALL.into_iter().filter_map(|packing| Some((packing, packing.sample()?)));
+    let others = [
+        (Packing::Zip, streamed(98, b"by PPMd")),
+        (Packing::Zip, streamed(93, b"by Zstandard")),
+        (Packing::Office, compound(ENCRYPTED_PACKAGE)),
+        (Packing::Office, word(0x13)),
+        (Packing::Office, workbook(b"\x2f\0\x36\0")),
+        (Packing::Office, compound(ENCRYPTED_PRESENTATION)),
+        (Packing::Office, deflated(b"<manifest:file-entry><manifest:encryption-data manifest:checksum=")),
+        (Packing::SevenZip, by_7zip!("ppmd")),
+        (Packing::SevenZip, by_7zip!("bzip2")),
+        (Packing::SevenZip, by_7zip!("deflate")),
+        (Packing::SevenZip, by_7zip!("delta")),
+        (Packing::SevenZip, by_7zip!("twice")),
+        (Packing::SevenZip, by_7zip!("lzma2")[..100].to_vec()),
+        (Packing::Rare, b"\x04\x22\x4d\x18 by LZ4".to_vec()),
+    ];
+    tried.chain(others).collect()
+}
+
+/// A file by itself, and within other ones.
+fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
+    [
+        ("itself", file.to_vec()),
+        ("stored", zip::of("inner", file, false)),
+        ("stored without a length", streamed(0, file)),
+        ("deflated six times", (0..6).fold(file.to_vec(), |inner, _| deflated(&inner))),
+        ("behind a damaged member", [streamed(8, b"\xff\xff"), deflated(file)].concat()),
+        ("behind a program", [&b"MZ"[..], &[0x90; 2_000], &deflated(file)].concat()),
+        ("in gzip", gzip(file)),
+        ("in the second member of gzip", [gzip(b"first"), gzip(file)].concat()),
+        ("in tar in gzip", gzip(&tar(&[b"first", file]))),
+    ]
+}
+
+#[test]
+fn packings_are_found_as_they_are_and_within_archives() {
+    for (number, (packing, sample)) in samples().into_iter().enumerate() {
+        for (how, file) in wrapped(&sample) {
+            assert_eq!(found(&file), [packing], "sample {number}, {how}");
+        }
+    }
+}
+
+#[test]
+fn ordinary_files_have_none() {
+    let text = "A RAR archive begins with Rar!, says the manual of mustard makers. ".repeat(50).into_bytes();
+    let short = [&b""[..], b"x", b"PK\x03\x04", b"\x1f\x8b\x08\0 no archive at all", &[0; 5_000], ENCRYPTED_PACKAGE];
+    let program = [seven_zip::SIGNATURE, &[1; 100]].concat();
+    let others = [text, program, word(0x12), workbook(b"\xe1\0\x02\0"), by_7zip!("lzma2"), by_7zip!("bcj2")];
+    for (number, sample) in short.map(<[u8]>::to_vec).into_iter().chain(others).enumerate() {
+        for (how, file) in wrapped(&sample) {
+            assert_eq!(found(&file), [], "sample {number}, {how}");
+        }
+    }
+}
+
+#[test]
+fn what_is_too_deep_or_too_large_to_be_looked_into_is_told() {
+    let nested = |depth: u8| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
+    assert_eq!(found(&nested(DEEPEST)), []);
+    assert_eq!(found(&nested(DEEPEST + 1)), [Packing::TooMuch]);
+    let mut inside = Inside::new();
+    inside.found.unpacked_bytes = MOST_UNPACKED - 2 * PIECE as u64;
+    inside.take(&deflated(&vec![0; 2 * PIECE]));
+    assert!(inside.finish().has(Packing::TooMuch));
+}
+
+#[test]
+fn no_damaged_7z_archive_ends_the_process_or_hides_what_follows() {
+    let rar = Packing::Rar.sample().unwrap();
+    for sample in [by_7zip!("bcj2"), by_7zip!("deflate"), by_7zip!("lzma2")] {
+        for (at, change) in (0..sample.len()).flat_map(|at| [1, 0x80, 0xff].map(|change| (at, change))) {
+            let mut damaged = sample.clone();
+            damaged[at] ^= change;
+            let file = [&damaged[..], &[0xff; 2_000], &rar].concat();
+            assert!(found_in_pieces(&file, usize::MAX).contains(&Packing::Rar), "byte {at} by {change}");
+        }
+    }
+}
