@@ -11,8 +11,18 @@ const MARK: &[u8] = b"\xef\xbb\xbf";
 /// # Errors
 /// When the file cannot be read, or is in an encoding that it does not tell.
 pub fn read(path: &Path) -> io::Result<String> {
+    read_from(fs::File::open(path)?)
+}
+
+/// The same of what is open already, such as standard input.
+///
+/// # Errors
+/// As [`read`].
+pub fn read_from(mut source: impl io::Read) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    source.read_to_end(&mut bytes)?;
     let wrong = "it is neither UTF-8 nor UTF-16; save it as UTF-8";
-    String::from_utf8(utf8(fs::read(path)?)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))
+    String::from_utf8(utf8(bytes)).map_err(|_| io::Error::new(io::ErrorKind::InvalidData, wrong))
 }
 
 /// The UTF-8 of a file that may be UTF-16, without a byte order mark; what is neither stays as it is. No text of ours has a zero

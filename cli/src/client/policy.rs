@@ -7,6 +7,7 @@ use anyhow::Context;
 use clap::{Args, Subcommand};
 use hansard_client::Client;
 use hansard_client::v1::{AskState, ContentRuleNote, EndingRule, Meeting};
+use hansard_runtime::text;
 
 use super::names::{Names, person_id};
 use super::{operator, rehearse, render};
@@ -141,11 +142,8 @@ fn parse_time(text: &str) -> Result<u64, String> {
 
 /// A file's text, or standard input's.
 pub(crate) fn read(path: &Path) -> anyhow::Result<String> {
-    let text = match path == Path::new("-") {
-        true => std::io::read_to_string(std::io::stdin()),
-        false => std::fs::read_to_string(path),
-    };
-    text.with_context(|| format!("cannot read the rule book in {}", path.display()))
+    let book = if path == Path::new("-") { text::read_from(std::io::stdin()) } else { text::read(path) };
+    book.with_context(|| format!("cannot read the rule book in {}", path.display()))
 }
 
 /// Runs a command about the rule book.

@@ -29,14 +29,14 @@ pub(super) struct Entry {
 /// The rules that entries stand for. Whom one does not name, it means everybody.
 pub(super) fn rules(draft: &Draft, entries: &[Entry]) -> Result<Vec<FileRule>, TextError> {
     let rule = |entry: &Entry| {
-        if let Some(wrong) = entry.types.iter().find(|wanted| !is_type(wanted.get_ref())) {
+        if let Some(wrong) = entry.types.iter().find(|wanted| !is_type(&wanted.get_ref().to_lowercase())) {
             return Err(draft.wrong(wrong, "this is no media type: write image/png, or image/* for all pictures"));
         }
         Ok(FileRule {
             name: entry.name.get_ref().clone(),
             from: draft.side_or_all(&entry.from)?,
             to: draft.side_or_all(&entry.to)?,
-            types: entry.types.iter().map(|wanted| wanted.get_ref().clone()).collect(),
+            types: entry.types.iter().map(|wanted| wanted.get_ref().to_lowercase()).collect(),
             over_bytes: entry.over_mb.saturating_mul(MB),
             note: entry.note.clone(),
         })

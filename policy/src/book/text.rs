@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use hansard_domain::limits::MAX_SEGMENTS;
 use hansard_domain::meta::book::{Book, Chapters, Effect, Rule, Segment, Segments, Zone};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use serde::Deserialize;
@@ -171,25 +172,25 @@ impl Draft {
     pub(super) fn side(&self, names: &[Name]) -> Result<Segments, TextError> {
         let mut side = Segments::NONE;
         for name in names {
-            let found = match name.get_ref().as_str() {
-                EVERYBODY => Segments::EVERYBODY,
-                text => match (Zone::named(text), self.file.segments.keys().position(|known| known == text)) {
-                    (Some(zone), _) => Segments::zone(zone),
-                    (None, Some(segment)) if segment < hansard_domain::limits::MAX_SEGMENTS => Segments::of(segment),
-                    _ => {
-                        return Err(self.wrong(
-                            name,
-                            "there is no such segment: write [segments.NAME], or say inside, dmz, outside or everybody",
-                        ));
-                    }
-                },
-            };
-            side = side.and(found);
+            let why = "there is no such segment: write [segments.NAME], or say inside, dmz, outside or everybody";
+            side = side.and(self.segments_named(name.get_ref()).ok_or_else(|| self.wrong(name, why))?);
         }
         Ok(side)
     }
 
-    /// The same; everybody, if nobody is named.
+    /// Who is meant by a name, in whatever case it is written. Of names that differ in that alone the exact one counts.
+    fn segments_named(&self, name: &str) -> Option<Segments> {
+        let segment = |fits: &dyn Fn(&String) -> bool| {
+            self.file.segments.keys().take(MAX_SEGMENTS).position(fits).map(Segments::of)
+        };
+        let small = name.to_lowercase();
+        segment(&|known| known == name)
+            .or_else(|| (small == EVERYBODY).then_some(Segments::EVERYBODY))
+            .or_else(|| Zone::named(&small).map(Segments::zone))
+            .or_else(|| segment(&|known| known.to_lowercase() == small))
+    }
+
+    /// The segments and zones with these names; everybody, if nobody is named.
     pub(super) fn side_or_all(&self, names: &[Name]) -> Result<Segments, TextError> {
         if names.is_empty() { Ok(Segments::EVERYBODY) } else { self.side(names) }
     }
@@ -368,6 +369,18 @@ over_mb = 5
         let written = write(&book, named, |_| "ann@example.com".to_owned());
         let again = Draft::read(&written).and_then(|draft| draft.book(group, person));
         assert_eq!(again, Ok(book), "{written}");
+    }
+
+    #[test]
+    fn names_are_read_in_whatever_case() {
+        let read = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).expect("a book");
+        let mut shouted = TEXT.to_owned();
+        for name in ["research", "outside", "everybody", "card", "ask", "video/*"] {
+            shouted = shouted.replace(&format!("\"{name}\""), &format!("\"{}\"", name.to_uppercase()));
+        }
+        assert_eq!(read(&shouted), read(TEXT));
+        let both = read("[approval]\nby = [\"sales\"]\n[segments.Sales]\n[segments.sales]\n");
+        assert_eq!(both.chapters().approvers, Segments::of(1));
     }
 
     #[test]

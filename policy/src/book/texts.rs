@@ -39,13 +39,27 @@ fn once() -> u32 {
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize)]
-#[serde(rename_all = "lowercase")]
+#[serde(try_from = "String")]
 enum Reply {
     #[default]
     Log,
     Ask,
     Hold,
     Refuse,
+}
+
+impl TryFrom<String> for Reply {
+    type Error = String;
+
+    fn try_from(word: String) -> Result<Self, String> {
+        match word.to_lowercase().as_str() {
+            "log" => Ok(Self::Log),
+            "ask" => Ok(Self::Ask),
+            "hold" => Ok(Self::Hold),
+            "refuse" => Ok(Self::Refuse),
+            _ => Err(format!("{word:?} is no answer: write `log`, `ask`, `hold` or `refuse`")),
+        }
+    }
 }
 
 impl From<Reply> for Answer {
@@ -74,7 +88,8 @@ impl Draft {
         if texts.numbers.is_empty() && texts.words.is_empty() && texts.patterns.is_empty() {
             return Err(self.wrong(&texts.name, "say what it looks for: `numbers`, `words` or `patterns`"));
         }
-        if let Some(unknown) = texts.numbers.iter().find(|name| Number::named(name.get_ref()).is_none()) {
+        if let Some(unknown) = texts.numbers.iter().find(|name| Number::named(&name.get_ref().to_lowercase()).is_none())
+        {
             return Err(self.wrong(unknown, "there is no such kind of number: write card, iban or us_ssn"));
         }
         if let Some(empty) =
@@ -94,7 +109,7 @@ impl Draft {
         };
         Ok(ContentRule {
             name: texts.name.get_ref().clone(),
-            numbers: plain(&texts.numbers),
+            numbers: texts.numbers.iter().map(|name| name.get_ref().to_lowercase()).collect(),
             words: plain(&texts.words),
             patterns: plain(&texts.patterns),
             near: plain(&texts.near),
