@@ -69,6 +69,10 @@ in_root apt-get update --quiet=2
 in_root apt-get install --quiet=2 --yes --no-install-recommends /tmp/hansard.deb >/dev/null 2>&1
 in_root grep -q '"pkg:cargo/rocksdb@' /usr/share/doc/hansard/hansard.cdx.json
 in_root setpriv --reuid=hansard --regid=hansard --clear-groups sh -c 'cd /var/lib/hansard && sh /tmp/try.sh hansard'
+# What the units let their user write below /var/lib is there, and that user's.
+for writable in $(sed -n 's/^ReadWritePaths=//p' deploy/debian/*.service | grep -o '/var/lib/[^ ]*' | sort -u); do
+    in_root setpriv --reuid=hansard --regid=hansard --clear-groups touch "$writable/tried"
+done
 in_root apt-get purge --quiet=2 --yes hansard >/dev/null 2>&1
 echo "packages: $package installs on a bare Debian 12, runs a cluster there, and goes again"
 
