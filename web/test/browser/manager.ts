@@ -56,6 +56,17 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     await alice.context().close();
   });
 
+  test('operators see what storage will cost in three years, with files and backups', async () => {
+    const alice = await world().people.sit('alice', { path: '/cluster' });
+    await alice.getByRole('button', { name: 'Measure it' }).click();
+    await alice.getByRole('row', { name: /^Backups/ }).waitFor();
+    await alice.getByText('Files are not in it').waitFor();
+    await alice.getByLabel('Files now, GB').fill('100');
+    // 100 GB for 36 months, at 0.08 each.
+    await alice.getByRole('row', { name: /^Files 100 GB .* 288\.00$/ }).waitFor();
+    await alice.context().close();
+  });
+
   test('the rule book is a table of who may talk to whom, and says which rule it is', async () => {
     const { people } = world();
     const alice = await people.sit('alice', { path: '/rules' });

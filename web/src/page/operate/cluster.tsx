@@ -11,6 +11,7 @@ import { Icon } from '../ui/icon.tsx';
 import { Page } from '../ui/page.tsx';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { Storage } from './storage.tsx';
 import { nodesOf, type Worry, worriesOf } from './worries.ts';
 
 const EVERY_MS = 3000;
@@ -58,6 +59,7 @@ export function Cluster(): VNode {
           <code>{status.cluster}</code>
         </dd>
       </dl>
+      {isOperator.value && <Storage />}
       {isOperator.value && <Busiest />}
     </Page>
   );

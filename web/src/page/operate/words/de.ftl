@@ -140,3 +140,37 @@ guest-ends = { $end ->
         [open] Darf ohne Ende mit jemandem hier sprechen
        *[day] Darf bis { $day } mit jemandem hier sprechen
     }
+
+## Speicher
+storage = Was der Speicher kosten wird
+storage-measure = Messen
+storage-years = Jahre
+storage-price = Preis für ein GB im Monat
+storage-indexes = Suchindexe
+storage-backups = Volle Sicherungen
+storage-column = { $column ->
+        [stored] Was gespeichert ist
+        [now] Jetzt
+        [year] Dazu im Jahr
+        [after] { $years ->
+                [one] Nach einem Jahr
+               *[other] Nach { $years } Jahren
+            }
+       *[cost] Kosten bis dahin
+    }
+storage-part = { $name ->
+        [record] Die Aufzeichnungen, auf allen Platten
+        [search] Suchindexe
+        [files] Dateien
+        [backups] Sicherungen, mit einer Kopie der Dateien
+       *[all] Zusammen
+    }
+storage-files-now = Dateien jetzt, GB
+storage-files-year = Dateien im Jahr, GB
+storage-without-files = Dateien fehlen darin und sind oft der größte Teil: Tragen Sie ein, was ihr Speicher enthält und was im Jahr dazukommt.
+storage-text = { $days ->
+        [0] Wenn es weitergeht wie heute.
+        [one] Wenn es weitergeht wie am letzten Tag.
+       *[other] Wenn es weitergeht wie in den letzten { $days } Tagen.
+    } Niemand weiß, wie viele Menschen es sein werden und was die Aufbewahrungsfristen löschen.
+storage-young = Eine Woche oder mehr wäre aussagekräftiger.

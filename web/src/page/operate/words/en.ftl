@@ -140,3 +140,37 @@ guest-ends = { $end ->
         [open] May talk to somebody here without an end
        *[day] May talk to somebody here until { $day }
     }
+
+## Storage
+storage = What storage will cost
+storage-measure = Measure it
+storage-years = Years
+storage-price = Price of a GB a month
+storage-indexes = Search indexes
+storage-backups = Full backups kept
+storage-column = { $column ->
+        [stored] What is stored
+        [now] Now
+        [year] A year adds
+        [after] { $years ->
+                [one] After a year
+               *[other] After { $years } years
+            }
+       *[cost] Costs until then
+    }
+storage-part = { $name ->
+        [record] The record, on all disks
+        [search] Search indexes
+        [files] Files
+        [backups] Backups, with a copy of the files
+       *[all] All of it
+    }
+storage-files-now = Files now, GB
+storage-files-year = Files a year, GB
+storage-without-files = Files are not in it, and often the largest part: enter what their store holds, and what a year adds.
+storage-text = { $days ->
+        [0] If it goes on as today.
+        [one] If it goes on as in the last day.
+       *[other] If it goes on as in the last { $days } days.
+    } Nobody knows how many people there will be, or what retention will erase.
+storage-young = A week or more would say it better.

@@ -1,0 +1,133 @@
+// What storage will take and cost, with files, search indexes and backups.
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { MeasureClusterResponseJson, ShardMeasuresJson } from '../../gen/hansard/v1/cluster_pb.ts';
+import { type Amount, forecast, measuredSeconds, type Plan } from '../../model/forecast.ts';
+import { sizeOf } from '../../model/size.ts';
+import { language } from '../../model/time.ts';
+import { messageOf } from '../room/open-room.ts';
+import { mostBytes } from '../server.ts';
+import { call } from '../session.ts';
+import { t } from '../words.ts';
+
+const DAY_S = 86_400;
+/** Fewer say little of a year. */
+const ENOUGH_DAYS = 7;
+
+const FIELDS = [
+  { name: 'years', word: 'storage-years', min: 1, max: 100, step: 1 },
+  { name: 'price', word: 'storage-price', min: 0, max: 1000, step: 'any' },
+  { name: 'indexes', word: 'storage-indexes', min: 0, max: 1000, step: 1 },
+  { name: 'backups', word: 'storage-backups', min: 0, max: 10_000, step: 1 },
+] as const;
+const FIRST: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
+
+/** What somebody has looked up in the store of files, in GB. */
+const OF_FILES = ['storage-files-now', 'storage-files-year'] as const;
+
+async function measure(): Promise<ShardMeasuresJson[]> {
+  return (await call<MeasureClusterResponseJson>('ClusterService/MeasureCluster', {})).shards ?? [];
+}
+
+/** It counts rooms and people, so it waits to be asked. */
+export function Storage(): VNode {
+  const [measured, setMeasured] = useState<ShardMeasuresJson[]>();
+  const [isBusy, setBusy] = useState(false);
+  const [fault, setFault] = useState('');
+  const start = async (): Promise<void> => {
+    setBusy(true);
+    setFault('');
+    await measure().then(setMeasured, error => setFault(messageOf(error)));
+    setBusy(false);
+  };
+  return (
+    <section class="storage">
+      <h2>{t('storage')}</h2>
+      {measured ? (
+        <Forecast shards={measured} />
+      ) : (
+        <p>
+          <button type="button" class="button" disabled={isBusy} onClick={() => void start()}>
+            {t('storage-measure')}
+          </button>
+        </p>
+      )}
+      {fault && (
+        <p class="fault" role="alert">
+          {fault}
+        </p>
+      )}
+    </section>
+  );
+}
+
+function Forecast({ shards }: { shards: ShardMeasuresJson[] }): VNode {
+  const [plan, setPlan] = useState(FIRST);
+  const [stored, setStored] = useState<Amount>([0, 0]);
+  const files = stored.some(Boolean) ? stored : undefined;
+  const money = new Intl.NumberFormat(language(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
+  const days = Math.floor(measuredSeconds(shards) / DAY_S);
+  return (
+    <>
+      <div class="fields in-a-row">
+        {FIELDS.map(({ name, word, ...bounds }) => (
+          <label key={name}>
+            {t(word)}
+            <input
+              type="number"
+              {...bounds}
+              required
+              defaultValue={String(FIRST[name])}
+              onInput={({ currentTarget: field }) => {
+                if (field.validity.valid) setPlan({ ...plan, [name]: field.valueAsNumber });
+              }}
+            />
+          </label>
+        ))}
+        {mostBytes.value > 0 &&
+          OF_FILES.map((word, at) => (
+            <label key={word}>
+              {t(word)}
+              <input
+                type="number"
+                min={0}
+                step="any"
+                onInput={({ currentTarget: field }) => {
+                  const bytes = Math.max(0, field.valueAsNumber || 0) * 1e9;
+                  setStored(at ? [stored[0], bytes] : [bytes, stored[1]]);
+                }}
+              />
+            </label>
+          ))}
+      </div>
+      <div class="amounts" tabIndex={0}>
+        <table>
+          <thead>
+            <tr>
+              {['stored', 'now', 'year', 'after', 'cost'].map(column => (
+                <th key={column} scope="col">
+                  {t('storage-column', { column, years: plan.years })}
+                </th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {forecast(shards, files, plan).map(({ name, bytes, yearBytes, bytesAfter, cost }) => (
+              <tr key={name} class={name === 'all' ? 'sum' : undefined}>
+                <th scope="row">{t('storage-part', { name })}</th>
+                <td>{sizeOf(bytes)}</td>
+                <td>{sizeOf(yearBytes)}</td>
+                <td>{sizeOf(bytesAfter)}</td>
+                <td>{money.format(cost)}</td>
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+      {mostBytes.value > 0 && !files && <p class="warning">{t('storage-without-files')}</p>}
+      <p class="quiet">
+        {t('storage-text', { days })} {days < ENOUGH_DAYS && t('storage-young')}
+      </p>
+    </>
+  );
+}

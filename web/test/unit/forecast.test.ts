@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { forecast } from '../../src/model/forecast.ts';
+
+test('storage is reckoned as the command does, by the figures of its own test', () => {
+  const year = String(365 * 86_400);
+  const shard = { replicas: 3, entries: '1000', bytes: '1000000000', recentEntries: '1000', recentSeconds: year };
+  const plan = { years: 2, price: 0.5, indexes: 2, backups: 10 };
+  const parts = forecast([shard], [5e9, 1e9], plan);
+  const after = parts.map(({ name, bytesAfter }) => `${name} ${Math.round(bytesAfter)}`);
+  assert.deepEqual(after, [
+    'record 9000000000',
+    'search 648000',
+    'files 7000000000',
+    'backups 37000000000',
+    'all 53000648000',
+  ]);
+  assert.equal(parts[2]?.cost, 72);
+  assert.equal(forecast([shard], undefined, plan).at(-1)?.bytesAfter, 39_000_648_000);
+  assert.match(readFileSync('../cli/src/client/forecast.rs', 'utf8'), /const INDEX_BYTES: f64 = 108\.0;/);
+});
