@@ -50,7 +50,10 @@ act-yes = Zustimmen
 act-no = Ablehnen
 act-take-back = Zurücknehmen
 all-well = Alles in Ordnung
-well-text = { $nodes } Knoten antworten, und alle { $shards } Shards haben einen Leader.
+well-text = { $nodes ->
+        [one] Der eine Knoten antwortet
+       *[other] { $nodes } Knoten antworten
+    }, und alle { $shards } Shards haben einen Leader.
 worries = { $worries ->
         [one] Eine Sache braucht einen Blick
        *[other] { $worries } Sachen brauchen einen Blick

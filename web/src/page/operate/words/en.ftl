@@ -50,7 +50,10 @@ act-yes = Agree
 act-no = Refuse
 act-take-back = Take back
 all-well = All is well
-well-text = { $nodes } nodes answer, and all { $shards } shards have a leader.
+well-text = { $nodes ->
+        [one] The one node answers
+       *[other] { $nodes } nodes answer
+    }, and all { $shards } shards have a leader.
 worries = { $worries ->
         [one] One thing needs a look
        *[other] { $worries } things need a look
