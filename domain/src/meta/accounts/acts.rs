@@ -160,9 +160,11 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
     };
     // What the record's keepers do always asks for two people.
     let (mut second, asker) = (deed.is_of_record(), voice(cx.stage, asked_by)?);
+    // No clock that is ahead makes another operator's word too old.
+    let surely_us = audit::surely(cx.stage, cx.time_us)?;
     for other in board.operators.iter().filter(|other| Some(**other) != loser) {
         let known = account(cx.stage, *other)?.attributes;
-        let operates = known.has(Attribute::Operator) || is_claimed(&known, cx.time_us);
+        let operates = known.has(Attribute::Operator) || is_claimed(&known, surely_us);
         second |= operates && !known.has(Attribute::Inactive) && voice(cx.stage, *other)? != asker;
     }
     board.last_act += 1;
@@ -172,7 +174,7 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
         deed,
         asked_by,
         asked_us: cx.time_us,
-        alone_us: if second { 0 } else { cx.time_us + ALONE_US },
+        alone_us: if second { 0 } else { audit::at_least(cx.stage, cx.time_us)? + ALONE_US },
         ended_by: PersonId::SYSTEM,
         ended_us: 0,
     };

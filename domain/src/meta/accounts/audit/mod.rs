@@ -38,7 +38,7 @@ pub(in crate::meta) use read::accepted;
 pub(crate) use read::{erasures, expired, heeded};
 pub(super) use rows::row;
 pub(super) use time::believe;
-pub(in crate::meta) use time::{note as note_time, surely};
+pub(in crate::meta) use time::{at_least, note as note_time, surely};
 
 use super::people::account;
 use super::{Attribute, Checked, Cx, Deed};

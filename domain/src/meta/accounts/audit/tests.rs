@@ -458,3 +458,15 @@ fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
     world.ok(BEN, RuleId::PeopleKeepAccounts, token(3, later_s));
     assert!(kept(&world).is_ok_and(|found| found.is_none()));
 }
+
+#[test]
+fn an_act_has_all_of_its_day_though_the_clock_that_dated_it_was_behind() {
+    let mut world = World::with_operator();
+    world.level = 3;
+    let believed_us = world.now_us + 72 * HOUR_US;
+    let noted = BelievedTime { revision: 1, believed_us, said_us: believed_us, said_for_us: 0 };
+    world.run(PersonId::SYSTEM, 0, MetaAction::NoteTime(noted));
+    world.ok(OLGA, OPERATOR, AccountAction::AskAct(Deed::SetOperator { person: ANN, operator: true }));
+    let Ok(open) = crate::meta::accounts::open_acts(&world.rows);
+    assert_eq!(open[0].1.alone_us, believed_us + 24 * HOUR_US);
+}

@@ -82,3 +82,9 @@ pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) ->
 pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.min(noted.believed_us)))
 }
+
+/// The time from which an entry of `time_us` counts a wait: at least the one that is believed, or a clock that is
+/// behind would shorten it.
+pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
+    Ok(noted(stage)?.map_or(time_us, |noted| time_us.max(noted.believed_us)))
+}
