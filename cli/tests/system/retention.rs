@@ -54,17 +54,18 @@ async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their
 async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_rest_once_two_people_say_so() {
     let args = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];
     let mut cluster = Cluster::start_by(eight_days_ago(), &args);
-    for room in ["due", "kept"] {
-        cluster.run("alice", 0, &["room", "create", room]);
+    let [due, _] = ["due", "kept"].map(|room| {
+        let id = cluster.run("alice", 0, &["room", "create", room]);
         cluster.run("alice", 0, &["send", room, "said before"]);
-    }
+        id
+    });
     cluster.restart();
     let is_doubted = || cluster.run("alice", 0, &["cluster", "status"]).contains("CLOCKS NOT BELIEVED");
     let has_it = |room| cluster.run("alice", 0, &["history", room]).contains("said before");
     eventually("the status tells of the leap", is_doubted).await;
     cluster.run("alice", 0, &["send", "kept", "its date proves nothing"]);
     by_two(&cluster, &["audit", "retention", "set", "2d"]);
-    by_two(&cluster, &["audit", "retention", "set", "1s", "--room", "due"]);
+    by_two(&cluster, &["audit", "retention", "set", "1s", "--room", due.trim()]);
     eventually("what is due by the time of before is gone", || !has_it("due")).await;
     assert!(has_it("kept") && is_doubted());
 
