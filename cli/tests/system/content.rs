@@ -166,6 +166,8 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     assert_eq!((released.sender.as_str(), released.released_by.as_str()), (&ann.person()[..], &rita.person()[..]));
     assert_eq!((Some(released.seq), released.written), (first.commit.map(|at| at.seq), held.written));
     assert_eq!(list(&rita, true).await.expect("decided").len(), 2);
+    let read = cluster.run("rita", 0, &["audit", "read", &room, "--case", "7", "--reason", "when it was written"]);
+    assert!(read.contains("and held for review) (released by rita)"), "{read}");
     let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
     assert!(log.contains("every morning") && log.contains("releases"), "{log}");
 
