@@ -42,6 +42,7 @@ LOWER_BOUNDS = {
     "DigestsNotSent": ("> 5", "> 0"),
     "DirectoryNotRead": ("> 5", "> 0"),
 }
+WRONG_KEYS = ("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
 # What tells of the machine, which other tests use, too.
 OF_THE_MACHINE = {"FsyncSlow", "DiskFillsUp"}
 # Those that only the rules' own tests show firing (alerts.test.yaml), and why. Here they must be silent.
@@ -170,10 +171,25 @@ class Month:
         """What this test calls a node of the cluster's status."""
         return next(called for called, (site, name) in NODES.items() if site == node["site"] and name in node["name"])
 
+    def await_wrong_schedule(self) -> None:
+        cursors = 'hansard_node_worker_still_seconds{worker="backup-wrong"}'
+        wait("a schedule that has never worked is heard of", lambda: self.prometheus["all"].query(cursors))
+
+    def forget_wrong_schedule(self) -> None:
+        self.process["wrong"].kill()
+        forget = self.offices.add_worker("forget", ["forget", "backup-wrong"])
+        forget.start()
+        assert forget.child.wait() == 0, forget.log.read_text()
+
     def found(self) -> None:
         """More nodes than voters, so that none has all shards; four of one name."""
         offices = self.offices
+        wrong = self.process["wrong"]
+        wrong.start(*WRONG_KEYS, patience_seconds="1")
+        wait("a schedule of backups misses the nodes", lambda: "does not know of this" in wrong.log.read_text())
         self.start(*NODES, *ROUTERS, "clamd")
+        self.await_wrong_schedule()
+        self.forget_wrong_schedule()
         for node in self.status()["nodes"]:
             if node["state"] == "NODE_STATE_STANDBY":
                 offices.run("cluster", "join", node["id"])
@@ -192,9 +208,8 @@ class Month:
         self.mail.is_away = True
         for name in ("clamd", "search", "far"):
             self.process[name].kill()
-        self.process["wrong"].start("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
-        begun = 'hansard_node_worker_still_seconds{worker="backup-wrong"}'
-        wait("the third schedule is heard of", lambda: self.prometheus["all"].query(begun))
+        self.process["wrong"].start(*WRONG_KEYS)
+        self.await_wrong_schedule()
         for room in self.rooms:
             offices.say(room, "This is in one backup alone.")
         (folder / "note.txt").write_text("A note.")
@@ -217,9 +232,7 @@ class Month:
 
         wait("these backups are named", lambda: stopped() == {"backup-far", "backup-wrong"}, lambda: str(stopped()))
         self.mail.is_away = False
-        self.process["wrong"].kill()
-        forget = offices.add_worker("forget", ["forget", "backup-wrong"])
-        forget.start()
+        self.forget_wrong_schedule()
         self.start("clamd", "search", "far", "scan")
         self.expect("they are back")
         # What follows needs none of them, and a small machine has enough to do.

@@ -326,9 +326,11 @@ pub(crate) async fn schedule(args: ScheduleArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let worker = worker_of(args.name.as_deref(), &args.place.store);
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
-    if let Err(error) = begin(&record, &worker).await {
-        tracing::warn!(%error, "the cluster does not know of this schedule before its first backup");
-    }
+    let introduce = async || {
+        let begun = begin(&record, &worker).await;
+        begun.inspect_err(|error| tracing::warn!(%error, "the cluster does not know of this schedule yet")).is_ok()
+    };
+    let mut is_introduced = introduce().await;
     let repository = Repository::open(&args.place.store)?;
     let taking =
         Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: args.full_every };
@@ -339,6 +341,8 @@ pub(crate) async fn schedule(args: ScheduleArgs) -> Result<Exit> {
         let (mut last, mut checked) = (None, Instant::now());
         loop {
             rounds.tick().await;
+            // The nodes may have been away at the start, as after a power cut.
+            is_introduced = is_introduced || introduce().await;
             if checked.elapsed() > checking {
                 (last, checked) = (None, Instant::now());
             }
