@@ -1,9 +1,10 @@
 //! One letter. Names are others' words: they stay text in its head, its lines and its page.
 
+use lettre::Message;
 use lettre::message::header::{Header, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
-use lettre::{Address, Message};
 
+use crate::address;
 use crate::addressee::{Addressee, Place, Waiting};
 use crate::words::Language;
 
@@ -50,7 +51,7 @@ impl Header for NoReplies {
 
 /// The letter to somebody; none if their address is none.
 pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &Waiting, link: &str) -> Option<Message> {
-    let address: Address = who.email.trim().parse().ok()?;
+    let address = address::parse(&who.email)?;
     let language = Language::of(&who.language);
     let name = line(&who.name);
     let mut rooms: Vec<&Place> = waits.rooms.iter().collect();
@@ -74,7 +75,7 @@ pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &Waiting, link: &s
 
 /// The letter with the link by which somebody chooses another password; none if their address is none.
 pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Option<Message> {
-    let address: Address = who.email.trim().parse().ok()?;
+    let address = address::parse(&who.email)?;
     let (language, name) = (Language::of(&who.language), line(&who.name));
     let text = format!("{}\n\n{}\n\n{link}\n\n{}\n", language.greeting(&name), language.reset(), language.not_asked());
     let page = format!(
@@ -92,7 +93,8 @@ pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Opti
         .from(from.clone())
         .to(Mailbox::new((!name.is_empty()).then_some(name), address))
         .subject(language.choose())
-        .header(AutoSubmitted);
+        .header(AutoSubmitted)
+        .header(NoReplies);
     builder.multipart(MultiPart::alternative_plain_html(text, page)).ok()
 }
 

@@ -4,6 +4,7 @@
 //! they come back. That it was done is noted in `meta` before it is: so nobody is written to twice, whatever ends a process, and however many
 //! there are.
 
+mod address;
 mod addressee;
 mod away;
 mod config;

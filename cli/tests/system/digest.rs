@@ -36,6 +36,8 @@ impl MailServer {
         stream.write_all(b"220 mail\r\n").ok()?;
         while let Some(line) = lines.next() {
             let answer: &[u8] = match line.split(' ').next()?.to_ascii_uppercase().as_str() {
+                // As Google's relay does.
+                "EHLO" if line != "EHLO example.com" => return stream.write_all(b"421 say who you are\r\n").ok(),
                 "EHLO" => b"250-mail\r\n250 8BITMIME\r\n",
                 "DATA" => {
                     stream.write_all(b"354 go on\r\n").ok()?;

@@ -1,0 +1,79 @@
+//! Addresses as every mail server takes them: few know domains beyond ASCII, and all know their `xn--` form.
+
+use lettre::Address;
+
+// The parameters of Punycode, RFC 3492.
+const DIGITS: &[u8; 36] = b"abcdefghijklmnopqrstuvwxyz0123456789";
+const BASE: usize = DIGITS.len();
+const LEAST_THRESHOLD: usize = 1;
+const MOST_THRESHOLD: usize = 26;
+const SKEW: usize = 38;
+const FIRST_DAMPING: usize = 700;
+const FIRST_BIAS: usize = 72;
+
+/// None if it is no address.
+pub(crate) fn parse(text: &str) -> Option<Address> {
+    let address: Address = text.trim().parse().ok()?;
+    let label = |label: &str| if label.is_ascii() { label.to_owned() } else { punycode(&label.to_lowercase()) };
+    Address::new(address.user(), address.domain().split('.').map(label).collect::<Vec<_>>().join(".")).ok()
+}
+
+fn punycode(label: &str) -> String {
+    let plain: String = label.chars().filter(char::is_ascii).collect();
+    let mut encoded = if plain.is_empty() { "xn--".to_owned() } else { format!("xn--{plain}-") };
+    // The other letters are inserted from the lowest on. A number says how many pairs of letter and place lie between
+    // one insertion and the next.
+    let mut others: Vec<(char, usize)> = label.chars().zip(0..).filter(|(letter, _)| !letter.is_ascii()).collect();
+    others.sort_unstable();
+    let (mut last_letter, mut next_place, mut bias) = (0x80, 0, FIRST_BIAS);
+    for (inserted, (letter, at)) in others.into_iter().enumerate() {
+        let places = plain.len() + inserted + 1;
+        let place = label.chars().take(at).filter(|before| *before <= letter).count();
+        let delta = (letter as usize - last_letter) * places + place - next_place;
+        write_number(&mut encoded, delta, bias);
+        bias = adapt(delta / if inserted == 0 { FIRST_DAMPING } else { 2 }, places);
+        (last_letter, next_place) = (letter as usize, place + 1);
+    }
+    encoded
+}
+
+fn write_number(encoded: &mut String, mut number: usize, bias: usize) {
+    for step in (BASE..).step_by(BASE) {
+        let threshold = step.saturating_sub(bias).clamp(LEAST_THRESHOLD, MOST_THRESHOLD);
+        if number < threshold {
+            break;
+        }
+        encoded.push(DIGITS[threshold + (number - threshold) % (BASE - threshold)].into());
+        number = (number - threshold) / (BASE - threshold);
+    }
+    encoded.push(DIGITS[number].into());
+}
+
+/// The bias for the next number.
+fn adapt(damped: usize, places: usize) -> usize {
+    let (mut delta, mut bias) = (damped + damped / places, 0);
+    while delta > (BASE - LEAST_THRESHOLD) * MOST_THRESHOLD / 2 {
+        delta /= BASE - LEAST_THRESHOLD;
+        bias += BASE;
+    }
+    bias + BASE * delta / (delta + SKEW)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn domains_are_sent_in_ascii() {
+        for (typed, sent) in [
+            (" Ann@Example.com ", "Ann@Example.com"),
+            ("ann@München.example", "ann@xn--mnchen-3ya.example"),
+            ("ann@größenänderung.example", "ann@xn--grennderung-w6a1e1n.example"),
+            ("ann@пример.испытание", "ann@xn--e1afmkfd.xn--80akhbyknj4f"),
+            ("ann@例え.テスト", "ann@xn--r8jz45g.xn--zckzah"),
+        ] {
+            assert_eq!(parse(typed).unwrap().to_string(), sent);
+        }
+        assert!(parse("nobody").is_none());
+    }
+}
