@@ -161,6 +161,14 @@ fn files_that_windows_saved_are_read() {
         let output = command.arg(path(name)).env_remove("HANSARD_TOKEN").output().unwrap();
         assert!(output.status.success(), "{name}: {}", said(&output));
     }
+    let book = "[[wall]]\r\nname = \"Büro\"\r\nbetween = [\"DMZ\"]\r\nand = [\"Outside\"]\r\n";
+    let latin1: Vec<u8> = book.chars().map(|letter| letter as u8).collect();
+    for (bytes, is_read) in [(utf16(book), true), (format!("\u{feff}{book}").into_bytes(), true), (latin1, false)] {
+        std::fs::write(path("book"), bytes).unwrap();
+        let output = cluster.command("alice", 0, &["policy", "check"]).arg(path("book")).output().unwrap();
+        assert_eq!(output.status.success(), is_read, "{}", said(&output));
+        assert!(is_read || said(&output).contains("save it as UTF-8"), "{}", said(&output));
+    }
     for name in ["node1", "router1"] {
         let settings = std::fs::read_to_string(cluster.data().join(format!("dev/{name}.toml"))).unwrap();
         std::fs::write(path(name), utf16(&settings)).unwrap();
@@ -189,6 +197,7 @@ fn settings_that_cannot_work_are_told_before_a_start() {
         ("node", &["--tls-key", other.to_str().unwrap()], "key belongs to the certificate"),
         ("router", &["--tls-ca", "/nowhere/ca.pem"], "/nowhere/ca.pem"),
         ("router", &["--jwks", "/nowhere/keys.json"], "/nowhere/keys.json"),
+        ("router", &["--files", "/nowhere/mounted/files"], "there is no such directory"),
         ("router", &["--client-tls-cert", "/nowhere/cert.pem"], "--client-tls-key"),
     ] {
         let (code, said) = check(server, &dev.join(format!("{server}1.toml")), args);
