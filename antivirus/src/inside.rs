@@ -185,7 +185,8 @@ impl Stream {
             [b'P', b'K', 3, 4, ..] if head.len() >= 30 => self.look_at_zip_member(head, found),
             _ if head.starts_with(seven_zip::SIGNATURE) => {
                 // One at a time is followed: the outer one's header would not be seen.
-                if Tail::of(head).and_then(|tail| self.seven_zip.replace(tail)).is_some() {
+                let outer = Tail::of(head).and_then(|tail| self.seven_zip.replace(tail));
+                if outer.is_some() {
                     found.packings.add(Packing::SevenZip);
                 }
             }
