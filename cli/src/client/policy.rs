@@ -29,6 +29,10 @@ pub(crate) struct PolicyArgs {
     command: PolicyCommand,
 }
 
+/// Where two people who are no approved contact are together all the same.
+const SHARED_ROOMS: &str = "Until then they share only rooms for which one of them is approved, and rooms that were mixed \
+                            before feature level 3, until the next rule book is confirmed.";
+
 /// The rule book: who may talk to whom. docs/policy.md says how one is written.
 #[derive(Debug, Subcommand)]
 pub(crate) enum PolicyCommand {
@@ -40,8 +44,9 @@ pub(crate) enum PolicyCommand {
     },
     /// Check a rule book, and list the rooms and direct talks that it would split.
     Check {
-        /// The rule book, a TOML file; `-` for standard input.
-        book: PathBuf,
+        /// The rule book, a TOML file; `-` for standard input. Without one: the book in force, and whose rules have ended
+        /// within 30 days as their groups or zones have changed.
+        book: Option<PathBuf>,
     },
     /// Propose a rule book. It comes into force when a second operator confirms the act.
     Propose {
@@ -168,7 +173,9 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
                 Output::Table => print::line(&format!("# Version {}\n{}", policy.version, policy.text.trim_end())),
             }
         }
-        PolicyCommand::Check { book } => check(&client, &options, &read(&book)?).await,
+        PolicyCommand::Check { book } => {
+            check(&client, &options, &book.as_deref().map(read).transpose()?.unwrap_or_default()).await
+        }
         PolicyCommand::Propose { book } => {
             let text = read(&book)?;
             let act = client.propose_policy(&text).await?;
@@ -201,6 +208,9 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
             print::line(&format!("{what}{}", render::printable(&rule)))?;
             if !said.note.is_empty() {
                 print::line(&render::printable(&said.note))?;
+            }
+            if said.meeting() == Meeting::Ask {
+                print::line(SHARED_ROOMS)?;
             }
             if said.meeting() == Meeting::Ask && !said.approvers.is_empty() {
                 let whom: Vec<&str> = said.approvers.iter().map(|person| names.show(person)).collect();

@@ -152,6 +152,28 @@ async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same()
     assert!(said.contains("would not have passed: 1."), "{said}{}", String::from_utf8_lossy(&tried.stderr));
 }
 
+#[test]
+fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    put_up(&cluster, WALL);
+    let ended = || {
+        let checked = cluster.try_run("alice", 0, &["policy", "check"]);
+        assert!(checked.status.success(), "{checked:?}");
+        String::from_utf8_lossy(&checked.stderr).into_owned()
+    };
+    assert!(!ended().contains("no more"));
+
+    let directory = provisioner(&cluster);
+    let sales = "/scim/v2/Groups?filter=displayName%20eq%20%22Sales%22";
+    let (_, found) = http(&cluster, "GET", sales, &directory, &Value::Null);
+    let path = format!("/scim/v2/Groups/{}", found["Resources"][0]["id"].as_str().expect("the group"));
+    let (status, answer) = http(&cluster, "PUT", &path, &directory, &json!({"displayName": "Sales", "members": []}));
+    assert_eq!(status, 200, "{answer}");
+    let said = ended();
+    assert!(said.contains(r#""Research and sales" speaks of 1 people no more: sam"#), "{said}");
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

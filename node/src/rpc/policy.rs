@@ -39,6 +39,8 @@ const APPROVERS: usize = 10;
 const LOOKED_AT: usize = 500;
 /// People whom the entry of a look names.
 const NAMED: usize = 20;
+/// Microseconds for which a rule that has ended for somebody is named: 30 days, so that a monthly look misses none.
+const ENDED_WITHIN_US: i64 = 30 * 24 * 3_600 * 1_000_000;
 
 /// Answers what is asked of the rule book.
 pub(super) async fn read_policy(
@@ -60,7 +62,7 @@ pub(super) async fn read_policy(
         }
         About::Draft(draft) => {
             only_operators(who)?;
-            ending(node, draft).await
+            if draft.is_empty() { ended(node).await } else { ending(node, draft).await }
         }
     }
 }
@@ -183,16 +185,27 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
         Ok((ending, book::unreviewed(rows, &draft, now_us)?))
     };
     let (ending, unreviewed) = replica(node)?.read(look).await.map_err(reply::reading)?;
-    let rule = |ending: book::EndingRule| wire::EndingRule {
-        rule: ending.rule,
-        people: ending.people,
-        some: ending.some.into_iter().map(bytes).collect(),
+    Ok(wire::PolicyView { ending: shown(ending), unreviewed: shown(unreviewed), ..wire::PolicyView::default() })
+}
+
+/// The rules of the book in force that have lately ended for people, whose groups or zones have changed.
+async fn ended(node: &Arc<Node>) -> Result<wire::PolicyView, Status> {
+    let from_us = node.seams.clock.now_us() - ENDED_WITHIN_US;
+    let look = move |rows: &ShardRows| match book::in_force(rows)? {
+        Some((_, row)) => book::ended(rows, as_of(rows, from_us.max(row.since_us))?.rows(), &row.book),
+        None => Ok(Vec::new()),
     };
-    Ok(wire::PolicyView {
-        ending: ending.into_iter().map(rule).collect(),
-        unreviewed: unreviewed.into_iter().map(rule).collect(),
-        ..wire::PolicyView::default()
-    })
+    let ended = replica(node)?.read(look).await.map_err(reply::reading)?;
+    Ok(wire::PolicyView { ending: shown(ended), ..wire::PolicyView::default() })
+}
+
+fn shown(rules: Vec<book::EndingRule>) -> Vec<wire::EndingRule> {
+    let rule = |book::EndingRule { rule, people, some }| wire::EndingRule {
+        rule,
+        people,
+        some: some.into_iter().map(bytes).collect(),
+    };
+    rules.into_iter().map(rule).collect()
 }
 
 /// Meta as it was at a time.

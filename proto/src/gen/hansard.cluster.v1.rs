@@ -4776,6 +4776,7 @@ pub mod read_policy {
         #[prost(bytes, tag = "5")]
         RulesOf(::prost::bytes::Bytes),
         /// For operators: the rules that would speak of people no more by this book, in domain's format.
+        /// Empty: those of the book in force that have lately ended for people.
         #[prost(bytes, tag = "6")]
         Draft(::prost::bytes::Bytes),
     }

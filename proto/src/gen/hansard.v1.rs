@@ -9325,7 +9325,8 @@ pub struct CheckPolicyResponse {
     /// For the next page, which may be empty; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
-    /// On the first page: rules of the book in force that would speak of people no more.
+    /// On the first page: rules of the book in force that would speak of people no more. Without a `text`: those that
+    /// have ended for people within 30 days, as their groups or zones have changed.
     #[prost(message, repeated, tag = "3")]
     pub ending: ::prost::alloc::vec::Vec<EndingRule>,
     /// On the first page: rules that would hold messages, and people for whom nobody could release them.

@@ -166,8 +166,9 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
         return Err(wrong_answer());
     };
     // Nodes of earlier releases know nothing of it.
-    let draft = if asked.page_token.is_empty() && !asked.text.is_empty() {
-        ask_policy(cx, About::Draft(book.encode().into())).await.unwrap_or_default()
+    let draft = if asked.page_token.is_empty() {
+        let draft = if asked.text.is_empty() { Vec::new() } else { book.encode() };
+        ask_policy(cx, About::Draft(draft.into())).await.unwrap_or_default()
     } else {
         wire::PolicyView::default()
     };

@@ -33,6 +33,8 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await olga.getByText('Research is busy').waitFor();
     await olga.getByRole('button', { name: 'Agree' }).click();
     await olga.getByText('In force since').waitFor();
+    await olga.getByRole('button', { name: 'Whose rules have ended?' }).click();
+    await olga.getByText('No rule of this book has ended for anybody').waitFor();
 
     const seller = await people.sit('pia', { path: `/rooms/${room}` });
     await seller.getByRole('button', { name: '2 members' }).waitFor();

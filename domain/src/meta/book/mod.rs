@@ -32,7 +32,7 @@ pub use reviewers::unreviewed;
 pub use rows::BookRow;
 pub use rules::{Book, BookError, Chapters, Effect, Rule, Segment, Verdict};
 pub use segments::{Segments, Zone};
-pub use speaks::{EndingRule, ending};
+pub use speaks::{EndingRule, ended, ending};
 
 pub(crate) use rows::{BookHead, HEAD, row};
 

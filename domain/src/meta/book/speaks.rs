@@ -7,8 +7,9 @@ use super::rules::Book;
 use super::segments::Segments;
 use crate::ids::PersonId;
 use crate::limits::MAX_PAGE;
-use crate::meta::list_people;
-use crate::rows::Rows;
+use crate::meta::accounts::Attribute;
+use crate::meta::{list_people, person};
+use crate::rows::{MemRows, Rows};
 
 /// People whom the answer names for each rule.
 const NAMED: usize = 10;
@@ -53,13 +54,33 @@ impl EndingRule {
 
 /// The rules of one book that by the next one speak of people no more of whom they speak now.
 pub fn ending<R: Rows>(rows: &R, now: &Book, next: &Book) -> Result<Vec<EndingRule>, R::Error> {
+    lost_rules(rows, next, |person| Ok(now.speaks_of(standing(rows, now, person)?)))
+}
+
+/// The rules of a book that spoke of people by `earlier` rows and do so no more, as their groups or zones have changed.
+pub fn ended<R: Rows>(rows: &R, earlier: &MemRows, book: &Book) -> Result<Vec<EndingRule>, R::Error> {
+    lost_rules(rows, book, |id| {
+        // Somebody who came later had no rules, and not those of the default zone.
+        let Ok(was_there) = person(earlier, id);
+        let Ok(segments) = standing(earlier, book, id);
+        Ok(was_there.map_or_else(BTreeSet::new, |_| book.speaks_of(segments)))
+    })
+}
+
+/// Of the rules that each person `had`, those that don't speak of them by `book`. People who have left are passed over.
+fn lost_rules<'a, R: Rows>(
+    rows: &R,
+    book: &'a Book,
+    had: impl Fn(PersonId) -> Result<BTreeSet<&'a str>, R::Error>,
+) -> Result<Vec<EndingRule>, R::Error> {
     let (mut found, mut after) = (Vec::new(), None);
     loop {
         let page = list_people(rows, after, MAX_PAGE)?;
         after = page.items.last().map(|last| last.person);
-        for person in page.items.into_iter().map(|view| view.person) {
-            let kept = next.speaks_of(standing(rows, next, person)?);
-            for rule in now.speaks_of(standing(rows, now, person)?).difference(&kept) {
+        let active = page.items.into_iter().filter(|view| !view.account.attributes.has(Attribute::Inactive));
+        for person in active.map(|view| view.person) {
+            let kept = book.speaks_of(standing(rows, book, person)?);
+            for rule in had(person)?.difference(&kept) {
                 EndingRule::note(&mut found, rule, person);
             }
         }

@@ -136,6 +136,15 @@ fn a_book_comes_into_force_by_two_people_and_parts_groups_as_they_are_now() {
 }
 
 #[test]
+fn rules_that_ended_by_a_change_of_groups_are_named_with_their_people() {
+    let (earlier, mut world) = (World::with_wall(), World::with_wall());
+    assert_eq!(ended(&world.rows, &earlier.rows, &wall()), Ok(vec![]));
+    world.ok(OLGA, OPERATE, AccountAction::ChangeMembers { group: SALES, add: vec![CID], remove: vec![BEN] });
+    let lost = EndingRule { rule: "wall".into(), people: 1, some: vec![BEN] };
+    assert_eq!(ended(&world.rows, &earlier.rows, &wall()), Ok(vec![lost]));
+}
+
+#[test]
 fn whoever_came_before_they_had_an_account_is_looked_at_again_when_it_puts_them_outside() {
     let mut world = World::with_wall();
     let dan = PersonId::from_bytes([0xd1; 16]);

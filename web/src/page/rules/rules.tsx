@@ -168,6 +168,11 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
             {t('rules-check')}
           </button>
         )}
+        {isForce && version > 0 && draft === undefined && (
+          <button type="button" class="button" onClick={() => setChecked('')}>
+            {t('rules-check-ended')}
+          </button>
+        )}
       </div>
       {checked !== undefined && <Splits key={checked} text={checked} />}
       <p class="quiet">

@@ -11,7 +11,7 @@ import { t } from '../words.ts';
 /** Whoever parts more has read enough of them. */
 const MOST = 200;
 
-/** Rooms and direct talks that lose people once a book is in force. */
+/** Rooms and direct talks that lose people once a book is in force. Without a text: the rules in force that have lately ended for somebody. */
 export function Splits({ text }: { text: string }): VNode {
   const [found, setFound] = useState<SplitRoomJson[]>();
   const [ending, setEnding] = useState<EndingRuleJson[]>([]);
@@ -43,13 +43,15 @@ export function Splits({ text }: { text: string }): VNode {
       </p>
     );
   if (!found) return <Loading />;
+  const endings = ending.map(({ rule = '', people = '0', some }) => (
+    <p key={rule} class="quiet">
+      {t(text ? 'rules-end' : 'rules-ended', { rule, people: Number(people), names: namesOf(some) })}
+    </p>
+  ));
+  if (!text) return <section aria-live="polite">{ending.length ? endings : <p>{t('rules-none-ended')}</p>}</section>;
   return (
     <section aria-live="polite">
-      {ending.map(rule => (
-        <p key={rule.rule} class="quiet">
-          {t('rules-end', { rule: rule.rule ?? '', people: Number(rule.people ?? 0), names: namesOf(rule.some) })}
-        </p>
-      ))}
+      {endings}
       {unreviewed.map(rule => (
         <p key={rule.rule} class="warning">
           <Unreviewed rule={rule} />

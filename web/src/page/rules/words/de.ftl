@@ -25,6 +25,12 @@ rules-splits = { $rooms ->
                *[no] { $rooms } Räume und Gespräche würden Personen verlieren
             }
     }
+rules-check-ended = Wessen Regeln sind entfallen?
+rules-none-ended = In den letzten 30 Tagen ist keine dieser Regeln für jemanden entfallen.
+rules-ended = { $people ->
+        [one] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für eine Person nicht mehr: { $names }
+       *[other] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für { $people } Personen nicht mehr, etwa { $names }
+    }
 rules-end = { $people ->
         [one] Die Regel „{ $rule }“ gälte für eine Person nicht mehr: { $names }
        *[other] Die Regel „{ $rule }“ gälte für { $people } Personen nicht mehr, etwa { $names }

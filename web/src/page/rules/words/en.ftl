@@ -25,6 +25,12 @@ rules-splits = { $rooms ->
                *[no] { $rooms } rooms and direct talks would lose people
             }
     }
+rules-check-ended = Whose rules have ended?
+rules-none-ended = No rule of this book has ended for anybody in the last 30 days.
+rules-ended = { $people ->
+        [one] By a change of groups or zones the rule “{ $rule }” has ended for one person: { $names }
+       *[other] By a change of groups or zones the rule “{ $rule }” has ended for { $people } people, such as { $names }
+    }
 rules-end = { $people ->
         [one] The rule “{ $rule }” would end for one person: { $names }
        *[other] The rule “{ $rule }” would end for { $people } people, such as { $names }
