@@ -1,6 +1,6 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
-const CACHE = 'hansard-' + "c91e330e64af";
-const FILES = ["/","/icon.svg","/assets/common-B9KH4HKv.js","/assets/common-BF9F1LxD.js","/assets/common-BzEtvAPb.js","/assets/common-CEOamUGp.js","/assets/common-CLptvwYv.js","/assets/common-CwSoF--e.js","/assets/common-DKzVWA4k.js","/assets/common-Dpoc3q2d.js","/assets/common-DyFRVdhK.js","/assets/common-OLWdLiLi.js","/assets/common-SXniongc.js","/assets/common-VuIl0hI_.js","/assets/common-yyxZINKT.js","/assets/files-de-DodflCE_.js","/assets/files-en-Cr2eNcD6.js","/assets/files-lR9XjK21.css","/assets/files-utW6aqR5.js","/assets/index-Blt4GVEK.js","/assets/index-DMEzsfgu.css","/assets/words-de-BM_D-Byd.js","/assets/words-en-D1P7UIJn.js","/assets/worker-Dp7UO3bF.js"];
+const CACHE = 'hansard-' + "82d9d3d6b918";
+const FILES = ["/","/icon.svg","/assets/common-BC7HRsdW.js","/assets/common-CSmyFsZp.js","/assets/files--18UFgh0.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-CUeNEIvu.js","/assets/opening-BOrrlskF.css","/assets/words-de-DUBgddbb.js","/assets/words-en-D_xzC_0O.js","/assets/worker-Dp7UO3bF.js"];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };

@@ -1,1 +1,0 @@
-import{y as e}from"./common-Dpoc3q2d.js";var t=[`byte`,`kilobyte`,`megabyte`,`gigabyte`,`terabyte`];function n(n){let r=Math.min(t.length-1,Math.max(0,Math.floor(Math.log10(n||1)/3))),i=r?`short`:`long`,a={style:`unit`,unit:t[r],unitDisplay:i,maximumSignificantDigits:3};return new Intl.NumberFormat(e(),a).format(n/1e3**r)}export{n as t};
