@@ -7,13 +7,14 @@ use hansard_proto::v1::{
     Absence, Act, AskActRequest, AskActResponse, BelieveTime, ConfirmActRequest, ConfirmActResponse, CreateBotRequest,
     CreateBotResponse, CreateInvitationRequest, CreateInvitationResponse, CreateTokenRequest, CreateTokenResponse,
     Credential, Deed, DigestSettings, EndCredentialRequest, EndCredentialResponse, FindPeopleRequest,
-    FindPeopleResponse, GetAccountRequest, GetAccountResponse, ListActsRequest, ListActsResponse,
-    ListCredentialsRequest, ListCredentialsResponse, ListGroupMembersRequest, ListGroupMembersResponse,
-    ListGroupsRequest, ListGroupsResponse, Person, RefuseActRequest, RefuseActResponse, SetAbsenceRequest,
-    SetAbsenceResponse, SetBotOwnerRequest, SetBotOwnerResponse, SetDigestRequest, SetDigestResponse, SetOfficer,
-    SetOperator, SetPersonActiveRequest, SetPersonActiveResponse, SetProfileRequest, SetProfileResponse,
-    SetSettingsRequest, SetSettingsResponse, deed,
+    FindPeopleResponse, GetAccountRequest, GetAccountResponse, InviteGuestRequest, InviteGuestResponse,
+    ListActsRequest, ListActsResponse, ListCredentialsRequest, ListCredentialsResponse, ListGroupMembersRequest,
+    ListGroupMembersResponse, ListGroupsRequest, ListGroupsResponse, Person, RefuseActRequest, RefuseActResponse,
+    SetAbsenceRequest, SetAbsenceResponse, SetAccountEndRequest, SetAccountEndResponse, SetBotOwnerRequest,
+    SetBotOwnerResponse, SetDigestRequest, SetDigestResponse, SetOfficer, SetOperator, SetPersonActiveRequest,
+    SetPersonActiveResponse, SetProfileRequest, SetProfileResponse, SetSettingsRequest, SetSettingsResponse, deed,
 };
+use prost_types::Timestamp;
 use sha2::{Digest, Sha256};
 
 use crate::{Client, ClientError, dice, rooms::required};
@@ -182,6 +183,36 @@ impl Client {
         let response: CreateInvitationResponse =
             self.call("hansard.v1.AccountService/CreateInvitation", &request, Some(&request.request_id)).await?;
         Ok(Issued { secret, credential: required(response.credential, "credential")? })
+    }
+
+    /// The same for somebody new whose account is to end at a time.
+    pub async fn invite_guest(
+        &self,
+        guest: CreateInvitationRequest,
+        life: Duration,
+        account_ends: Timestamp,
+    ) -> Result<Issued, ClientError> {
+        let (secret, hash) = draw();
+        let id = self.request_id().to_string();
+        let invitation = CreateInvitationRequest {
+            request_id: id.clone(),
+            secret_hash: hash.into(),
+            expires: in_time(life),
+            ..guest
+        };
+        let request = InviteGuestRequest { invitation: Some(invitation), account_ends: Some(account_ends) };
+        let response: InviteGuestResponse =
+            self.call("hansard.v1.OperatorService/InviteGuest", &request, Some(&id)).await?;
+        Ok(Issued { secret, credential: required(response.credential, "credential")? })
+    }
+
+    /// For operators: says when somebody's account ends; none: never.
+    pub async fn set_account_end(&self, person: &str, ends: Option<Timestamp>) -> Result<Person, ClientError> {
+        let request =
+            SetAccountEndRequest { request_id: self.request_id().to_string(), person: person.to_owned(), ends };
+        let response: SetAccountEndResponse =
+            self.call("hansard.v1.OperatorService/SetAccountEnd", &request, Some(&request.request_id)).await?;
+        required(response.person, "person")
     }
 
     /// For operators: locks somebody out, or lets them in again.

@@ -3,17 +3,17 @@
 use hansard_proto::v1::{
     self as whole, AskScopeResponse, CollectMessagesRequest, CollectMessagesResponse, DecideReviewRequest,
     DecideReviewResponse, EndScopeRequest, EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse,
-    ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest, LiftHoldResponse, ListAcceptancesRequest,
-    ListAcceptancesResponse, ListCasesRequest, ListCasesResponse, ListCollectedRequest, ListCollectedResponse,
-    ListCollectionsRequest, ListCollectionsResponse, ListDeedsRequest, ListDeedsResponse, ListHoldsRequest,
-    ListHoldsResponse, ListQuarantineRequest, ListQuarantineResponse, ListRecordHashesRequest,
-    ListRecordHashesResponse, ListRetentionRequest, ListRetentionResponse, ListReviewsRequest, ListReviewsResponse,
-    ListScopedRoomsRequest, ListScopedRoomsResponse, ListScopesRequest, ListScopesResponse, ListSignersRequest,
-    ListSignersResponse, ListTalkRequest, ListTalkResponse, ListVersionsRequest, ListVersionsResponse,
-    PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest, PublishNoticeResponse, ReleaseFileRequest,
-    ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse, SaveCollectionRequest, SaveCollectionResponse,
-    SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest, SetLeastTimeResponse, SetRetentionRequest,
-    SetRetentionResponse,
+    ErasePersonRequest, ErasePersonResponse, ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest,
+    LiftHoldResponse, ListAcceptancesRequest, ListAcceptancesResponse, ListCasesRequest, ListCasesResponse,
+    ListCollectedRequest, ListCollectedResponse, ListCollectionsRequest, ListCollectionsResponse, ListDeedsRequest,
+    ListDeedsResponse, ListHoldsRequest, ListHoldsResponse, ListQuarantineRequest, ListQuarantineResponse,
+    ListRecordHashesRequest, ListRecordHashesResponse, ListRetentionRequest, ListRetentionResponse, ListReviewsRequest,
+    ListReviewsResponse, ListScopedRoomsRequest, ListScopedRoomsResponse, ListScopesRequest, ListScopesResponse,
+    ListSignersRequest, ListSignersResponse, ListTalkRequest, ListTalkResponse, ListVersionsRequest,
+    ListVersionsResponse, PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest, PublishNoticeResponse,
+    ReleaseFileRequest, ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse, SaveCollectionRequest,
+    SaveCollectionResponse, SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest, SetLeastTimeResponse,
+    SetRetentionRequest, SetRetentionResponse,
 };
 
 use crate::v1::AskScopeRequest;
@@ -59,6 +59,8 @@ changes! {
     set_least_time, "SetLeastTime", SetLeastTimeRequest => SetLeastTimeResponse;
     /// For records officers: erases messages for good.
     erase_messages, "EraseMessages", EraseMessagesRequest => EraseMessagesResponse;
+    /// For records officers: a step of erasing all that somebody has said, in all rooms.
+    erase_person, "ErasePerson", ErasePersonRequest => ErasePersonResponse;
     /// For reviewers: lets something pass that was held, rejects it, or notes that it was seen.
     decide_review, "DecideReview", DecideReviewRequest => DecideReviewResponse;
     /// For records officers: releases a file that no scanner can look into.

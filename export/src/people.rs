@@ -50,9 +50,16 @@ impl People {
         }
     }
 
-    /// Takes in what somebody is called now.
-    pub(crate) fn learn(&mut self, v1::Person { id, name, email, subject, .. }: v1::Person) {
-        self.0.insert(id, vec![Called { from: String::new(), name, email, subject }]);
+    /// Takes in somebody as they are now, and the names that they had, each from a time on.
+    pub(crate) fn learn(&mut self, person: v1::Person, mut names: Vec<(i64, String)>) {
+        let v1::Person { id, name, email, subject, .. } = person;
+        names.dedup_by(|later, earlier| later.1 == earlier.1);
+        let called = |from, name| Called { from, name, email: email.clone(), subject: subject.clone() };
+        let all = match names.is_empty() {
+            true => vec![called(String::new(), name)],
+            false => names.into_iter().map(|(from_us, name)| called(time(from_us), name)).collect(),
+        };
+        self.0.insert(id, all);
     }
 
     /// Writes it into an export's folder.

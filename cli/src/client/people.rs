@@ -7,8 +7,9 @@ use hansard_client::{
     Client,
     v1::{CreateInvitationRequest, DigestSettings, Person, Zone},
 };
+use prost_types::Timestamp;
 
-use super::{names::person_id, render};
+use super::{audit::moment::time, names::person_id, render};
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
 use crate::print;
 
@@ -38,6 +39,9 @@ pub(crate) enum PeopleCommand {
         /// Where they belong: people from outside see whoever was opened to them, and sign in at routers of the DMZ alone.
         #[arg(long, value_enum, default_value_t = ZoneName::Inside)]
         zone: ZoneName,
+        /// When their account ends, such as 2026-07-01: they are locked out then.
+        #[arg(long, value_name = "TIME", value_parser = time, conflicts_with = "operator")]
+        until: Option<Timestamp>,
         /// For how many days the link is good.
         #[arg(long, default_value_t = 7, value_parser = clap::value_parser!(u32).range(1..=30))]
         days: u32,
@@ -62,6 +66,17 @@ pub(crate) enum PeopleCommand {
     Unlock {
         /// Whom: an id, a user name, or the subject of the person's tokens.
         person: String,
+    },
+    /// For operators: say when somebody's account ends, as that of a guest does. They are locked out then.
+    Until {
+        /// Whom: an id, a user name, or the subject of the person's tokens.
+        person: String,
+        /// When, such as 2026-07-01.
+        #[arg(value_parser = time, required_unless_present = "never")]
+        time: Option<Timestamp>,
+        /// It has no end any more.
+        #[arg(long, conflicts_with = "time")]
+        never: bool,
     },
     /// For operators: say where somebody belongs; it asks for a rule book.
     Zone {
@@ -152,21 +167,24 @@ pub(crate) async fn run(
             };
             return list(options, page).await;
         }
-        Some(PeopleCommand::Invite { name, email, operator, zone, days, url }) => {
+        Some(PeopleCommand::Invite { name, email, operator, zone, until, days, url }) => {
             let zone = Zone::from(zone).into();
             let guest = CreateInvitationRequest { name, email, operator, zone, ..CreateInvitationRequest::default() };
-            return invite(&client, options, guest, DAY * days, &url).await;
+            return invite(&client, options, (guest, until), DAY * days, &url).await;
         }
         Some(PeopleCommand::Reset { person, url }) => {
             let person = person_id(&client, &person).await?;
             let guest = CreateInvitationRequest { person, ..CreateInvitationRequest::default() };
-            return invite(&client, options, guest, DAY, &url).await;
+            return invite(&client, options, (guest, None), DAY, &url).await;
         }
         Some(PeopleCommand::Lock { person }) => {
             client.set_person_active(&person_id(&client, &person).await?, false).await?
         }
         Some(PeopleCommand::Unlock { person }) => {
             client.set_person_active(&person_id(&client, &person).await?, true).await?
+        }
+        Some(PeopleCommand::Until { person, time, .. }) => {
+            client.set_account_end(&person_id(&client, &person).await?, time).await?
         }
         Some(PeopleCommand::Zone { person, zone }) => {
             let moved = client.move_person(&person_id(&client, &person).await?, zone.into()).await?;
@@ -213,11 +231,14 @@ async fn ownerless(client: &Client, options: &ConnectArgs) -> anyhow::Result<()>
 async fn invite(
     client: &Client,
     options: &ConnectArgs,
-    guest: CreateInvitationRequest,
+    (guest, account_ends): (CreateInvitationRequest, Option<Timestamp>),
     life: Duration,
     url: &str,
 ) -> anyhow::Result<()> {
-    let issued = client.create_invitation(guest, life).await?;
+    let issued = match account_ends {
+        Some(ends) => client.invite_guest(guest, life, ends).await?,
+        None => client.create_invitation(guest, life).await?,
+    };
     let link = format!("{}/join#{}", url.trim_end_matches('/'), issued.secret);
     match options.output {
         Output::Table => print::line(&link),
@@ -251,9 +272,11 @@ fn show(options: &ConnectArgs, people: Vec<Person>) -> anyhow::Result<()> {
     }
     let rows = people.into_iter().map(|person| {
         let outside = person.zone() == Zone::Outside;
+        let until = person.ends.map(|ends| format!("until {}", render::utc_time(ends.seconds * 1_000_000)));
         let state = [
             (person.inactive, "locked out"),
             (outside, "from outside"),
+            (until.is_some(), until.as_deref().unwrap_or_default()),
             (person.bot, "bot"),
             (person.operator, "operator"),
         ];

@@ -276,9 +276,18 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     let listed = log.lines().find(|line| line.contains(&format!("export of what {name} did, by the worker ")));
     assert!(listed.is_some_and(|line| line.contains("  export  ")), "{log}");
 
-    let forget = ["audit", "forget", &folder.display().to_string(), "--ground", "GDPR 17(1)(b)"];
-    let told = cluster.run("alice", 0, &forget);
-    assert!(told.contains("1 messages of 1 rooms are erased"), "{told}");
+    // Also where she is no more, and in whichever shard.
+    let before = gus.create_room("before", "", Visibility::Public).await.expect("a room").id;
+    fay.join(&before).await.expect("joined");
+    fay.send(&before, "once").await.expect("sent");
+    fay.leave(&before).await.expect("left");
+    let request = request_id();
+    let forget = ["audit", "forget", &name, "--ground", "GDPR 17(1)(b)", "--request-id", &request];
+    assert_eq!(cluster.try_run(&name, 0, &forget).status.code(), Some(3), "it is for records officers");
+    for _ in 0..2 {
+        let told = cluster.run("alice", 0, &forget);
+        assert!(told.contains("2 messages of 2 rooms are erased"), "{told}");
+    }
     let left = fay.history(&room, 0, 0, 10).await.expect("a page").events;
     assert!(left.iter().all(|event| event.text != "The plan"), "{left:?}");
     assert_eq!(gus.history(&direct, 0, 0, 10).await.expect("a page").events.last().unwrap().text, "the other half");

@@ -34,6 +34,7 @@ mod kept_back;
 mod keys;
 mod ldap;
 mod looks;
+mod manager;
 mod manual;
 mod metrics;
 mod operations;

@@ -111,7 +111,7 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_routers_archive_holds_what_the_command_writes() {
+async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then() {
     let cluster = shared();
     let [writer, reader, auditor] = ["writer", "reader", "auditor"].map(|name| format!("{name}-{}", request_id()));
     let (fay, gus, _) =
@@ -125,6 +125,9 @@ async fn a_routers_archive_holds_what_the_command_writes() {
     let edit = fay.edit(&room, offer, "I offer 1.60").await.expect("edited").seq;
     let list = fay.upload("list.txt", &mut Cursor::new("apples 1.60")).await.expect("uploaded");
     let with_file = fay.send_draft(&room, &Draft::new("The list").attaching(list)).await.expect("sent").seq;
+    gus.set_profile(SetProfileRequest { name: Some("Gus Later".to_owned()), ..Default::default() })
+        .await
+        .expect("named");
     let (place, case) = (tempfile::tempdir().unwrap(), request_id());
     let (got, first, second) =
         (place.path().join("got").display().to_string(), offer.to_string(), with_file.to_string());

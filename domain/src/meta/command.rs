@@ -172,7 +172,7 @@ impl MetaAction {
     }
 
     /// The feature level from which on replicas can read it: nobody may propose it before.
-    pub const fn since(&self) -> u64 {
+    pub fn since(&self) -> u64 {
         match self {
             Self::Account(action) => action.since(),
             Self::Book(_) | Self::Brake(_) => ACCOUNTS,

@@ -53,6 +53,17 @@ pub fn sent<R: Rows>(
     Ok((found, after))
 }
 
+/// The next room above `after` in which somebody has asked for something, however long ago.
+pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
+    while let Some(scope) = next_scope(rows, person, after)? {
+        if super::room(rows, scope)?.is_some() {
+            return Ok(Some(scope));
+        }
+        after = Some(scope);
+    }
+    Ok(None)
+}
+
 /// The next thing above `after` in which somebody has asked for something.
 fn next_scope<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
     let from = match after {

@@ -102,7 +102,7 @@ pub(super) async fn remarks<C: Cluster>(
     }
 }
 
-/// All of whom a collection speaks, as they are called now.
+/// All of whom a collection speaks, with the names that they had.
 pub(super) async fn people<C: Cluster>(
     cluster: &C,
     folder: Folder<'_>,
@@ -115,7 +115,32 @@ pub(super) async fn people<C: Cluster>(
     for some in named.chunks(PAGE) {
         let request = v1::GetPeopleRequest { ids: some.to_vec() };
         let now: v1::GetPeopleResponse = cluster.call("hansard.v1.PersonService/GetPeople", &request).await?;
-        now.people.into_iter().for_each(|person| people.learn(person));
+        let mut names = match names(cluster, some).await {
+            // Earlier releases know the names of now alone.
+            Err(error) if C::lacks_method(&error) => BTreeMap::new(),
+            names => names?,
+        };
+        for person in now.people {
+            let names = names.remove(&person.id).unwrap_or_default();
+            people.learn(person, names);
+        }
     }
     Ok(people)
+}
+
+/// Of each of these people, what they were called from which time on, the newest last.
+async fn names<C: Cluster>(cluster: &C, people: &[String]) -> Result<BTreeMap<String, Vec<(i64, String)>>, C::Error> {
+    let mut request = v1::ListNamesRequest { people: people.to_vec(), page_token: String::new() };
+    let mut found: BTreeMap<String, Vec<(i64, String)>> = BTreeMap::new();
+    loop {
+        let page: v1::ListNamesResponse = cluster.call("hansard.v1.AuditService/ListNames", &request).await?;
+        for v1::NameChange { person, name, time } in page.names {
+            let from_us = time.map_or(0, |time| time.seconds * 1_000_000 + i64::from(time.nanos / 1_000));
+            found.entry(person).or_default().push((from_us, name));
+        }
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok(found);
+        }
+    }
 }

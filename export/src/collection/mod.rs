@@ -34,6 +34,11 @@ pub trait Cluster {
         request: &Request,
     ) -> impl Future<Output = Result<Response, Self::Error>>;
 
+    /// Whether a call has failed as the router is of an earlier release, which has no such method.
+    fn lacks_method(_error: &Self::Error) -> bool {
+        false
+    }
+
     /// Writes the file at a place of a message, which is a look of its own; or says why nobody may open it.
     fn download(
         &self,

@@ -1,5 +1,5 @@
 //! What comes about by itself, once its time is over: acts of two people for which there is no second person, and the end
-//! of contacts that were approved until a day.
+//! of contacts and accounts that last until a day.
 
 use std::{sync::Arc, time::Duration};
 
@@ -7,7 +7,7 @@ use hansard_domain::{
     limits::MAX_PAGE,
     meta::{
         MetaAction, MetaOutcome,
-        accounts::{AccountAction, open_acts},
+        accounts::{AccountAction, Attribute, Attributes, open_acts, overdue_accounts},
         book::{self, BookAction},
     },
 };
@@ -35,6 +35,22 @@ pub(super) async fn take_effect(node: Arc<Node>) {
             }
         }
         end_contacts(&node, &meta, now_us).await;
+        end_accounts(&node, &meta, now_us).await;
+    }
+}
+
+/// Locks out those whose accounts have come to their end; if there are many, the others a round later.
+async fn end_accounts(node: &Arc<Node>, meta: &MetaShard, now_us: i64) {
+    let Ok(over) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
+    for (person, revision) in over {
+        // By the revision it is refused if somebody has given the account more time meanwhile.
+        let changes = Attributes::default().with(Attribute::Inactive, [1]);
+        let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
+        match meta.propose(by_system(node, lock)).await {
+            Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%person, %refusal, "an account is looked at again"),
+            Ok(_) => tracing::info!(%person, "an account has come to its end, and is locked"),
+            Err(error) => tracing::debug!(%error, "an account ends a little later"),
+        }
     }
 }
 

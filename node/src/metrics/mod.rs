@@ -18,7 +18,7 @@ use crate::{meta::leaders, raft::service::Stores, state::Node};
 
 mod others;
 mod shards;
-mod workers;
+pub(crate) mod workers;
 
 pub(crate) use shards::bytes as shard_bytes;
 

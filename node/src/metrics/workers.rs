@@ -17,24 +17,25 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
         // They are a few rows.
-        for (next_us, cursor) in blocking(|| cursors(node, &replica)) {
-            let gauge = ConstGauge::new(still_us(node.seams.clock.now_us(), cursor.moved_us, next_us) / 1_000_000);
+        for (still_us, cursor) in blocking(|| standing(node, &replica)) {
+            let gauge = ConstGauge::new(still_us / 1_000_000);
             gauge.encode(descriptor.encode_family(&[("worker", cursor.name), ("shard", cursor.of.to_string())])?)?;
         }
     }
     Ok(())
 }
 
-/// The cursors that a replica keeps, and of when the first entry is that each worker has not done, if there is one. What can't be read has
+/// The cursors that a replica keeps, each with for how long its worker has had something to do and not moved. What can't be read has
 /// ended the process, or will.
-fn cursors(node: &Node, keeper: &Replica) -> Vec<(Option<i64>, Cursor)> {
+pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
+    let now_us = node.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {
         let followed = node.host.replica(cursor.of)?;
         let next = read::leaf(&followed.rows(), cursor.of, cursor.index).ok()??;
         Some(next.header.time_us)
     };
     let cursors = read::cursors(&keeper.rows()).unwrap_or_default().into_iter();
-    cursors.map(|cursor| (next_us(&cursor), cursor)).collect()
+    cursors.map(|cursor| (still_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
 }
 
 /// Before the next entry came there was nothing to move for.

@@ -21,8 +21,8 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    accounts, audit, checkpoint, files, nearby, operate, operators, ownerless, people, policy, provider_keys,
-    quarantine, refused, reply, reviews, scope, soft, status_view, talk, views,
+    accounts, audit, backlog, checkpoint, erasure, files, names, nearby, operate, operators, ownerless, people, policy,
+    provider_keys, quarantine, refused, rehearsal, reply, reviews, scope, soft, status_view, talk, views,
 };
 use crate::{
     brake::{self, Held},
@@ -182,6 +182,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         }
         Call::ReadHashes(wanted) => return scope::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
         Call::ReadSigners(wanted) => return scope::signers(node, principal, wanted).await.map(Outcome::RecordEntries),
+        Call::ReadNames(wanted) => return names::read(node, principal, wanted).await.map(Outcome::Names),
         Call::ReadRecordCheckpoint(wanted) => {
             return checkpoint::read(node, &call.shard, wanted).await.map(Outcome::RecordCheckpoint);
         }
@@ -269,6 +270,9 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::FollowHolds(wanted) => audit::follow_holds(node, shard, wanted).await.map(Outcome::Done),
         Call::Quarantine(wanted) => quarantine::answer(node, shard, principal, wanted).await.map(Outcome::Quarantine),
         Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
+        Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
+        Call::ReadBacklog(_) => backlog::read(node, shard, principal).await.map(Outcome::Backlog),
+        Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("this call is not for a shard of rooms")),
     }
 }

@@ -37,6 +37,7 @@ pub(super) async fn answer(node: &Arc<Node>, who: &wire::Principal, call: &Call)
         | Call::LookAtShard(_)
         | Call::SearchRecord(_)
         | Call::AskReview(_)
+        | Call::RehearseRooms(_)
         | Call::ExportMessages(_) => Err(status::from_refusal(Refusal::OwnerGone)),
         _ => return Ok(None),
     };

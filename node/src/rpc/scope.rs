@@ -16,7 +16,7 @@ use hansard_proto::{
     rpc::Status,
     status,
 };
-use hansard_storage::ShardRows;
+use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 use tonic::Code;
 
@@ -32,7 +32,7 @@ use crate::{error::invalid, shard::ShardHandle, state::Node};
 const HASHES: usize = 1_000;
 
 /// Pages of meta's record that one answer has looked at: it ends in a moment, however long the record is.
-const PAGES: usize = 20;
+pub(super) const PAGES: usize = 20;
 
 /// What an auditor's scopes in a case show, as they were when a look was committed: those that are good for what is `wanted`.
 pub(super) async fn reaches(
@@ -47,7 +47,7 @@ pub(super) async fn reaches(
 }
 
 /// The same, as far as this node has heard of scopes.
-async fn known_reaches(
+pub(super) async fn known_reaches(
     node: &Arc<Node>,
     auditor: PersonId,
     case: &str,
@@ -159,19 +159,23 @@ pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes)
     Ok(wire::Hashes { hashes: found.into() })
 }
 
+/// Whether somebody looks after the record, or works on a case.
+pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
+    let own = RecordFilter { person: Some(principal.person), ..RecordFilter::default() };
+    Ok(principal.operator
+        || audit::is_officer(rows, principal.person)?
+        || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty())
+}
+
 /// Entries of the cluster's own record that say who votes and signs, for whoever looks after the record or at it.
 pub(super) async fn signers(
     node: &Arc<Node>,
     principal: Principal,
     wanted: &wire::ReadSigners,
 ) -> Result<wire::RecordEntries, Status> {
-    let (from, who) = (wanted.from, principal.person);
+    let from = wanted.from;
     let look = move |rows: &ShardRows| {
-        let own = RecordFilter { person: Some(who), ..RecordFilter::default() };
-        let may = principal.operator
-            || audit::is_officer(rows, who)?
-            || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty();
-        if !may {
+        if !has_to_do_with_record(rows, principal)? {
             return Ok(Err(Refusal::NotOfficer));
         }
         let (mut next, mut found) = (from, Vec::new());

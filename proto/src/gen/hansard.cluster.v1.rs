@@ -2798,7 +2798,7 @@ pub struct NodeCall {
     /// What is asked.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 70, 71, 72, 73, 75, 76, 77, 78"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 70, 71, 72, 73, 75, 76, 77, 78, 85, 86, 87, 88"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -2942,6 +2942,18 @@ pub mod node_call {
         /// Of any node: the identity provider's keys, as routers know them.
         #[prost(message, tag = "78")]
         ShareKeys(super::ProviderKeys),
+        /// What waits for reviewers and workers in the shard.
+        #[prost(message, tag = "85")]
+        ReadBacklog(super::ReadBacklog),
+        /// The names that people have had, by meta's record.
+        #[prost(message, tag = "86")]
+        ReadNames(super::ReadNames),
+        /// The next room of the shard in which somebody has done something.
+        #[prost(message, tag = "87")]
+        FindNextRoom(super::FindNextRoom),
+        /// What a rule book would have stopped in the shard.
+        #[prost(message, tag = "88")]
+        RehearseRooms(super::RehearseRooms),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -2963,7 +2975,7 @@ pub struct NodeReply {
     /// How it went.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 71, 72, 78, 75, 76, 77"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 71, 72, 78, 75, 76, 77, 85, 86, 87, 88"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -3089,6 +3101,18 @@ pub mod node_reply {
         /// To `count_leavers`.
         #[prost(message, tag = "77")]
         Leavers(super::Leavers),
+        /// Of ReadBacklog.
+        #[prost(message, tag = "85")]
+        Backlog(super::Backlog),
+        /// Of ReadNames.
+        #[prost(message, tag = "86")]
+        Names(super::NamePage),
+        /// Of FindNextRoom.
+        #[prost(message, tag = "87")]
+        NextRoom(super::NextRoom),
+        /// Of RehearseRooms.
+        #[prost(message, tag = "88")]
+        Rehearsal(super::Rehearsal),
     }
 }
 impl ::prost::Name for NodeReply {
@@ -6556,6 +6580,289 @@ impl ::prost::Name for QuarantinedFile {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.QuarantinedFile".into()
+    }
+}
+/// For operators and records officers: what waits in a shard.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadBacklog {}
+impl ::prost::Name for ReadBacklog {
+    const NAME: &'static str = "ReadBacklog";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadBacklog".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadBacklog".into()
+    }
+}
+/// See ReadBacklog.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Backlog {
+    /// What nobody sees before a reviewer has let it pass.
+    #[prost(message, optional, tag = "1")]
+    pub held: ::core::option::Option<QueuedReviews>,
+    /// What has passed, and waits for reviewers.
+    #[prost(message, optional, tag = "2")]
+    pub passed: ::core::option::Option<QueuedReviews>,
+    /// One for each cursor that the shard keeps.
+    #[prost(message, repeated, tag = "3")]
+    pub cursors: ::prost::alloc::vec::Vec<CursorBacklog>,
+}
+impl ::prost::Name for Backlog {
+    const NAME: &'static str = "Backlog";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.Backlog".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.Backlog".into()
+    }
+}
+/// A part of the review queue.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct QueuedReviews {
+    /// How many wait.
+    #[prost(uint64, tag = "1")]
+    pub count: u64,
+    /// When the oldest was written, microseconds UTC; 0 if there is none.
+    #[prost(int64, tag = "2")]
+    pub oldest_us: i64,
+}
+impl ::prost::Name for QueuedReviews {
+    const NAME: &'static str = "QueuedReviews";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.QueuedReviews".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.QueuedReviews".into()
+    }
+}
+/// How a worker stands with one record.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CursorBacklog {
+    /// The worker's name.
+    #[prost(string, tag = "1")]
+    pub worker: ::prost::alloc::string::String,
+    /// For how long it has had something to do and not moved, microseconds.
+    #[prost(int64, tag = "2")]
+    pub still_us: i64,
+    /// When it moved last, microseconds UTC.
+    #[prost(int64, tag = "3")]
+    pub moved_us: i64,
+}
+impl ::prost::Name for CursorBacklog {
+    const NAME: &'static str = "CursorBacklog";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.CursorBacklog".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.CursorBacklog".into()
+    }
+}
+/// The names that people have had.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadNames {
+    /// The people.
+    #[prost(bytes = "bytes", repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// The first entry of meta's record that is looked at.
+    #[prost(uint64, tag = "2")]
+    pub from: u64,
+}
+impl ::prost::Name for ReadNames {
+    const NAME: &'static str = "ReadNames";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadNames".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadNames".into()
+    }
+}
+/// See ReadNames.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct NamePage {
+    /// The oldest first.
+    #[prost(message, repeated, tag = "1")]
+    pub names: ::prost::alloc::vec::Vec<GivenName>,
+    /// Where to go on; 0 at the record's end.
+    #[prost(uint64, tag = "2")]
+    pub next: u64,
+}
+impl ::prost::Name for NamePage {
+    const NAME: &'static str = "NamePage";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.NamePage".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.NamePage".into()
+    }
+}
+/// Somebody got a name.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GivenName {
+    /// Who.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// Which.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// When, microseconds UTC.
+    #[prost(int64, tag = "3")]
+    pub time_us: i64,
+}
+impl ::prost::Name for GivenName {
+    const NAME: &'static str = "GivenName";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.GivenName".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.GivenName".into()
+    }
+}
+/// For records officers, who erase there: the next room in which somebody has done something.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FindNextRoom {
+    /// Who.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// Above this id; empty: the first.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub after: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for FindNextRoom {
+    const NAME: &'static str = "FindNextRoom";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.FindNextRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.FindNextRoom".into()
+    }
+}
+/// See FindNextRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NextRoom {
+    /// Empty if there is none.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for NextRoom {
+    const NAME: &'static str = "NextRoom";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.NextRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.NextRoom".into()
+    }
+}
+/// Tries a rule book on what an operator's scopes show of a shard. The look is committed first.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearseRooms {
+    /// The book, in domain's format.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub book: ::prost::bytes::Bytes,
+    /// Rooms above this id; empty: from the first.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub after: ::prost::bytes::Bytes,
+    /// How many days back.
+    #[prost(uint32, tag = "3")]
+    pub days: u32,
+    /// The case.
+    #[prost(string, tag = "4")]
+    pub case: ::prost::alloc::string::String,
+    /// Why.
+    #[prost(string, tag = "5")]
+    pub reason: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RehearseRooms {
+    const NAME: &'static str = "RehearseRooms";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.RehearseRooms".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.RehearseRooms".into()
+    }
+}
+/// See RehearseRooms.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Rehearsal {
+    /// Rooms that would be split, and in which something was said.
+    #[prost(message, repeated, tag = "1")]
+    pub rooms: ::prost::alloc::vec::Vec<RehearsedRoom>,
+    /// Content rules that would have found something.
+    #[prost(message, repeated, tag = "2")]
+    pub rules: ::prost::alloc::vec::Vec<RehearsedRule>,
+    /// Messages that were looked at.
+    #[prost(uint64, tag = "3")]
+    pub messages: u64,
+    /// A room had more than were looked at.
+    #[prost(bool, tag = "4")]
+    pub is_partial: bool,
+    /// The room above which to go on; empty at the shard's end.
+    #[prost(bytes = "bytes", tag = "5")]
+    pub next: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for Rehearsal {
+    const NAME: &'static str = "Rehearsal";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.Rehearsal".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.Rehearsal".into()
+    }
+}
+/// What a rule book would have done in a room.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearsedRoom {
+    /// The room, and who would have to leave.
+    #[prost(message, optional, tag = "1")]
+    pub room: ::core::option::Option<SplitRoom>,
+    /// Their messages.
+    #[prost(uint64, tag = "2")]
+    pub stopped: u64,
+    /// Those of others.
+    #[prost(uint64, tag = "3")]
+    pub unread: u64,
+}
+impl ::prost::Name for RehearsedRoom {
+    const NAME: &'static str = "RehearsedRoom";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.RehearsedRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.RehearsedRoom".into()
+    }
+}
+/// What a content rule would have done.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearsedRule {
+    /// Its name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Its answer, as books name it.
+    #[prost(string, tag = "2")]
+    pub answer: ::prost::alloc::string::String,
+    /// In how many messages it would have found something.
+    #[prost(uint64, tag = "3")]
+    pub messages: u64,
+}
+impl ::prost::Name for RehearsedRule {
+    const NAME: &'static str = "RehearsedRule";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.RehearsedRule".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.RehearsedRule".into()
     }
 }
 /// Generated client implementations.

@@ -5126,6 +5126,9 @@ pub struct Person {
     /// Where the person belongs; unspecified is inside.
     #[prost(enumeration = "Zone", tag = "45")]
     pub zone: i32,
+    /// When the account ends, or has ended; absent if it has no end.
+    #[prost(message, optional, tag = "55")]
+    pub ends: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Person {
     const NAME: &'static str = "Person";
@@ -9193,3192 +9196,6 @@ pub mod search_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
-/// See GetPolicy.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GetPolicyRequest {
-    /// A version that was proposed; 0: the one in force.
-    #[prost(uint64, tag = "1")]
-    pub version: u64,
-}
-impl ::prost::Name for GetPolicyRequest {
-    const NAME: &'static str = "GetPolicyRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetPolicyRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetPolicyRequest".into()
-    }
-}
-/// See GetPolicy.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GetPolicyResponse {
-    /// The version; 0 if there is no rule book, and everybody may talk to everybody.
-    #[prost(uint64, tag = "1")]
-    pub version: u64,
-    /// The book.
-    #[prost(string, tag = "2")]
-    pub text: ::prost::alloc::string::String,
-    /// Since when it is in force; absent if it never was.
-    #[prost(message, optional, tag = "3")]
-    pub since: ::core::option::Option<::prost_types::Timestamp>,
-}
-impl ::prost::Name for GetPolicyResponse {
-    const NAME: &'static str = "GetPolicyResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetPolicyResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetPolicyResponse".into()
-    }
-}
-/// See ProposePolicy.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ProposePolicyRequest {
-    /// The identity of this intent; its scope is the person.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The book, a TOML file. Refused as BOOK_INVALID with line and key if it makes no sense.
-    #[prost(string, tag = "2")]
-    pub text: ::prost::alloc::string::String,
-}
-impl ::prost::Name for ProposePolicyRequest {
-    const NAME: &'static str = "ProposePolicyRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ProposePolicyRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ProposePolicyRequest".into()
-    }
-}
-/// See ProposePolicy.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ProposePolicyResponse {
-    /// The act that waits for a second operator.
-    #[prost(message, optional, tag = "1")]
-    pub act: ::core::option::Option<Act>,
-}
-impl ::prost::Name for ProposePolicyResponse {
-    const NAME: &'static str = "ProposePolicyResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ProposePolicyResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ProposePolicyResponse".into()
-    }
-}
-/// See CheckPolicy.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CheckPolicyRequest {
-    /// The book; empty: the one in force.
-    #[prost(string, tag = "1")]
-    pub text: ::prost::alloc::string::String,
-    /// From the page before; empty for the first.
-    #[prost(string, tag = "2")]
-    pub page_token: ::prost::alloc::string::String,
-}
-impl ::prost::Name for CheckPolicyRequest {
-    const NAME: &'static str = "CheckPolicyRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.CheckPolicyRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.CheckPolicyRequest".into()
-    }
-}
-/// A room that a rule book would split.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct SplitRoom {
-    /// The room's id.
-    #[prost(string, tag = "1")]
-    pub room: ::prost::alloc::string::String,
-    /// Its name; empty for a direct talk.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// How many are in it.
-    #[prost(uint64, tag = "3")]
-    pub members: u64,
-    /// Who would have to leave: whoever came later, and owners last. Of a direct talk both.
-    #[prost(string, repeated, tag = "4")]
-    pub leaving: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
-impl ::prost::Name for SplitRoom {
-    const NAME: &'static str = "SplitRoom";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.SplitRoom".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.SplitRoom".into()
-    }
-}
-/// See CheckPolicy.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct CheckPolicyResponse {
-    /// A page of rooms.
-    #[prost(message, repeated, tag = "1")]
-    pub rooms: ::prost::alloc::vec::Vec<SplitRoom>,
-    /// For the next page, which may be empty; empty on the last.
-    #[prost(string, tag = "2")]
-    pub next_page_token: ::prost::alloc::string::String,
-    /// On the first page: rules of the book in force that would speak of people no more. Without a `text`: those that
-    /// have ended for people within 30 days, as their groups or zones have changed.
-    #[prost(message, repeated, tag = "3")]
-    pub ending: ::prost::alloc::vec::Vec<EndingRule>,
-    /// On the first page: rules that would hold messages, and people for whom nobody could release them.
-    #[prost(message, repeated, tag = "4")]
-    pub unreviewed: ::prost::alloc::vec::Vec<EndingRule>,
-}
-impl ::prost::Name for CheckPolicyResponse {
-    const NAME: &'static str = "CheckPolicyResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.CheckPolicyResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.CheckPolicyResponse".into()
-    }
-}
-/// A rule, and people whom it would speak of no more, or for whom nobody could release what it holds.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EndingRule {
-    /// Its name.
-    #[prost(string, tag = "1")]
-    pub rule: ::prost::alloc::string::String,
-    /// Of how many.
-    #[prost(uint64, tag = "2")]
-    pub people: u64,
-    /// Ids of some of them.
-    #[prost(string, repeated, tag = "3")]
-    pub some: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-}
-impl ::prost::Name for EndingRule {
-    const NAME: &'static str = "EndingRule";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.EndingRule".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.EndingRule".into()
-    }
-}
-/// See ExplainPolicy.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ExplainPolicyRequest {
-    /// Somebody's id.
-    #[prost(string, tag = "1")]
-    pub person: ::prost::alloc::string::String,
-    /// Another's. Empty: the caller.
-    #[prost(string, tag = "2")]
-    pub other: ::prost::alloc::string::String,
-    /// For operators: when. Absent: now.
-    #[prost(message, optional, tag = "3")]
-    pub at: ::core::option::Option<::prost_types::Timestamp>,
-}
-impl ::prost::Name for ExplainPolicyRequest {
-    const NAME: &'static str = "ExplainPolicyRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ExplainPolicyRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ExplainPolicyRequest".into()
-    }
-}
-/// See ExplainPolicy.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct ExplainPolicyResponse {
-    /// What the book says.
-    #[prost(enumeration = "Meeting", tag = "1")]
-    pub meeting: i32,
-    /// The rule that says so; empty if none speaks of them. For operators.
-    #[prost(string, tag = "2")]
-    pub rule: ::prost::alloc::string::String,
-    /// What the rule tells people.
-    #[prost(string, tag = "3")]
-    pub note: ::prost::alloc::string::String,
-    /// The book's version; 0 if there is none, and everybody may talk to everybody.
-    #[prost(uint64, tag = "4")]
-    pub version: u64,
-    /// Whom to ask for a contact, by id: at most 10.
-    #[prost(string, repeated, tag = "5")]
-    pub approvers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// For operators: the content rules that look at what the two write to each other.
-    #[prost(message, repeated, tag = "40")]
-    pub content: ::prost::alloc::vec::Vec<ContentRuleNote>,
-}
-impl ::prost::Name for ExplainPolicyResponse {
-    const NAME: &'static str = "ExplainPolicyResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ExplainPolicyResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ExplainPolicyResponse".into()
-    }
-}
-/// What a content rule does.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ContentRuleNote {
-    /// Its name.
-    #[prost(string, tag = "1")]
-    pub name: ::prost::alloc::string::String,
-    /// What happens with a message in which it finds something: log, ask, hold or refuse.
-    #[prost(string, tag = "2")]
-    pub answer: ::prost::alloc::string::String,
-    /// What the writer is told.
-    #[prost(string, tag = "3")]
-    pub note: ::prost::alloc::string::String,
-}
-impl ::prost::Name for ContentRuleNote {
-    const NAME: &'static str = "ContentRuleNote";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ContentRuleNote".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ContentRuleNote".into()
-    }
-}
-/// Two people who may talk though a rule asks for somebody's yes.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Contact {
-    /// One of the two.
-    #[prost(string, tag = "1")]
-    pub person: ::prost::alloc::string::String,
-    /// The other.
-    #[prost(string, tag = "2")]
-    pub other: ::prost::alloc::string::String,
-    /// Since when.
-    #[prost(message, optional, tag = "3")]
-    pub since: ::core::option::Option<::prost_types::Timestamp>,
-    /// Until when; absent: until somebody ends it.
-    #[prost(message, optional, tag = "4")]
-    pub until: ::core::option::Option<::prost_types::Timestamp>,
-    /// Who approved it.
-    #[prost(string, tag = "5")]
-    pub by: ::prost::alloc::string::String,
-    /// In the place of `other`: the room for which the person is approved.
-    #[prost(string, tag = "6")]
-    pub room: ::prost::alloc::string::String,
-}
-impl ::prost::Name for Contact {
-    const NAME: &'static str = "Contact";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Contact".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Contact".into()
-    }
-}
-/// A question for a contact.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ContactAsk {
-    /// Its number.
-    #[prost(string, tag = "1")]
-    pub id: ::prost::alloc::string::String,
-    /// Who asks.
-    #[prost(string, tag = "2")]
-    pub asker: ::prost::alloc::string::String,
-    /// With whom, as the asker wrote it.
-    #[prost(string, tag = "3")]
-    pub name: ::prost::alloc::string::String,
-    /// That person's id, for whoever approves contacts; empty if nobody has this name.
-    #[prost(string, tag = "4")]
-    pub person: ::prost::alloc::string::String,
-    /// Why.
-    #[prost(string, tag = "5")]
-    pub reason: ::prost::alloc::string::String,
-    /// When.
-    #[prost(message, optional, tag = "6")]
-    pub asked: ::core::option::Option<::prost_types::Timestamp>,
-    /// How it stands.
-    #[prost(enumeration = "AskState", tag = "7")]
-    pub state: i32,
-}
-impl ::prost::Name for ContactAsk {
-    const NAME: &'static str = "ContactAsk";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ContactAsk".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ContactAsk".into()
-    }
-}
-/// See AskContact.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AskContactRequest {
-    /// The identity of this intent; its scope is the person.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// With whom: an id, a user name, or the subject of the person's tokens.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// Why; at most 1,024 bytes.
-    #[prost(string, tag = "3")]
-    pub reason: ::prost::alloc::string::String,
-}
-impl ::prost::Name for AskContactRequest {
-    const NAME: &'static str = "AskContactRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.AskContactRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.AskContactRequest".into()
-    }
-}
-/// See AskContact.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AskContactResponse {}
-impl ::prost::Name for AskContactResponse {
-    const NAME: &'static str = "AskContactResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.AskContactResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.AskContactResponse".into()
-    }
-}
-/// See ListContacts.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ListContactsRequest {
-    /// For whoever approves contacts: those of all, and all questions that wait.
-    #[prost(bool, tag = "1")]
-    pub all: bool,
-    /// From the page before; empty for the first.
-    #[prost(string, tag = "2")]
-    pub page_token: ::prost::alloc::string::String,
-}
-impl ::prost::Name for ListContactsRequest {
-    const NAME: &'static str = "ListContactsRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ListContactsRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ListContactsRequest".into()
-    }
-}
-/// See ListContacts.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct ListContactsResponse {
-    /// A page of contacts that last.
-    #[prost(message, repeated, tag = "1")]
-    pub contacts: ::prost::alloc::vec::Vec<Contact>,
-    /// On the first page: the newest 1,000 questions, the newest first.
-    #[prost(message, repeated, tag = "2")]
-    pub asks: ::prost::alloc::vec::Vec<ContactAsk>,
-    /// For the next page, which may be empty; empty on the last.
-    #[prost(string, tag = "3")]
-    pub next_page_token: ::prost::alloc::string::String,
-}
-impl ::prost::Name for ListContactsResponse {
-    const NAME: &'static str = "ListContactsResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ListContactsResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ListContactsResponse".into()
-    }
-}
-/// See AllowContact.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AllowContactRequest {
-    /// The identity of this intent; its scope is the person.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// One of the two.
-    #[prost(string, tag = "2")]
-    pub person: ::prost::alloc::string::String,
-    /// The other.
-    #[prost(string, tag = "3")]
-    pub other: ::prost::alloc::string::String,
-    /// Until when. Absent: for as many days as the rule book says.
-    #[prost(message, optional, tag = "4")]
-    pub until: ::core::option::Option<::prost_types::Timestamp>,
-    /// The question that this answers; empty if nobody asked.
-    #[prost(string, tag = "5")]
-    pub ask: ::prost::alloc::string::String,
-    /// In the place of `other`: a room, where the person may be with whoever is there. It opens no wall.
-    #[prost(string, tag = "6")]
-    pub room: ::prost::alloc::string::String,
-}
-impl ::prost::Name for AllowContactRequest {
-    const NAME: &'static str = "AllowContactRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.AllowContactRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.AllowContactRequest".into()
-    }
-}
-/// See AllowContact.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct AllowContactResponse {}
-impl ::prost::Name for AllowContactResponse {
-    const NAME: &'static str = "AllowContactResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.AllowContactResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.AllowContactResponse".into()
-    }
-}
-/// See RefuseContact.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RefuseContactRequest {
-    /// The identity of this intent; its scope is the person.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The question's number.
-    #[prost(string, tag = "2")]
-    pub ask: ::prost::alloc::string::String,
-}
-impl ::prost::Name for RefuseContactRequest {
-    const NAME: &'static str = "RefuseContactRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RefuseContactRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RefuseContactRequest".into()
-    }
-}
-/// See RefuseContact.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RefuseContactResponse {}
-impl ::prost::Name for RefuseContactResponse {
-    const NAME: &'static str = "RefuseContactResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RefuseContactResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RefuseContactResponse".into()
-    }
-}
-/// See EndContact.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EndContactRequest {
-    /// The identity of this intent; its scope is the person.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// One of the two.
-    #[prost(string, tag = "2")]
-    pub person: ::prost::alloc::string::String,
-    /// The other. Empty: the caller.
-    #[prost(string, tag = "3")]
-    pub other: ::prost::alloc::string::String,
-}
-impl ::prost::Name for EndContactRequest {
-    const NAME: &'static str = "EndContactRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.EndContactRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.EndContactRequest".into()
-    }
-}
-/// See EndContact.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct EndContactResponse {}
-impl ::prost::Name for EndContactResponse {
-    const NAME: &'static str = "EndContactResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.EndContactResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.EndContactResponse".into()
-    }
-}
-/// What the rule book says of two people.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum Meeting {
-    /// Not said.
-    Unspecified = 0,
-    /// They may talk.
-    Free = 1,
-    /// They may talk, as an approved contact.
-    Contact = 2,
-    /// They may talk once somebody has approved it.
-    Ask = 3,
-    /// They may not talk.
-    Never = 4,
-}
-impl Meeting {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "MEETING_UNSPECIFIED",
-            Self::Free => "MEETING_FREE",
-            Self::Contact => "MEETING_CONTACT",
-            Self::Ask => "MEETING_ASK",
-            Self::Never => "MEETING_NEVER",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "MEETING_UNSPECIFIED" => Some(Self::Unspecified),
-            "MEETING_FREE" => Some(Self::Free),
-            "MEETING_CONTACT" => Some(Self::Contact),
-            "MEETING_ASK" => Some(Self::Ask),
-            "MEETING_NEVER" => Some(Self::Never),
-            _ => None,
-        }
-    }
-}
-/// How a question for a contact stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum AskState {
-    /// Not said.
-    Unspecified = 0,
-    /// It waits.
-    Open = 1,
-    /// Somebody has approved it.
-    Allowed = 2,
-    /// Somebody said no.
-    Refused = 3,
-}
-impl AskState {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "ASK_STATE_UNSPECIFIED",
-            Self::Open => "ASK_STATE_OPEN",
-            Self::Allowed => "ASK_STATE_ALLOWED",
-            Self::Refused => "ASK_STATE_REFUSED",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "ASK_STATE_UNSPECIFIED" => Some(Self::Unspecified),
-            "ASK_STATE_OPEN" => Some(Self::Open),
-            "ASK_STATE_ALLOWED" => Some(Self::Allowed),
-            "ASK_STATE_REFUSED" => Some(Self::Refused),
-            _ => None,
-        }
-    }
-}
-/// Generated client implementations.
-pub mod policy_service_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// The rule book, and contacts that it asks for. docs/policy.md says how a book is written.
-    #[derive(Debug, Clone)]
-    pub struct PolicyServiceClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl<T> PolicyServiceClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> PolicyServiceClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            PolicyServiceClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// For operators: the rule book as a TOML file.
-        pub async fn get_policy(
-            &mut self,
-            request: impl tonic::IntoRequest<super::GetPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetPolicyResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/GetPolicy",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "GetPolicy"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: proposes a rule book. It comes into force by a second operator's yes; where there is none, after a day.
-        pub async fn propose_policy(
-            &mut self,
-            request: impl tonic::IntoRequest<super::ProposePolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ProposePolicyResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/ProposePolicy",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ProposePolicy"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: rooms and direct talks that a rule book would split, by page.
-        pub async fn check_policy(
-            &mut self,
-            request: impl tonic::IntoRequest<super::CheckPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CheckPolicyResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/CheckPolicy",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "CheckPolicy"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Whether two people may talk, and which rule says so. Everybody may ask about themselves and somebody whose id they have; operators
-        /// about any two people, at any time.
-        pub async fn explain_policy(
-            &mut self,
-            request: impl tonic::IntoRequest<super::ExplainPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ExplainPolicyResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/ExplainPolicy",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ExplainPolicy"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Asks for a contact. The answer is the same whether or not there is such a person.
-        pub async fn ask_contact(
-            &mut self,
-            request: impl tonic::IntoRequest<super::AskContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::AskContactResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/AskContact",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "AskContact"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// The caller's contacts and questions; or, for whoever approves contacts, those of all.
-        pub async fn list_contacts(
-            &mut self,
-            request: impl tonic::IntoRequest<super::ListContactsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListContactsResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/ListContacts",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ListContacts"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For whoever approves contacts: lets two people talk.
-        pub async fn allow_contact(
-            &mut self,
-            request: impl tonic::IntoRequest<super::AllowContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::AllowContactResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/AllowContact",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "AllowContact"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For whoever approves contacts: says no to a question.
-        pub async fn refuse_contact(
-            &mut self,
-            request: impl tonic::IntoRequest<super::RefuseContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RefuseContactResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/RefuseContact",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "RefuseContact"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// Ends a contact: for each of the two, and for whoever approves contacts.
-        pub async fn end_contact(
-            &mut self,
-            request: impl tonic::IntoRequest<super::EndContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EndContactResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.PolicyService/EndContact",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.PolicyService", "EndContact"));
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Generated server implementations.
-pub mod policy_service_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with PolicyServiceServer.
-    #[async_trait]
-    pub trait PolicyService: std::marker::Send + std::marker::Sync + 'static {
-        /// For operators: the rule book as a TOML file.
-        async fn get_policy(
-            &self,
-            request: tonic::Request<super::GetPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetPolicyResponse>,
-            tonic::Status,
-        >;
-        /// For operators: proposes a rule book. It comes into force by a second operator's yes; where there is none, after a day.
-        async fn propose_policy(
-            &self,
-            request: tonic::Request<super::ProposePolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ProposePolicyResponse>,
-            tonic::Status,
-        >;
-        /// For operators: rooms and direct talks that a rule book would split, by page.
-        async fn check_policy(
-            &self,
-            request: tonic::Request<super::CheckPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::CheckPolicyResponse>,
-            tonic::Status,
-        >;
-        /// Whether two people may talk, and which rule says so. Everybody may ask about themselves and somebody whose id they have; operators
-        /// about any two people, at any time.
-        async fn explain_policy(
-            &self,
-            request: tonic::Request<super::ExplainPolicyRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ExplainPolicyResponse>,
-            tonic::Status,
-        >;
-        /// Asks for a contact. The answer is the same whether or not there is such a person.
-        async fn ask_contact(
-            &self,
-            request: tonic::Request<super::AskContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::AskContactResponse>,
-            tonic::Status,
-        >;
-        /// The caller's contacts and questions; or, for whoever approves contacts, those of all.
-        async fn list_contacts(
-            &self,
-            request: tonic::Request<super::ListContactsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::ListContactsResponse>,
-            tonic::Status,
-        >;
-        /// For whoever approves contacts: lets two people talk.
-        async fn allow_contact(
-            &self,
-            request: tonic::Request<super::AllowContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::AllowContactResponse>,
-            tonic::Status,
-        >;
-        /// For whoever approves contacts: says no to a question.
-        async fn refuse_contact(
-            &self,
-            request: tonic::Request<super::RefuseContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RefuseContactResponse>,
-            tonic::Status,
-        >;
-        /// Ends a contact: for each of the two, and for whoever approves contacts.
-        async fn end_contact(
-            &self,
-            request: tonic::Request<super::EndContactRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::EndContactResponse>,
-            tonic::Status,
-        >;
-    }
-    /// The rule book, and contacts that it asks for. docs/policy.md says how a book is written.
-    #[derive(Debug)]
-    pub struct PolicyServiceServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> PolicyServiceServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
-        }
-    }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for PolicyServiceServer<T>
-    where
-        T: PolicyService,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/hansard.v1.PolicyService/GetPolicy" => {
-                    #[allow(non_camel_case_types)]
-                    struct GetPolicySvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::GetPolicyRequest>
-                    for GetPolicySvc<T> {
-                        type Response = super::GetPolicyResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::GetPolicyRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::get_policy(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = GetPolicySvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/ProposePolicy" => {
-                    #[allow(non_camel_case_types)]
-                    struct ProposePolicySvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::ProposePolicyRequest>
-                    for ProposePolicySvc<T> {
-                        type Response = super::ProposePolicyResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ProposePolicyRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::propose_policy(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = ProposePolicySvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/CheckPolicy" => {
-                    #[allow(non_camel_case_types)]
-                    struct CheckPolicySvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::CheckPolicyRequest>
-                    for CheckPolicySvc<T> {
-                        type Response = super::CheckPolicyResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::CheckPolicyRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::check_policy(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = CheckPolicySvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/ExplainPolicy" => {
-                    #[allow(non_camel_case_types)]
-                    struct ExplainPolicySvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::ExplainPolicyRequest>
-                    for ExplainPolicySvc<T> {
-                        type Response = super::ExplainPolicyResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ExplainPolicyRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::explain_policy(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = ExplainPolicySvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/AskContact" => {
-                    #[allow(non_camel_case_types)]
-                    struct AskContactSvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::AskContactRequest>
-                    for AskContactSvc<T> {
-                        type Response = super::AskContactResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::AskContactRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::ask_contact(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = AskContactSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/ListContacts" => {
-                    #[allow(non_camel_case_types)]
-                    struct ListContactsSvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::ListContactsRequest>
-                    for ListContactsSvc<T> {
-                        type Response = super::ListContactsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::ListContactsRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::list_contacts(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = ListContactsSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/AllowContact" => {
-                    #[allow(non_camel_case_types)]
-                    struct AllowContactSvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::AllowContactRequest>
-                    for AllowContactSvc<T> {
-                        type Response = super::AllowContactResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::AllowContactRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::allow_contact(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = AllowContactSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/RefuseContact" => {
-                    #[allow(non_camel_case_types)]
-                    struct RefuseContactSvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::RefuseContactRequest>
-                    for RefuseContactSvc<T> {
-                        type Response = super::RefuseContactResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RefuseContactRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::refuse_contact(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = RefuseContactSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.PolicyService/EndContact" => {
-                    #[allow(non_camel_case_types)]
-                    struct EndContactSvc<T: PolicyService>(pub Arc<T>);
-                    impl<
-                        T: PolicyService,
-                    > tonic::server::UnaryService<super::EndContactRequest>
-                    for EndContactSvc<T> {
-                        type Response = super::EndContactResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::EndContactRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as PolicyService>::end_contact(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = EndContactSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
-        }
-    }
-    impl<T> Clone for PolicyServiceServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
-        }
-    }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "hansard.v1.PolicyService";
-    impl<T> tonic::server::NamedService for PolicyServiceServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
-    }
-}
-/// A node.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Node {
-    /// The node's id, decimal; drawn at random by the node when its disk was empty.
-    #[prost(uint64, tag = "1")]
-    pub id: u64,
-    /// Its name, such as "node1".
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// Its site, such as "boston".
-    #[prost(string, tag = "3")]
-    pub site: ::prost::alloc::string::String,
-    /// Where the others reach it.
-    #[prost(string, tag = "4")]
-    pub address: ::prost::alloc::string::String,
-    /// What it is doing.
-    #[prost(enumeration = "NodeState", tag = "5")]
-    pub state: i32,
-    /// Whether the answering node has heard from it within the election timeout.
-    #[prost(bool, tag = "6")]
-    pub reachable: bool,
-    /// How many replicas it votes with.
-    #[prost(uint32, tag = "7")]
-    pub voters: u32,
-    /// How many shards it leads.
-    #[prost(uint32, tag = "8")]
-    pub leaders: u32,
-    /// The release that it runs; empty if it does not tell, or has not been heard from.
-    #[prost(string, tag = "9")]
-    pub release: ::prost::alloc::string::String,
-    /// The newest feature level that it can serve.
-    #[prost(uint32, tag = "10")]
-    pub newest_level: u32,
-    /// By how many milliseconds its clock is ahead of the middle one of all nodes; negative if it is behind. Absent if that is not known.
-    /// Beyond 10 s from where most agree it leads nothing.
-    #[prost(int64, optional, tag = "12")]
-    pub clock_ahead_ms: ::core::option::Option<i64>,
-    /// Free bytes of its disk, for operators alone. Absent if that is not known. Below 512 MiB it takes no more messages.
-    #[prost(uint64, optional, tag = "13")]
-    pub disk_free: ::core::option::Option<u64>,
-}
-impl ::prost::Name for Node {
-    const NAME: &'static str = "Node";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Node".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Node".into()
-    }
-}
-/// A shard.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct Shard {
-    /// The shard's id, 32 hexadecimal digits; all zeros for `meta`.
-    #[prost(string, tag = "1")]
-    pub id: ::prost::alloc::string::String,
-    /// A short name: "meta", or the shard's ordinal.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// The nodes that vote.
-    #[prost(uint64, repeated, tag = "3")]
-    pub voters: ::prost::alloc::vec::Vec<u64>,
-    /// The nodes that learn.
-    #[prost(uint64, repeated, tag = "4")]
-    pub learners: ::prost::alloc::vec::Vec<u64>,
-    /// Who leads; 0 if nobody is known to.
-    #[prost(uint64, tag = "5")]
-    pub leader: u64,
-    /// The placement's epoch.
-    #[prost(uint64, tag = "6")]
-    pub epoch: u64,
-    /// The newest entry that has been applied, by whichever replica is furthest.
-    #[prost(uint64, tag = "7")]
-    pub applied_index: u64,
-    /// How many entries the shard's record has there.
-    #[prost(uint64, tag = "8")]
-    pub record_size: u64,
-    /// The record's RFC 6962 root at that size, hexadecimal.
-    #[prost(string, tag = "9")]
-    pub record_root: ::prost::alloc::string::String,
-    /// What each replica has, by its own word; without those that did not say so lately.
-    #[prost(message, repeated, tag = "10")]
-    pub replicas: ::prost::alloc::vec::Vec<Replica>,
-    /// Whom operators want to lead it; 0 if the cluster chooses. While that node is away another one leads.
-    #[prost(uint64, tag = "11")]
-    pub ordered_leader: u64,
-    /// Voters that operators have put where they are.
-    #[prost(uint64, repeated, tag = "12")]
-    pub ordered_voters: ::prost::alloc::vec::Vec<u64>,
-}
-impl ::prost::Name for Shard {
-    const NAME: &'static str = "Shard";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Shard".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Shard".into()
-    }
-}
-/// A shard's replica.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct Replica {
-    /// The node that has it.
-    #[prost(uint64, tag = "1")]
-    pub node: u64,
-    /// The newest entry that it has applied.
-    #[prost(uint64, tag = "2")]
-    pub applied_index: u64,
-    /// Entries that it should have applied seconds ago, and has not: 0 for one that keeps up.
-    #[prost(uint64, tag = "3")]
-    pub lacks: u64,
-}
-impl ::prost::Name for Replica {
-    const NAME: &'static str = "Replica";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.Replica".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.Replica".into()
-    }
-}
-/// See GetClusterStatus.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GetClusterStatusRequest {}
-impl ::prost::Name for GetClusterStatusRequest {
-    const NAME: &'static str = "GetClusterStatusRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetClusterStatusRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetClusterStatusRequest".into()
-    }
-}
-/// See GetClusterStatus.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct GetClusterStatusResponse {
-    /// The cluster's id, 32 hexadecimal digits.
-    #[prost(string, tag = "1")]
-    pub cluster: ::prost::alloc::string::String,
-    /// The nodes, by name.
-    #[prost(message, repeated, tag = "2")]
-    pub nodes: ::prost::alloc::vec::Vec<Node>,
-    /// The shards, by ordinal, `meta` first.
-    #[prost(message, repeated, tag = "3")]
-    pub shards: ::prost::alloc::vec::Vec<Shard>,
-    /// No leader of `meta` could be asked: this is what the best informed node has heard, and may be of an earlier time. Nodes and
-    /// shards may have changed since.
-    #[prost(bool, tag = "4")]
-    pub unconfirmed: bool,
-    /// The feature level in force: which formats and rules the cluster uses.
-    #[prost(uint32, tag = "5")]
-    pub level: u32,
-    /// Since when; not said for the first.
-    #[prost(message, optional, tag = "6")]
-    pub level_since: ::core::option::Option<::prost_types::Timestamp>,
-    /// What the rise to the next feature level waits for; empty if there is no next one.
-    #[prost(string, tag = "7")]
-    pub upgrade_waits_for: ::prost::alloc::string::String,
-    /// What the clocks say, if it is not believed.
-    #[prost(message, optional, tag = "8")]
-    pub doubted_time: ::core::option::Option<DoubtedTime>,
-}
-impl ::prost::Name for GetClusterStatusResponse {
-    const NAME: &'static str = "GetClusterStatusResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetClusterStatusResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetClusterStatusResponse".into()
-    }
-}
-/// Most clocks say a time that the cluster does not believe, as it has leapt by more than a day. Until it does, nothing ends by it for good:
-/// no text is erased by its age, and no act takes effect by itself.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DoubtedTime {
-    /// What the clocks say.
-    #[prost(message, optional, tag = "1")]
-    pub clocks: ::core::option::Option<::prost_types::Timestamp>,
-    /// What is believed instead.
-    #[prost(message, optional, tag = "2")]
-    pub believed: ::core::option::Option<::prost_types::Timestamp>,
-    /// After how much more running the clocks are believed, unless two operators say so before: see BelieveTime.
-    #[prost(message, optional, tag = "3")]
-    pub left: ::core::option::Option<::prost_types::Duration>,
-}
-impl ::prost::Name for DoubtedTime {
-    const NAME: &'static str = "DoubtedTime";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.DoubtedTime".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.DoubtedTime".into()
-    }
-}
-/// See JoinNode.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct JoinNodeRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The node's id.
-    #[prost(uint64, tag = "2")]
-    pub node: u64,
-}
-impl ::prost::Name for JoinNodeRequest {
-    const NAME: &'static str = "JoinNodeRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.JoinNodeRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.JoinNodeRequest".into()
-    }
-}
-/// See JoinNode.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct JoinNodeResponse {}
-impl ::prost::Name for JoinNodeResponse {
-    const NAME: &'static str = "JoinNodeResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.JoinNodeResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.JoinNodeResponse".into()
-    }
-}
-/// See DecommissionNode.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DecommissionNodeRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The node's id.
-    #[prost(uint64, tag = "2")]
-    pub node: u64,
-}
-impl ::prost::Name for DecommissionNodeRequest {
-    const NAME: &'static str = "DecommissionNodeRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.DecommissionNodeRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.DecommissionNodeRequest".into()
-    }
-}
-/// See DecommissionNode.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct DecommissionNodeResponse {}
-impl ::prost::Name for DecommissionNodeResponse {
-    const NAME: &'static str = "DecommissionNodeResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.DecommissionNodeResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.DecommissionNodeResponse".into()
-    }
-}
-/// See TransferLeader.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct TransferLeaderRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The shard's id or name.
-    #[prost(string, tag = "2")]
-    pub shard: ::prost::alloc::string::String,
-    /// The voter that should lead.
-    #[prost(uint64, tag = "3")]
-    pub to_node: u64,
-}
-impl ::prost::Name for TransferLeaderRequest {
-    const NAME: &'static str = "TransferLeaderRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.TransferLeaderRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.TransferLeaderRequest".into()
-    }
-}
-/// See TransferLeader.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct TransferLeaderResponse {}
-impl ::prost::Name for TransferLeaderResponse {
-    const NAME: &'static str = "TransferLeaderResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.TransferLeaderResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.TransferLeaderResponse".into()
-    }
-}
-/// See MoveReplica.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MoveReplicaRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The shard's id or name.
-    #[prost(string, tag = "2")]
-    pub shard: ::prost::alloc::string::String,
-    /// The voter to retire.
-    #[prost(uint64, tag = "3")]
-    pub from_node: u64,
-    /// The node to take its place.
-    #[prost(uint64, tag = "4")]
-    pub to_node: u64,
-}
-impl ::prost::Name for MoveReplicaRequest {
-    const NAME: &'static str = "MoveReplicaRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.MoveReplicaRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.MoveReplicaRequest".into()
-    }
-}
-/// See MoveReplica.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MoveReplicaResponse {}
-impl ::prost::Name for MoveReplicaResponse {
-    const NAME: &'static str = "MoveReplicaResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.MoveReplicaResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.MoveReplicaResponse".into()
-    }
-}
-/// See RebalanceShard.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RebalanceShardRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// The shard's id or name.
-    #[prost(string, tag = "2")]
-    pub shard: ::prost::alloc::string::String,
-}
-impl ::prost::Name for RebalanceShardRequest {
-    const NAME: &'static str = "RebalanceShardRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RebalanceShardRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RebalanceShardRequest".into()
-    }
-}
-/// See RebalanceShard.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RebalanceShardResponse {}
-impl ::prost::Name for RebalanceShardResponse {
-    const NAME: &'static str = "RebalanceShardResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RebalanceShardResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RebalanceShardResponse".into()
-    }
-}
-/// See UpgradeCluster.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct UpgradeClusterRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-}
-impl ::prost::Name for UpgradeClusterRequest {
-    const NAME: &'static str = "UpgradeClusterRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.UpgradeClusterRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.UpgradeClusterRequest".into()
-    }
-}
-/// See UpgradeCluster.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct UpgradeClusterResponse {}
-impl ::prost::Name for UpgradeClusterResponse {
-    const NAME: &'static str = "UpgradeClusterResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.UpgradeClusterResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.UpgradeClusterResponse".into()
-    }
-}
-/// See RevokeToken.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RevokeTokenRequest {
-    /// The identity of this intent.
-    #[prost(string, tag = "1")]
-    pub request_id: ::prost::alloc::string::String,
-    /// What to revoke.
-    #[prost(oneof = "revoke_token_request::Target", tags = "2, 3, 4")]
-    pub target: ::core::option::Option<revoke_token_request::Target>,
-}
-/// Nested message and enum types in `RevokeTokenRequest`.
-pub mod revoke_token_request {
-    /// What to revoke.
-    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
-    pub enum Target {
-        /// A token, by its `jti`. It is remembered for 400 days, as its end is not known.
-        #[prost(string, tag = "2")]
-        TokenId(::prost::alloc::string::String),
-        /// A person's id: all of the person's tokens issued until now. Issuers' clocks may be a little ahead, so tokens that are issued in the
-        /// next seconds are ended too: who comes with one is told from when on new ones are good.
-        #[prost(string, tag = "3")]
-        Person(::prost::alloc::string::String),
-        /// A token whose end is known. It is remembered until then.
-        #[prost(message, tag = "4")]
-        Token(super::RevokedToken),
-    }
-}
-impl ::prost::Name for RevokeTokenRequest {
-    const NAME: &'static str = "RevokeTokenRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RevokeTokenRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RevokeTokenRequest".into()
-    }
-}
-/// A token to revoke.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RevokedToken {
-    /// Its `jti`.
-    #[prost(string, tag = "1")]
-    pub id: ::prost::alloc::string::String,
-    /// Its `exp`.
-    #[prost(message, optional, tag = "2")]
-    pub expires: ::core::option::Option<::prost_types::Timestamp>,
-}
-impl ::prost::Name for RevokedToken {
-    const NAME: &'static str = "RevokedToken";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RevokedToken".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RevokedToken".into()
-    }
-}
-/// See RevokeToken.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RevokeTokenResponse {
-    /// The act that waits for a second operator's yes, by its number. One operator ends another one's tokens once a day; empty if it was done.
-    #[prost(string, tag = "1")]
-    pub act: ::prost::alloc::string::String,
-}
-impl ::prost::Name for RevokeTokenResponse {
-    const NAME: &'static str = "RevokeTokenResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RevokeTokenResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RevokeTokenResponse".into()
-    }
-}
-/// See MeasureCluster.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct MeasureClusterRequest {}
-impl ::prost::Name for MeasureClusterRequest {
-    const NAME: &'static str = "MeasureClusterRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.MeasureClusterRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.MeasureClusterRequest".into()
-    }
-}
-/// See MeasureCluster.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct MeasureClusterResponse {
-    /// The shards, by ordinal, `meta` first; without those of which no node that has them answers.
-    #[prost(message, repeated, tag = "1")]
-    pub shards: ::prost::alloc::vec::Vec<ShardMeasures>,
-}
-impl ::prost::Name for MeasureClusterResponse {
-    const NAME: &'static str = "MeasureClusterResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.MeasureClusterResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.MeasureClusterResponse".into()
-    }
-}
-/// What a shard takes, and how it grows.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ShardMeasures {
-    /// The shard's name: "meta", or its ordinal.
-    #[prost(string, tag = "1")]
-    pub name: ::prost::alloc::string::String,
-    /// On how many nodes it is.
-    #[prost(uint32, tag = "2")]
-    pub replicas: u32,
-    /// Entries of its record.
-    #[prost(uint64, tag = "3")]
-    pub entries: u64,
-    /// Bytes that it takes on the disk of each of these nodes: estimated, by what its entries weigh.
-    #[prost(uint64, tag = "4")]
-    pub bytes: u64,
-    /// Its rooms.
-    #[prost(uint64, tag = "5")]
-    pub rooms: u64,
-    /// The company's people, of `meta`.
-    #[prost(uint64, tag = "6")]
-    pub people: u64,
-    /// Entries of its record within `recent_seconds`.
-    #[prost(uint64, tag = "7")]
-    pub recent_entries: u64,
-    /// The last so many seconds: 30 days, or as long as there is a record.
-    #[prost(uint64, tag = "8")]
-    pub recent_seconds: u64,
-}
-impl ::prost::Name for ShardMeasures {
-    const NAME: &'static str = "ShardMeasures";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.ShardMeasures".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.ShardMeasures".into()
-    }
-}
-/// See GetCheckpoints.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct GetCheckpointsRequest {
-    /// What the caller remembers.
-    #[prost(message, repeated, tag = "1")]
-    pub known: ::prost::alloc::vec::Vec<KnownCheckpoint>,
-}
-impl ::prost::Name for GetCheckpointsRequest {
-    const NAME: &'static str = "GetCheckpointsRequest";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetCheckpointsRequest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetCheckpointsRequest".into()
-    }
-}
-/// A checkpoint that somebody remembers.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct KnownCheckpoint {
-    /// The shard's id, 32 hexadecimal digits; all zeros for `meta`.
-    #[prost(string, tag = "1")]
-    pub shard: ::prost::alloc::string::String,
-    /// How many entries the record had.
-    #[prost(uint64, tag = "2")]
-    pub size: u64,
-}
-impl ::prost::Name for KnownCheckpoint {
-    const NAME: &'static str = "KnownCheckpoint";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.KnownCheckpoint".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.KnownCheckpoint".into()
-    }
-}
-/// See GetCheckpoints.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct GetCheckpointsResponse {
-    /// One for each shard that has one.
-    #[prost(message, repeated, tag = "1")]
-    pub checkpoints: ::prost::alloc::vec::Vec<RecordCheckpoint>,
-}
-impl ::prost::Name for GetCheckpointsResponse {
-    const NAME: &'static str = "GetCheckpointsResponse";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.GetCheckpointsResponse".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.GetCheckpointsResponse".into()
-    }
-}
-/// How a shard's record stands.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct RecordCheckpoint {
-    /// The shard's id.
-    #[prost(string, tag = "1")]
-    pub shard: ::prost::alloc::string::String,
-    /// The checkpoint: a signed note as C2SP's tlog-checkpoint has it.
-    #[prost(string, tag = "2")]
-    pub note: ::prost::alloc::string::String,
-    /// The proof of consistency with the size that the caller knows, RFC 9162: hashes of 32 bytes.
-    #[prost(bytes = "bytes", repeated, tag = "3")]
-    pub consistency: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// What the nodes sign with that vote on the shard, as C2SP's signed notes write keys.
-    #[prost(string, repeated, tag = "4")]
-    pub voters: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
-    /// When the record stood so. It may be long ago where nobody has said anything since.
-    #[prost(message, optional, tag = "70")]
-    pub made: ::core::option::Option<::prost_types::Timestamp>,
-}
-impl ::prost::Name for RecordCheckpoint {
-    const NAME: &'static str = "RecordCheckpoint";
-    const PACKAGE: &'static str = "hansard.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.v1.RecordCheckpoint".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.v1.RecordCheckpoint".into()
-    }
-}
-/// What a node is doing in the cluster.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
-#[repr(i32)]
-pub enum NodeState {
-    /// Not said.
-    Unspecified = 0,
-    /// Known, holds no shards yet.
-    Standby = 1,
-    /// Holds its share.
-    Active = 2,
-    /// Its replicas are moving away.
-    Decommissioning = 3,
-    /// Gone for good; its id is never used again.
-    Decommissioned = 4,
-}
-impl NodeState {
-    /// String value of the enum field names used in the ProtoBuf definition.
-    ///
-    /// The values are not transformed in any way and thus are considered stable
-    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
-    pub fn as_str_name(&self) -> &'static str {
-        match self {
-            Self::Unspecified => "NODE_STATE_UNSPECIFIED",
-            Self::Standby => "NODE_STATE_STANDBY",
-            Self::Active => "NODE_STATE_ACTIVE",
-            Self::Decommissioning => "NODE_STATE_DECOMMISSIONING",
-            Self::Decommissioned => "NODE_STATE_DECOMMISSIONED",
-        }
-    }
-    /// Creates an enum from field names used in the ProtoBuf definition.
-    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
-        match value {
-            "NODE_STATE_UNSPECIFIED" => Some(Self::Unspecified),
-            "NODE_STATE_STANDBY" => Some(Self::Standby),
-            "NODE_STATE_ACTIVE" => Some(Self::Active),
-            "NODE_STATE_DECOMMISSIONING" => Some(Self::Decommissioning),
-            "NODE_STATE_DECOMMISSIONED" => Some(Self::Decommissioned),
-            _ => None,
-        }
-    }
-}
-/// Generated client implementations.
-pub mod cluster_service_client {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    use tonic::codegen::http::Uri;
-    /// The cluster. Status is for everybody; all else asks for a token with the role "operator".
-    #[derive(Debug, Clone)]
-    pub struct ClusterServiceClient<T> {
-        inner: tonic::client::Grpc<T>,
-    }
-    impl<T> ClusterServiceClient<T>
-    where
-        T: tonic::client::GrpcService<tonic::body::Body>,
-        T::Error: Into<StdError>,
-        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
-        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
-    {
-        pub fn new(inner: T) -> Self {
-            let inner = tonic::client::Grpc::new(inner);
-            Self { inner }
-        }
-        pub fn with_origin(inner: T, origin: Uri) -> Self {
-            let inner = tonic::client::Grpc::with_origin(inner, origin);
-            Self { inner }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> ClusterServiceClient<InterceptedService<T, F>>
-        where
-            F: tonic::service::Interceptor,
-            T::ResponseBody: Default,
-            T: tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-                Response = http::Response<
-                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
-                >,
-            >,
-            <T as tonic::codegen::Service<
-                http::Request<tonic::body::Body>,
-            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
-        {
-            ClusterServiceClient::new(InterceptedService::new(inner, interceptor))
-        }
-        /// Compress requests with the given encoding.
-        ///
-        /// This requires the server to support it otherwise it might respond with an
-        /// error.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.send_compressed(encoding);
-            self
-        }
-        /// Enable decompressing responses.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.inner = self.inner.accept_compressed(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_decoding_message_size(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.inner = self.inner.max_encoding_message_size(limit);
-            self
-        }
-        /// Nodes, shards, and who leads what. It has all that was acknowledged before the call, unless it says `unconfirmed`.
-        pub async fn get_cluster_status(
-            &mut self,
-            request: impl tonic::IntoRequest<super::GetClusterStatusRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetClusterStatusResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/GetClusterStatus",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("hansard.v1.ClusterService", "GetClusterStatus"),
-                );
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: gives a standby node its share of the shards.
-        pub async fn join_node(
-            &mut self,
-            request: impl tonic::IntoRequest<super::JoinNodeRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::JoinNodeResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/JoinNode",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "JoinNode"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: moves every replica off a node, then removes it for good. Returns when the intent is recorded; the status shows the way.
-        pub async fn decommission_node(
-            &mut self,
-            request: impl tonic::IntoRequest<super::DecommissionNodeRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::DecommissionNodeResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/DecommissionNode",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(
-                    GrpcMethod::new("hansard.v1.ClusterService", "DecommissionNode"),
-                );
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: asks a shard's leader to hand over. From feature level 3 on the shard stays with the new one: see RebalanceShard.
-        pub async fn transfer_leader(
-            &mut self,
-            request: impl tonic::IntoRequest<super::TransferLeaderRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TransferLeaderResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/TransferLeader",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "TransferLeader"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: moves a shard's replica from one node to another. From feature level 3 on it stays there: see RebalanceShard.
-        pub async fn move_replica(
-            &mut self,
-            request: impl tonic::IntoRequest<super::MoveReplicaRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MoveReplicaResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/MoveReplica",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "MoveReplica"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: the cluster places a shard by itself again, whatever TransferLeader and MoveReplica said of it.
-        pub async fn rebalance_shard(
-            &mut self,
-            request: impl tonic::IntoRequest<super::RebalanceShardRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RebalanceShardResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/RebalanceShard",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RebalanceShard"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
-        /// cluster's data from then on.
-        pub async fn upgrade_cluster(
-            &mut self,
-            request: impl tonic::IntoRequest<super::UpgradeClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::UpgradeClusterResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/UpgradeCluster",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "UpgradeCluster"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// For operators: ends a token, or all tokens of a person issued until now. Live sessions are cut within a second.
-        pub async fn revoke_token(
-            &mut self,
-            request: impl tonic::IntoRequest<super::RevokeTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeTokenResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/RevokeToken",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RevokeToken"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
-        pub async fn measure_cluster(
-            &mut self,
-            request: impl tonic::IntoRequest<super::MeasureClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MeasureClusterResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/MeasureCluster",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "MeasureCluster"));
-            self.inner.unary(req, path, codec).await
-        }
-        /// How the records stand, signed by the nodes that keep them, with the proofs that they go on from what the caller knows: whoever remembers
-        /// the newest checkpoints can't be shown another history. They hold hashes and sizes only.
-        pub async fn get_checkpoints(
-            &mut self,
-            request: impl tonic::IntoRequest<super::GetCheckpointsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetCheckpointsResponse>,
-            tonic::Status,
-        > {
-            self.inner
-                .ready()
-                .await
-                .map_err(|e| {
-                    tonic::Status::unknown(
-                        format!("Service was not ready: {}", e.into()),
-                    )
-                })?;
-            let codec = tonic_prost::ProstCodec::default();
-            let path = http::uri::PathAndQuery::from_static(
-                "/hansard.v1.ClusterService/GetCheckpoints",
-            );
-            let mut req = request.into_request();
-            req.extensions_mut()
-                .insert(GrpcMethod::new("hansard.v1.ClusterService", "GetCheckpoints"));
-            self.inner.unary(req, path, codec).await
-        }
-    }
-}
-/// Generated server implementations.
-pub mod cluster_service_server {
-    #![allow(
-        unused_variables,
-        dead_code,
-        missing_docs,
-        clippy::wildcard_imports,
-        clippy::let_unit_value,
-    )]
-    use tonic::codegen::*;
-    /// Generated trait containing gRPC methods that should be implemented for use with ClusterServiceServer.
-    #[async_trait]
-    pub trait ClusterService: std::marker::Send + std::marker::Sync + 'static {
-        /// Nodes, shards, and who leads what. It has all that was acknowledged before the call, unless it says `unconfirmed`.
-        async fn get_cluster_status(
-            &self,
-            request: tonic::Request<super::GetClusterStatusRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetClusterStatusResponse>,
-            tonic::Status,
-        >;
-        /// For operators: gives a standby node its share of the shards.
-        async fn join_node(
-            &self,
-            request: tonic::Request<super::JoinNodeRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::JoinNodeResponse>,
-            tonic::Status,
-        >;
-        /// For operators: moves every replica off a node, then removes it for good. Returns when the intent is recorded; the status shows the way.
-        async fn decommission_node(
-            &self,
-            request: tonic::Request<super::DecommissionNodeRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::DecommissionNodeResponse>,
-            tonic::Status,
-        >;
-        /// For operators: asks a shard's leader to hand over. From feature level 3 on the shard stays with the new one: see RebalanceShard.
-        async fn transfer_leader(
-            &self,
-            request: tonic::Request<super::TransferLeaderRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::TransferLeaderResponse>,
-            tonic::Status,
-        >;
-        /// For operators: moves a shard's replica from one node to another. From feature level 3 on it stays there: see RebalanceShard.
-        async fn move_replica(
-            &self,
-            request: tonic::Request<super::MoveReplicaRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MoveReplicaResponse>,
-            tonic::Status,
-        >;
-        /// For operators: the cluster places a shard by itself again, whatever TransferLeader and MoveReplica said of it.
-        async fn rebalance_shard(
-            &self,
-            request: tonic::Request<super::RebalanceShardRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RebalanceShardResponse>,
-            tonic::Status,
-        >;
-        /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
-        /// cluster's data from then on.
-        async fn upgrade_cluster(
-            &self,
-            request: tonic::Request<super::UpgradeClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::UpgradeClusterResponse>,
-            tonic::Status,
-        >;
-        /// For operators: ends a token, or all tokens of a person issued until now. Live sessions are cut within a second.
-        async fn revoke_token(
-            &self,
-            request: tonic::Request<super::RevokeTokenRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::RevokeTokenResponse>,
-            tonic::Status,
-        >;
-        /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
-        async fn measure_cluster(
-            &self,
-            request: tonic::Request<super::MeasureClusterRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::MeasureClusterResponse>,
-            tonic::Status,
-        >;
-        /// How the records stand, signed by the nodes that keep them, with the proofs that they go on from what the caller knows: whoever remembers
-        /// the newest checkpoints can't be shown another history. They hold hashes and sizes only.
-        async fn get_checkpoints(
-            &self,
-            request: tonic::Request<super::GetCheckpointsRequest>,
-        ) -> std::result::Result<
-            tonic::Response<super::GetCheckpointsResponse>,
-            tonic::Status,
-        >;
-    }
-    /// The cluster. Status is for everybody; all else asks for a token with the role "operator".
-    #[derive(Debug)]
-    pub struct ClusterServiceServer<T> {
-        inner: Arc<T>,
-        accept_compression_encodings: EnabledCompressionEncodings,
-        send_compression_encodings: EnabledCompressionEncodings,
-        max_decoding_message_size: Option<usize>,
-        max_encoding_message_size: Option<usize>,
-    }
-    impl<T> ClusterServiceServer<T> {
-        pub fn new(inner: T) -> Self {
-            Self::from_arc(Arc::new(inner))
-        }
-        pub fn from_arc(inner: Arc<T>) -> Self {
-            Self {
-                inner,
-                accept_compression_encodings: Default::default(),
-                send_compression_encodings: Default::default(),
-                max_decoding_message_size: None,
-                max_encoding_message_size: None,
-            }
-        }
-        pub fn with_interceptor<F>(
-            inner: T,
-            interceptor: F,
-        ) -> InterceptedService<Self, F>
-        where
-            F: tonic::service::Interceptor,
-        {
-            InterceptedService::new(Self::new(inner), interceptor)
-        }
-        /// Enable decompressing requests with the given encoding.
-        #[must_use]
-        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.accept_compression_encodings.enable(encoding);
-            self
-        }
-        /// Compress responses with the given encoding, if the client supports it.
-        #[must_use]
-        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
-            self.send_compression_encodings.enable(encoding);
-            self
-        }
-        /// Limits the maximum size of a decoded message.
-        ///
-        /// Default: `4MB`
-        #[must_use]
-        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
-            self.max_decoding_message_size = Some(limit);
-            self
-        }
-        /// Limits the maximum size of an encoded message.
-        ///
-        /// Default: `usize::MAX`
-        #[must_use]
-        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
-            self.max_encoding_message_size = Some(limit);
-            self
-        }
-    }
-    impl<T, B> tonic::codegen::Service<http::Request<B>> for ClusterServiceServer<T>
-    where
-        T: ClusterService,
-        B: Body + std::marker::Send + 'static,
-        B::Error: Into<StdError> + std::marker::Send + 'static,
-    {
-        type Response = http::Response<tonic::body::Body>;
-        type Error = std::convert::Infallible;
-        type Future = BoxFuture<Self::Response, Self::Error>;
-        fn poll_ready(
-            &mut self,
-            _cx: &mut Context<'_>,
-        ) -> Poll<std::result::Result<(), Self::Error>> {
-            Poll::Ready(Ok(()))
-        }
-        fn call(&mut self, req: http::Request<B>) -> Self::Future {
-            match req.uri().path() {
-                "/hansard.v1.ClusterService/GetClusterStatus" => {
-                    #[allow(non_camel_case_types)]
-                    struct GetClusterStatusSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::GetClusterStatusRequest>
-                    for GetClusterStatusSvc<T> {
-                        type Response = super::GetClusterStatusResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::GetClusterStatusRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::get_cluster_status(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = GetClusterStatusSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/JoinNode" => {
-                    #[allow(non_camel_case_types)]
-                    struct JoinNodeSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::JoinNodeRequest>
-                    for JoinNodeSvc<T> {
-                        type Response = super::JoinNodeResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::JoinNodeRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::join_node(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = JoinNodeSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/DecommissionNode" => {
-                    #[allow(non_camel_case_types)]
-                    struct DecommissionNodeSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::DecommissionNodeRequest>
-                    for DecommissionNodeSvc<T> {
-                        type Response = super::DecommissionNodeResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::DecommissionNodeRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::decommission_node(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = DecommissionNodeSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/TransferLeader" => {
-                    #[allow(non_camel_case_types)]
-                    struct TransferLeaderSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::TransferLeaderRequest>
-                    for TransferLeaderSvc<T> {
-                        type Response = super::TransferLeaderResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::TransferLeaderRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::transfer_leader(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = TransferLeaderSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/MoveReplica" => {
-                    #[allow(non_camel_case_types)]
-                    struct MoveReplicaSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::MoveReplicaRequest>
-                    for MoveReplicaSvc<T> {
-                        type Response = super::MoveReplicaResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::MoveReplicaRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::move_replica(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = MoveReplicaSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/RebalanceShard" => {
-                    #[allow(non_camel_case_types)]
-                    struct RebalanceShardSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::RebalanceShardRequest>
-                    for RebalanceShardSvc<T> {
-                        type Response = super::RebalanceShardResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RebalanceShardRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::rebalance_shard(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = RebalanceShardSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/UpgradeCluster" => {
-                    #[allow(non_camel_case_types)]
-                    struct UpgradeClusterSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::UpgradeClusterRequest>
-                    for UpgradeClusterSvc<T> {
-                        type Response = super::UpgradeClusterResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::UpgradeClusterRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::upgrade_cluster(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = UpgradeClusterSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/RevokeToken" => {
-                    #[allow(non_camel_case_types)]
-                    struct RevokeTokenSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::RevokeTokenRequest>
-                    for RevokeTokenSvc<T> {
-                        type Response = super::RevokeTokenResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::RevokeTokenRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::revoke_token(&inner, request).await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = RevokeTokenSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/MeasureCluster" => {
-                    #[allow(non_camel_case_types)]
-                    struct MeasureClusterSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::MeasureClusterRequest>
-                    for MeasureClusterSvc<T> {
-                        type Response = super::MeasureClusterResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::MeasureClusterRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::measure_cluster(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = MeasureClusterSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                "/hansard.v1.ClusterService/GetCheckpoints" => {
-                    #[allow(non_camel_case_types)]
-                    struct GetCheckpointsSvc<T: ClusterService>(pub Arc<T>);
-                    impl<
-                        T: ClusterService,
-                    > tonic::server::UnaryService<super::GetCheckpointsRequest>
-                    for GetCheckpointsSvc<T> {
-                        type Response = super::GetCheckpointsResponse;
-                        type Future = BoxFuture<
-                            tonic::Response<Self::Response>,
-                            tonic::Status,
-                        >;
-                        fn call(
-                            &mut self,
-                            request: tonic::Request<super::GetCheckpointsRequest>,
-                        ) -> Self::Future {
-                            let inner = Arc::clone(&self.0);
-                            let fut = async move {
-                                <T as ClusterService>::get_checkpoints(&inner, request)
-                                    .await
-                            };
-                            Box::pin(fut)
-                        }
-                    }
-                    let accept_compression_encodings = self.accept_compression_encodings;
-                    let send_compression_encodings = self.send_compression_encodings;
-                    let max_decoding_message_size = self.max_decoding_message_size;
-                    let max_encoding_message_size = self.max_encoding_message_size;
-                    let inner = self.inner.clone();
-                    let fut = async move {
-                        let method = GetCheckpointsSvc(inner);
-                        let codec = tonic_prost::ProstCodec::default();
-                        let mut grpc = tonic::server::Grpc::new(codec)
-                            .apply_compression_config(
-                                accept_compression_encodings,
-                                send_compression_encodings,
-                            )
-                            .apply_max_message_size_config(
-                                max_decoding_message_size,
-                                max_encoding_message_size,
-                            );
-                        let res = grpc.unary(method, req).await;
-                        Ok(res)
-                    };
-                    Box::pin(fut)
-                }
-                _ => {
-                    Box::pin(async move {
-                        let mut response = http::Response::new(
-                            tonic::body::Body::default(),
-                        );
-                        let headers = response.headers_mut();
-                        headers
-                            .insert(
-                                tonic::Status::GRPC_STATUS,
-                                (tonic::Code::Unimplemented as i32).into(),
-                            );
-                        headers
-                            .insert(
-                                http::header::CONTENT_TYPE,
-                                tonic::metadata::GRPC_CONTENT_TYPE,
-                            );
-                        Ok(response)
-                    })
-                }
-            }
-        }
-    }
-    impl<T> Clone for ClusterServiceServer<T> {
-        fn clone(&self) -> Self {
-            let inner = self.inner.clone();
-            Self {
-                inner,
-                accept_compression_encodings: self.accept_compression_encodings,
-                send_compression_encodings: self.send_compression_encodings,
-                max_decoding_message_size: self.max_decoding_message_size,
-                max_encoding_message_size: self.max_encoding_message_size,
-            }
-        }
-    }
-    /// Generated gRPC service name
-    pub const SERVICE_NAME: &str = "hansard.v1.ClusterService";
-    impl<T> tonic::server::NamedService for ClusterServiceServer<T> {
-        const NAME: &'static str = SERVICE_NAME;
-    }
-}
 /// Contents that something is about. Each part that is said narrows it: with people and rooms it is what these people could see in these
 /// rooms. At least one part must be said.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
@@ -14427,6 +11244,121 @@ impl ::prost::Name for ReleaseFileResponse {
         "/hansard.v1.ReleaseFileResponse".into()
     }
 }
+/// See ErasePerson.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ErasePersonRequest {
+    /// The identity of this intent, the same for all its pages; its scope is the person who asks.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The id of the person whose messages are erased.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+    /// The legal ground, which members of the rooms see: at most 1,024 bytes, such as "GDPR 17(1)(b)".
+    #[prost(string, tag = "3")]
+    pub ground: ::prost::alloc::string::String,
+    /// The number of the case, if there is one.
+    #[prost(string, tag = "4")]
+    pub case: ::prost::alloc::string::String,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "5")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ErasePersonRequest {
+    const NAME: &'static str = "ErasePersonRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ErasePersonRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ErasePersonRequest".into()
+    }
+}
+/// See ErasePerson.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ErasePersonResponse {
+    /// The room of this step; empty if there was none left.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// What was erased there, and what stays.
+    #[prost(message, optional, tag = "2")]
+    pub done: ::core::option::Option<EraseMessagesResponse>,
+    /// For the next step; empty when all is done.
+    #[prost(string, tag = "3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ErasePersonResponse {
+    const NAME: &'static str = "ErasePersonResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ErasePersonResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ErasePersonResponse".into()
+    }
+}
+/// See ListNames.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListNamesRequest {
+    /// The ids of people, at most 1,000.
+    #[prost(string, repeated, tag = "1")]
+    pub people: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListNamesRequest {
+    const NAME: &'static str = "ListNamesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListNamesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListNamesRequest".into()
+    }
+}
+/// See ListNames.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListNamesResponse {
+    /// The oldest first.
+    #[prost(message, repeated, tag = "1")]
+    pub names: ::prost::alloc::vec::Vec<NameChange>,
+    /// For the next page, which may be empty; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListNamesResponse {
+    const NAME: &'static str = "ListNamesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListNamesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListNamesResponse".into()
+    }
+}
+/// Somebody got a name.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct NameChange {
+    /// The person's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// The name.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// From when on.
+    #[prost(message, optional, tag = "3")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for NameChange {
+    const NAME: &'static str = "NameChange";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.NameChange".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.NameChange".into()
+    }
+}
 /// How a scope stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -15058,6 +11990,32 @@ pub mod audit_service_client {
                 .insert(GrpcMethod::new("hansard.v1.AuditService", "EraseMessages"));
             self.inner.unary(req, path, codec).await
         }
+        /// For records officers: erases all that a person has said, in all rooms, as EraseMessages does in one: a step for each page. Whoever
+        /// repeats it with its request id is told the first answers.
+        pub async fn erase_person(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ErasePersonRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ErasePersonResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AuditService/ErasePerson",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AuditService", "ErasePerson"));
+            self.inner.unary(req, path, codec).await
+        }
         /// For records officers: files that nobody can open, as something was found in them, or no scanner can look into them.
         pub async fn list_quarantine(
             &mut self,
@@ -15409,6 +12367,31 @@ pub mod audit_service_client {
                 .insert(GrpcMethod::new("hansard.v1.AuditService", "ListSigners"));
             self.inner.unary(req, path, codec).await
         }
+        /// For whoever works on a case, and records officers: the names that people have had, so that exports have those of then.
+        pub async fn list_names(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListNamesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNamesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AuditService/ListNames",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AuditService", "ListNames"));
+            self.inner.unary(req, path, codec).await
+        }
         /// For auditors, as reviewers: the part of the review queue that their scopes show, but for what they wrote themselves.
         pub async fn list_reviews(
             &mut self,
@@ -15603,6 +12586,15 @@ pub mod audit_service_server {
             tonic::Response<super::EraseMessagesResponse>,
             tonic::Status,
         >;
+        /// For records officers: erases all that a person has said, in all rooms, as EraseMessages does in one: a step for each page. Whoever
+        /// repeats it with its request id is told the first answers.
+        async fn erase_person(
+            &self,
+            request: tonic::Request<super::ErasePersonRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ErasePersonResponse>,
+            tonic::Status,
+        >;
         /// For records officers: files that nobody can open, as something was found in them, or no scanner can look into them.
         async fn list_quarantine(
             &self,
@@ -15714,6 +12706,14 @@ pub mod audit_service_server {
             request: tonic::Request<super::ListSignersRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListSignersResponse>,
+            tonic::Status,
+        >;
+        /// For whoever works on a case, and records officers: the names that people have had, so that exports have those of then.
+        async fn list_names(
+            &self,
+            request: tonic::Request<super::ListNamesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListNamesResponse>,
             tonic::Status,
         >;
         /// For auditors, as reviewers: the part of the review queue that their scopes show, but for what they wrote themselves.
@@ -16532,6 +13532,51 @@ pub mod audit_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.AuditService/ErasePerson" => {
+                    #[allow(non_camel_case_types)]
+                    struct ErasePersonSvc<T: AuditService>(pub Arc<T>);
+                    impl<
+                        T: AuditService,
+                    > tonic::server::UnaryService<super::ErasePersonRequest>
+                    for ErasePersonSvc<T> {
+                        type Response = super::ErasePersonResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ErasePersonRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AuditService>::erase_person(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ErasePersonSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 "/hansard.v1.AuditService/ListQuarantine" => {
                     #[allow(non_camel_case_types)]
                     struct ListQuarantineSvc<T: AuditService>(pub Arc<T>);
@@ -17163,6 +14208,51 @@ pub mod audit_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.v1.AuditService/ListNames" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListNamesSvc<T: AuditService>(pub Arc<T>);
+                    impl<
+                        T: AuditService,
+                    > tonic::server::UnaryService<super::ListNamesRequest>
+                    for ListNamesSvc<T> {
+                        type Response = super::ListNamesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListNamesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AuditService>::list_names(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListNamesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 "/hansard.v1.AuditService/ListReviews" => {
                     #[allow(non_camel_case_types)]
                     struct ListReviewsSvc<T: AuditService>(pub Arc<T>);
@@ -17290,6 +14380,3645 @@ pub mod audit_service_server {
     /// Generated gRPC service name
     pub const SERVICE_NAME: &str = "hansard.v1.AuditService";
     impl<T> tonic::server::NamedService for AuditServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// See GetPolicy.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetPolicyRequest {
+    /// A version that was proposed; 0: the one in force.
+    #[prost(uint64, tag = "1")]
+    pub version: u64,
+}
+impl ::prost::Name for GetPolicyRequest {
+    const NAME: &'static str = "GetPolicyRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetPolicyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetPolicyRequest".into()
+    }
+}
+/// See GetPolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetPolicyResponse {
+    /// The version; 0 if there is no rule book, and everybody may talk to everybody.
+    #[prost(uint64, tag = "1")]
+    pub version: u64,
+    /// The book.
+    #[prost(string, tag = "2")]
+    pub text: ::prost::alloc::string::String,
+    /// Since when it is in force; absent if it never was.
+    #[prost(message, optional, tag = "3")]
+    pub since: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for GetPolicyResponse {
+    const NAME: &'static str = "GetPolicyResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetPolicyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetPolicyResponse".into()
+    }
+}
+/// See ProposePolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProposePolicyRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The book, a TOML file. Refused as BOOK_INVALID with line and key if it makes no sense.
+    #[prost(string, tag = "2")]
+    pub text: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ProposePolicyRequest {
+    const NAME: &'static str = "ProposePolicyRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ProposePolicyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ProposePolicyRequest".into()
+    }
+}
+/// See ProposePolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ProposePolicyResponse {
+    /// The act that waits for a second operator.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for ProposePolicyResponse {
+    const NAME: &'static str = "ProposePolicyResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ProposePolicyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ProposePolicyResponse".into()
+    }
+}
+/// See CheckPolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CheckPolicyRequest {
+    /// The book; empty: the one in force.
+    #[prost(string, tag = "1")]
+    pub text: ::prost::alloc::string::String,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for CheckPolicyRequest {
+    const NAME: &'static str = "CheckPolicyRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CheckPolicyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CheckPolicyRequest".into()
+    }
+}
+/// A room that a rule book would split.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SplitRoom {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// Its name; empty for a direct talk.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// How many are in it.
+    #[prost(uint64, tag = "3")]
+    pub members: u64,
+    /// Who would have to leave: whoever came later, and owners last. Of a direct talk both.
+    #[prost(string, repeated, tag = "4")]
+    pub leaving: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for SplitRoom {
+    const NAME: &'static str = "SplitRoom";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SplitRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SplitRoom".into()
+    }
+}
+/// See CheckPolicy.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct CheckPolicyResponse {
+    /// A page of rooms.
+    #[prost(message, repeated, tag = "1")]
+    pub rooms: ::prost::alloc::vec::Vec<SplitRoom>,
+    /// For the next page, which may be empty; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+    /// On the first page: rules of the book in force that would speak of people no more. Without a `text`: those that
+    /// have ended for people within 30 days, as their groups or zones have changed.
+    #[prost(message, repeated, tag = "3")]
+    pub ending: ::prost::alloc::vec::Vec<EndingRule>,
+    /// On the first page: rules that would hold messages, and people for whom nobody could release them.
+    #[prost(message, repeated, tag = "4")]
+    pub unreviewed: ::prost::alloc::vec::Vec<EndingRule>,
+}
+impl ::prost::Name for CheckPolicyResponse {
+    const NAME: &'static str = "CheckPolicyResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CheckPolicyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CheckPolicyResponse".into()
+    }
+}
+/// A rule, and people whom it would speak of no more, or for whom nobody could release what it holds.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndingRule {
+    /// Its name.
+    #[prost(string, tag = "1")]
+    pub rule: ::prost::alloc::string::String,
+    /// Of how many.
+    #[prost(uint64, tag = "2")]
+    pub people: u64,
+    /// Ids of some of them.
+    #[prost(string, repeated, tag = "3")]
+    pub some: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+}
+impl ::prost::Name for EndingRule {
+    const NAME: &'static str = "EndingRule";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndingRule".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndingRule".into()
+    }
+}
+/// See ExplainPolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ExplainPolicyRequest {
+    /// Somebody's id.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// Another's. Empty: the caller.
+    #[prost(string, tag = "2")]
+    pub other: ::prost::alloc::string::String,
+    /// For operators: when. Absent: now.
+    #[prost(message, optional, tag = "3")]
+    pub at: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for ExplainPolicyRequest {
+    const NAME: &'static str = "ExplainPolicyRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ExplainPolicyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ExplainPolicyRequest".into()
+    }
+}
+/// See ExplainPolicy.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ExplainPolicyResponse {
+    /// What the book says.
+    #[prost(enumeration = "Meeting", tag = "1")]
+    pub meeting: i32,
+    /// The rule that says so; empty if none speaks of them. For operators.
+    #[prost(string, tag = "2")]
+    pub rule: ::prost::alloc::string::String,
+    /// What the rule tells people.
+    #[prost(string, tag = "3")]
+    pub note: ::prost::alloc::string::String,
+    /// The book's version; 0 if there is none, and everybody may talk to everybody.
+    #[prost(uint64, tag = "4")]
+    pub version: u64,
+    /// Whom to ask for a contact, by id: at most 10.
+    #[prost(string, repeated, tag = "5")]
+    pub approvers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// For operators: the content rules that look at what the two write to each other.
+    #[prost(message, repeated, tag = "40")]
+    pub content: ::prost::alloc::vec::Vec<ContentRuleNote>,
+}
+impl ::prost::Name for ExplainPolicyResponse {
+    const NAME: &'static str = "ExplainPolicyResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ExplainPolicyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ExplainPolicyResponse".into()
+    }
+}
+/// What a content rule does.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ContentRuleNote {
+    /// Its name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// What happens with a message in which it finds something: log, ask, hold or refuse.
+    #[prost(string, tag = "2")]
+    pub answer: ::prost::alloc::string::String,
+    /// What the writer is told.
+    #[prost(string, tag = "3")]
+    pub note: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ContentRuleNote {
+    const NAME: &'static str = "ContentRuleNote";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ContentRuleNote".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ContentRuleNote".into()
+    }
+}
+/// Two people who may talk though a rule asks for somebody's yes.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Contact {
+    /// One of the two.
+    #[prost(string, tag = "1")]
+    pub person: ::prost::alloc::string::String,
+    /// The other.
+    #[prost(string, tag = "2")]
+    pub other: ::prost::alloc::string::String,
+    /// Since when.
+    #[prost(message, optional, tag = "3")]
+    pub since: ::core::option::Option<::prost_types::Timestamp>,
+    /// Until when; absent: until somebody ends it.
+    #[prost(message, optional, tag = "4")]
+    pub until: ::core::option::Option<::prost_types::Timestamp>,
+    /// Who approved it.
+    #[prost(string, tag = "5")]
+    pub by: ::prost::alloc::string::String,
+    /// In the place of `other`: the room for which the person is approved.
+    #[prost(string, tag = "6")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for Contact {
+    const NAME: &'static str = "Contact";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Contact".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Contact".into()
+    }
+}
+/// A question for a contact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ContactAsk {
+    /// Its number.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// Who asks.
+    #[prost(string, tag = "2")]
+    pub asker: ::prost::alloc::string::String,
+    /// With whom, as the asker wrote it.
+    #[prost(string, tag = "3")]
+    pub name: ::prost::alloc::string::String,
+    /// That person's id, for whoever approves contacts; empty if nobody has this name.
+    #[prost(string, tag = "4")]
+    pub person: ::prost::alloc::string::String,
+    /// Why.
+    #[prost(string, tag = "5")]
+    pub reason: ::prost::alloc::string::String,
+    /// When.
+    #[prost(message, optional, tag = "6")]
+    pub asked: ::core::option::Option<::prost_types::Timestamp>,
+    /// How it stands.
+    #[prost(enumeration = "AskState", tag = "7")]
+    pub state: i32,
+}
+impl ::prost::Name for ContactAsk {
+    const NAME: &'static str = "ContactAsk";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ContactAsk".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ContactAsk".into()
+    }
+}
+/// See AskContact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskContactRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// With whom: an id, a user name, or the subject of the person's tokens.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Why; at most 1,024 bytes.
+    #[prost(string, tag = "3")]
+    pub reason: ::prost::alloc::string::String,
+}
+impl ::prost::Name for AskContactRequest {
+    const NAME: &'static str = "AskContactRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AskContactRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AskContactRequest".into()
+    }
+}
+/// See AskContact.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskContactResponse {}
+impl ::prost::Name for AskContactResponse {
+    const NAME: &'static str = "AskContactResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AskContactResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AskContactResponse".into()
+    }
+}
+/// See ListContacts.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListContactsRequest {
+    /// For whoever approves contacts: those of all, and all questions that wait.
+    #[prost(bool, tag = "1")]
+    pub all: bool,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListContactsRequest {
+    const NAME: &'static str = "ListContactsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListContactsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListContactsRequest".into()
+    }
+}
+/// See ListContacts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListContactsResponse {
+    /// A page of contacts that last.
+    #[prost(message, repeated, tag = "1")]
+    pub contacts: ::prost::alloc::vec::Vec<Contact>,
+    /// On the first page: the newest 1,000 questions, the newest first.
+    #[prost(message, repeated, tag = "2")]
+    pub asks: ::prost::alloc::vec::Vec<ContactAsk>,
+    /// For the next page, which may be empty; empty on the last.
+    #[prost(string, tag = "3")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListContactsResponse {
+    const NAME: &'static str = "ListContactsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListContactsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListContactsResponse".into()
+    }
+}
+/// See AllowContact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AllowContactRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// One of the two.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+    /// The other.
+    #[prost(string, tag = "3")]
+    pub other: ::prost::alloc::string::String,
+    /// Until when. Absent: for as many days as the rule book says.
+    #[prost(message, optional, tag = "4")]
+    pub until: ::core::option::Option<::prost_types::Timestamp>,
+    /// The question that this answers; empty if nobody asked.
+    #[prost(string, tag = "5")]
+    pub ask: ::prost::alloc::string::String,
+    /// In the place of `other`: a room, where the person may be with whoever is there. It opens no wall.
+    #[prost(string, tag = "6")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for AllowContactRequest {
+    const NAME: &'static str = "AllowContactRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AllowContactRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AllowContactRequest".into()
+    }
+}
+/// See AllowContact.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AllowContactResponse {}
+impl ::prost::Name for AllowContactResponse {
+    const NAME: &'static str = "AllowContactResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.AllowContactResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.AllowContactResponse".into()
+    }
+}
+/// See RefuseContact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RefuseContactRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The question's number.
+    #[prost(string, tag = "2")]
+    pub ask: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RefuseContactRequest {
+    const NAME: &'static str = "RefuseContactRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RefuseContactRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RefuseContactRequest".into()
+    }
+}
+/// See RefuseContact.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RefuseContactResponse {}
+impl ::prost::Name for RefuseContactResponse {
+    const NAME: &'static str = "RefuseContactResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RefuseContactResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RefuseContactResponse".into()
+    }
+}
+/// See EndContact.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndContactRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// One of the two.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+    /// The other. Empty: the caller.
+    #[prost(string, tag = "3")]
+    pub other: ::prost::alloc::string::String,
+}
+impl ::prost::Name for EndContactRequest {
+    const NAME: &'static str = "EndContactRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndContactRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndContactRequest".into()
+    }
+}
+/// See EndContact.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EndContactResponse {}
+impl ::prost::Name for EndContactResponse {
+    const NAME: &'static str = "EndContactResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.EndContactResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.EndContactResponse".into()
+    }
+}
+/// See RehearsePolicy.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearsePolicyRequest {
+    /// The book.
+    #[prost(string, tag = "1")]
+    pub text: ::prost::alloc::string::String,
+    /// How many days back: 1 to 366.
+    #[prost(uint32, tag = "2")]
+    pub days: u32,
+    /// For which case, and why.
+    #[prost(message, optional, tag = "3")]
+    pub look: ::core::option::Option<Look>,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "4")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RehearsePolicyRequest {
+    const NAME: &'static str = "RehearsePolicyRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RehearsePolicyRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RehearsePolicyRequest".into()
+    }
+}
+/// See RehearsePolicy. The numbers of all pages add up.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct RehearsePolicyResponse {
+    /// Rooms that the book would split, and in which something was said.
+    #[prost(message, repeated, tag = "1")]
+    pub rooms: ::prost::alloc::vec::Vec<RehearsedRoom>,
+    /// Content rules that would have found something.
+    #[prost(message, repeated, tag = "2")]
+    pub rules: ::prost::alloc::vec::Vec<RehearsedRule>,
+    /// Messages that were looked at.
+    #[prost(uint64, tag = "3")]
+    pub messages: u64,
+    /// Of a room only the newest 20,000 entries were looked at.
+    #[prost(bool, tag = "4")]
+    pub is_partial: bool,
+    /// For the next page, which may be empty; empty on the last.
+    #[prost(string, tag = "5")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RehearsePolicyResponse {
+    const NAME: &'static str = "RehearsePolicyResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RehearsePolicyResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RehearsePolicyResponse".into()
+    }
+}
+/// What a rule book would have done in a room.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearsedRoom {
+    /// The room, and who would have to leave it.
+    #[prost(message, optional, tag = "1")]
+    pub room: ::core::option::Option<SplitRoom>,
+    /// Their messages, which would not have passed.
+    #[prost(uint64, tag = "2")]
+    pub stopped: u64,
+    /// Those of others, which they would not have read.
+    #[prost(uint64, tag = "3")]
+    pub unread: u64,
+}
+impl ::prost::Name for RehearsedRoom {
+    const NAME: &'static str = "RehearsedRoom";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RehearsedRoom".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RehearsedRoom".into()
+    }
+}
+/// What a content rule would have done.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RehearsedRule {
+    /// Its name.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// Its answer: log, ask, hold or refuse.
+    #[prost(string, tag = "2")]
+    pub answer: ::prost::alloc::string::String,
+    /// In how many messages and edits it would have found something.
+    #[prost(uint64, tag = "3")]
+    pub messages: u64,
+}
+impl ::prost::Name for RehearsedRule {
+    const NAME: &'static str = "RehearsedRule";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RehearsedRule".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RehearsedRule".into()
+    }
+}
+/// What the rule book says of two people.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum Meeting {
+    /// Not said.
+    Unspecified = 0,
+    /// They may talk.
+    Free = 1,
+    /// They may talk, as an approved contact.
+    Contact = 2,
+    /// They may talk once somebody has approved it.
+    Ask = 3,
+    /// They may not talk.
+    Never = 4,
+}
+impl Meeting {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "MEETING_UNSPECIFIED",
+            Self::Free => "MEETING_FREE",
+            Self::Contact => "MEETING_CONTACT",
+            Self::Ask => "MEETING_ASK",
+            Self::Never => "MEETING_NEVER",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "MEETING_UNSPECIFIED" => Some(Self::Unspecified),
+            "MEETING_FREE" => Some(Self::Free),
+            "MEETING_CONTACT" => Some(Self::Contact),
+            "MEETING_ASK" => Some(Self::Ask),
+            "MEETING_NEVER" => Some(Self::Never),
+            _ => None,
+        }
+    }
+}
+/// How a question for a contact stands.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum AskState {
+    /// Not said.
+    Unspecified = 0,
+    /// It waits.
+    Open = 1,
+    /// Somebody has approved it.
+    Allowed = 2,
+    /// Somebody said no.
+    Refused = 3,
+}
+impl AskState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "ASK_STATE_UNSPECIFIED",
+            Self::Open => "ASK_STATE_OPEN",
+            Self::Allowed => "ASK_STATE_ALLOWED",
+            Self::Refused => "ASK_STATE_REFUSED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "ASK_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "ASK_STATE_OPEN" => Some(Self::Open),
+            "ASK_STATE_ALLOWED" => Some(Self::Allowed),
+            "ASK_STATE_REFUSED" => Some(Self::Refused),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod policy_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// The rule book, and contacts that it asks for. docs/policy.md says how a book is written.
+    #[derive(Debug, Clone)]
+    pub struct PolicyServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> PolicyServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> PolicyServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            PolicyServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// For operators: the rule book as a TOML file.
+        pub async fn get_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetPolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/GetPolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "GetPolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: proposes a rule book. It comes into force by a second operator's yes; where there is none, after a day.
+        pub async fn propose_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ProposePolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ProposePolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/ProposePolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ProposePolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: rooms and direct talks that a rule book would split, by page.
+        pub async fn check_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::CheckPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/CheckPolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "CheckPolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators who have a scope: what a rule book would have stopped of the last days' messages, in the rooms as they are now, by page.
+        /// What rules find tells what was said, so it is a look, and counts what the caller's scopes in its case show.
+        pub async fn rehearse_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RehearsePolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RehearsePolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/RehearsePolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "RehearsePolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Whether two people may talk, and which rule says so. Everybody may ask about themselves and somebody whose id they have; operators
+        /// about any two people, at any time.
+        pub async fn explain_policy(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ExplainPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExplainPolicyResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/ExplainPolicy",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ExplainPolicy"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Asks for a contact. The answer is the same whether or not there is such a person.
+        pub async fn ask_contact(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AskContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AskContactResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/AskContact",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "AskContact"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The caller's contacts and questions; or, for whoever approves contacts, those of all.
+        pub async fn list_contacts(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListContactsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListContactsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/ListContacts",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "ListContacts"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For whoever approves contacts: lets two people talk.
+        pub async fn allow_contact(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AllowContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AllowContactResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/AllowContact",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "AllowContact"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For whoever approves contacts: says no to a question.
+        pub async fn refuse_contact(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RefuseContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RefuseContactResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/RefuseContact",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "RefuseContact"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Ends a contact: for each of the two, and for whoever approves contacts.
+        pub async fn end_contact(
+            &mut self,
+            request: impl tonic::IntoRequest<super::EndContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndContactResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.PolicyService/EndContact",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.PolicyService", "EndContact"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod policy_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with PolicyServiceServer.
+    #[async_trait]
+    pub trait PolicyService: std::marker::Send + std::marker::Sync + 'static {
+        /// For operators: the rule book as a TOML file.
+        async fn get_policy(
+            &self,
+            request: tonic::Request<super::GetPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetPolicyResponse>,
+            tonic::Status,
+        >;
+        /// For operators: proposes a rule book. It comes into force by a second operator's yes; where there is none, after a day.
+        async fn propose_policy(
+            &self,
+            request: tonic::Request<super::ProposePolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ProposePolicyResponse>,
+            tonic::Status,
+        >;
+        /// For operators: rooms and direct talks that a rule book would split, by page.
+        async fn check_policy(
+            &self,
+            request: tonic::Request<super::CheckPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::CheckPolicyResponse>,
+            tonic::Status,
+        >;
+        /// For operators who have a scope: what a rule book would have stopped of the last days' messages, in the rooms as they are now, by page.
+        /// What rules find tells what was said, so it is a look, and counts what the caller's scopes in its case show.
+        async fn rehearse_policy(
+            &self,
+            request: tonic::Request<super::RehearsePolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RehearsePolicyResponse>,
+            tonic::Status,
+        >;
+        /// Whether two people may talk, and which rule says so. Everybody may ask about themselves and somebody whose id they have; operators
+        /// about any two people, at any time.
+        async fn explain_policy(
+            &self,
+            request: tonic::Request<super::ExplainPolicyRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ExplainPolicyResponse>,
+            tonic::Status,
+        >;
+        /// Asks for a contact. The answer is the same whether or not there is such a person.
+        async fn ask_contact(
+            &self,
+            request: tonic::Request<super::AskContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AskContactResponse>,
+            tonic::Status,
+        >;
+        /// The caller's contacts and questions; or, for whoever approves contacts, those of all.
+        async fn list_contacts(
+            &self,
+            request: tonic::Request<super::ListContactsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListContactsResponse>,
+            tonic::Status,
+        >;
+        /// For whoever approves contacts: lets two people talk.
+        async fn allow_contact(
+            &self,
+            request: tonic::Request<super::AllowContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AllowContactResponse>,
+            tonic::Status,
+        >;
+        /// For whoever approves contacts: says no to a question.
+        async fn refuse_contact(
+            &self,
+            request: tonic::Request<super::RefuseContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RefuseContactResponse>,
+            tonic::Status,
+        >;
+        /// Ends a contact: for each of the two, and for whoever approves contacts.
+        async fn end_contact(
+            &self,
+            request: tonic::Request<super::EndContactRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::EndContactResponse>,
+            tonic::Status,
+        >;
+    }
+    /// The rule book, and contacts that it asks for. docs/policy.md says how a book is written.
+    #[derive(Debug)]
+    pub struct PolicyServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> PolicyServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for PolicyServiceServer<T>
+    where
+        T: PolicyService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/hansard.v1.PolicyService/GetPolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetPolicySvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::GetPolicyRequest>
+                    for GetPolicySvc<T> {
+                        type Response = super::GetPolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetPolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::get_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetPolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/ProposePolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct ProposePolicySvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::ProposePolicyRequest>
+                    for ProposePolicySvc<T> {
+                        type Response = super::ProposePolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ProposePolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::propose_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ProposePolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/CheckPolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct CheckPolicySvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::CheckPolicyRequest>
+                    for CheckPolicySvc<T> {
+                        type Response = super::CheckPolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::CheckPolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::check_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = CheckPolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/RehearsePolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct RehearsePolicySvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::RehearsePolicyRequest>
+                    for RehearsePolicySvc<T> {
+                        type Response = super::RehearsePolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RehearsePolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::rehearse_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RehearsePolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/ExplainPolicy" => {
+                    #[allow(non_camel_case_types)]
+                    struct ExplainPolicySvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::ExplainPolicyRequest>
+                    for ExplainPolicySvc<T> {
+                        type Response = super::ExplainPolicyResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ExplainPolicyRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::explain_policy(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ExplainPolicySvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/AskContact" => {
+                    #[allow(non_camel_case_types)]
+                    struct AskContactSvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::AskContactRequest>
+                    for AskContactSvc<T> {
+                        type Response = super::AskContactResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AskContactRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::ask_contact(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AskContactSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/ListContacts" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListContactsSvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::ListContactsRequest>
+                    for ListContactsSvc<T> {
+                        type Response = super::ListContactsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListContactsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::list_contacts(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListContactsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/AllowContact" => {
+                    #[allow(non_camel_case_types)]
+                    struct AllowContactSvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::AllowContactRequest>
+                    for AllowContactSvc<T> {
+                        type Response = super::AllowContactResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AllowContactRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::allow_contact(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AllowContactSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/RefuseContact" => {
+                    #[allow(non_camel_case_types)]
+                    struct RefuseContactSvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::RefuseContactRequest>
+                    for RefuseContactSvc<T> {
+                        type Response = super::RefuseContactResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RefuseContactRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::refuse_contact(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RefuseContactSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.PolicyService/EndContact" => {
+                    #[allow(non_camel_case_types)]
+                    struct EndContactSvc<T: PolicyService>(pub Arc<T>);
+                    impl<
+                        T: PolicyService,
+                    > tonic::server::UnaryService<super::EndContactRequest>
+                    for EndContactSvc<T> {
+                        type Response = super::EndContactResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::EndContactRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PolicyService>::end_contact(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = EndContactSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for PolicyServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "hansard.v1.PolicyService";
+    impl<T> tonic::server::NamedService for PolicyServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
+/// A node.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Node {
+    /// The node's id, decimal; drawn at random by the node when its disk was empty.
+    #[prost(uint64, tag = "1")]
+    pub id: u64,
+    /// Its name, such as "node1".
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Its site, such as "boston".
+    #[prost(string, tag = "3")]
+    pub site: ::prost::alloc::string::String,
+    /// Where the others reach it.
+    #[prost(string, tag = "4")]
+    pub address: ::prost::alloc::string::String,
+    /// What it is doing.
+    #[prost(enumeration = "NodeState", tag = "5")]
+    pub state: i32,
+    /// Whether the answering node has heard from it within the election timeout.
+    #[prost(bool, tag = "6")]
+    pub reachable: bool,
+    /// How many replicas it votes with.
+    #[prost(uint32, tag = "7")]
+    pub voters: u32,
+    /// How many shards it leads.
+    #[prost(uint32, tag = "8")]
+    pub leaders: u32,
+    /// The release that it runs; empty if it does not tell, or has not been heard from.
+    #[prost(string, tag = "9")]
+    pub release: ::prost::alloc::string::String,
+    /// The newest feature level that it can serve.
+    #[prost(uint32, tag = "10")]
+    pub newest_level: u32,
+    /// By how many milliseconds its clock is ahead of the middle one of all nodes; negative if it is behind. Absent if that is not known.
+    /// Beyond 10 s from where most agree it leads nothing.
+    #[prost(int64, optional, tag = "12")]
+    pub clock_ahead_ms: ::core::option::Option<i64>,
+    /// Free bytes of its disk, for operators alone. Absent if that is not known. Below 512 MiB it takes no more messages.
+    #[prost(uint64, optional, tag = "13")]
+    pub disk_free: ::core::option::Option<u64>,
+}
+impl ::prost::Name for Node {
+    const NAME: &'static str = "Node";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Node".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Node".into()
+    }
+}
+/// A shard.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct Shard {
+    /// The shard's id, 32 hexadecimal digits; all zeros for `meta`.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// A short name: "meta", or the shard's ordinal.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// The nodes that vote.
+    #[prost(uint64, repeated, tag = "3")]
+    pub voters: ::prost::alloc::vec::Vec<u64>,
+    /// The nodes that learn.
+    #[prost(uint64, repeated, tag = "4")]
+    pub learners: ::prost::alloc::vec::Vec<u64>,
+    /// Who leads; 0 if nobody is known to.
+    #[prost(uint64, tag = "5")]
+    pub leader: u64,
+    /// The placement's epoch.
+    #[prost(uint64, tag = "6")]
+    pub epoch: u64,
+    /// The newest entry that has been applied, by whichever replica is furthest.
+    #[prost(uint64, tag = "7")]
+    pub applied_index: u64,
+    /// How many entries the shard's record has there.
+    #[prost(uint64, tag = "8")]
+    pub record_size: u64,
+    /// The record's RFC 6962 root at that size, hexadecimal.
+    #[prost(string, tag = "9")]
+    pub record_root: ::prost::alloc::string::String,
+    /// What each replica has, by its own word; without those that did not say so lately.
+    #[prost(message, repeated, tag = "10")]
+    pub replicas: ::prost::alloc::vec::Vec<Replica>,
+    /// Whom operators want to lead it; 0 if the cluster chooses. While that node is away another one leads.
+    #[prost(uint64, tag = "11")]
+    pub ordered_leader: u64,
+    /// Voters that operators have put where they are.
+    #[prost(uint64, repeated, tag = "12")]
+    pub ordered_voters: ::prost::alloc::vec::Vec<u64>,
+}
+impl ::prost::Name for Shard {
+    const NAME: &'static str = "Shard";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Shard".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Shard".into()
+    }
+}
+/// A shard's replica.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Replica {
+    /// The node that has it.
+    #[prost(uint64, tag = "1")]
+    pub node: u64,
+    /// The newest entry that it has applied.
+    #[prost(uint64, tag = "2")]
+    pub applied_index: u64,
+    /// Entries that it should have applied seconds ago, and has not: 0 for one that keeps up.
+    #[prost(uint64, tag = "3")]
+    pub lacks: u64,
+}
+impl ::prost::Name for Replica {
+    const NAME: &'static str = "Replica";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Replica".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Replica".into()
+    }
+}
+/// See GetClusterStatus.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetClusterStatusRequest {}
+impl ::prost::Name for GetClusterStatusRequest {
+    const NAME: &'static str = "GetClusterStatusRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetClusterStatusRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetClusterStatusRequest".into()
+    }
+}
+/// See GetClusterStatus.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetClusterStatusResponse {
+    /// The cluster's id, 32 hexadecimal digits.
+    #[prost(string, tag = "1")]
+    pub cluster: ::prost::alloc::string::String,
+    /// The nodes, by name.
+    #[prost(message, repeated, tag = "2")]
+    pub nodes: ::prost::alloc::vec::Vec<Node>,
+    /// The shards, by ordinal, `meta` first.
+    #[prost(message, repeated, tag = "3")]
+    pub shards: ::prost::alloc::vec::Vec<Shard>,
+    /// No leader of `meta` could be asked: this is what the best informed node has heard, and may be of an earlier time. Nodes and
+    /// shards may have changed since.
+    #[prost(bool, tag = "4")]
+    pub unconfirmed: bool,
+    /// The feature level in force: which formats and rules the cluster uses.
+    #[prost(uint32, tag = "5")]
+    pub level: u32,
+    /// Since when; not said for the first.
+    #[prost(message, optional, tag = "6")]
+    pub level_since: ::core::option::Option<::prost_types::Timestamp>,
+    /// What the rise to the next feature level waits for; empty if there is no next one.
+    #[prost(string, tag = "7")]
+    pub upgrade_waits_for: ::prost::alloc::string::String,
+    /// What the clocks say, if it is not believed.
+    #[prost(message, optional, tag = "8")]
+    pub doubted_time: ::core::option::Option<DoubtedTime>,
+}
+impl ::prost::Name for GetClusterStatusResponse {
+    const NAME: &'static str = "GetClusterStatusResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetClusterStatusResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetClusterStatusResponse".into()
+    }
+}
+/// Most clocks say a time that the cluster does not believe, as it has leapt by more than a day. Until it does, nothing ends by it for good:
+/// no text is erased by its age, and no act takes effect by itself.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DoubtedTime {
+    /// What the clocks say.
+    #[prost(message, optional, tag = "1")]
+    pub clocks: ::core::option::Option<::prost_types::Timestamp>,
+    /// What is believed instead.
+    #[prost(message, optional, tag = "2")]
+    pub believed: ::core::option::Option<::prost_types::Timestamp>,
+    /// After how much more running the clocks are believed, unless two operators say so before: see BelieveTime.
+    #[prost(message, optional, tag = "3")]
+    pub left: ::core::option::Option<::prost_types::Duration>,
+}
+impl ::prost::Name for DoubtedTime {
+    const NAME: &'static str = "DoubtedTime";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.DoubtedTime".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.DoubtedTime".into()
+    }
+}
+/// See JoinNode.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinNodeRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The node's id.
+    #[prost(uint64, tag = "2")]
+    pub node: u64,
+}
+impl ::prost::Name for JoinNodeRequest {
+    const NAME: &'static str = "JoinNodeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.JoinNodeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.JoinNodeRequest".into()
+    }
+}
+/// See JoinNode.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct JoinNodeResponse {}
+impl ::prost::Name for JoinNodeResponse {
+    const NAME: &'static str = "JoinNodeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.JoinNodeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.JoinNodeResponse".into()
+    }
+}
+/// See DecommissionNode.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecommissionNodeRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The node's id.
+    #[prost(uint64, tag = "2")]
+    pub node: u64,
+}
+impl ::prost::Name for DecommissionNodeRequest {
+    const NAME: &'static str = "DecommissionNodeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.DecommissionNodeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.DecommissionNodeRequest".into()
+    }
+}
+/// See DecommissionNode.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct DecommissionNodeResponse {}
+impl ::prost::Name for DecommissionNodeResponse {
+    const NAME: &'static str = "DecommissionNodeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.DecommissionNodeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.DecommissionNodeResponse".into()
+    }
+}
+/// See TransferLeader.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransferLeaderRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The shard's id or name.
+    #[prost(string, tag = "2")]
+    pub shard: ::prost::alloc::string::String,
+    /// The voter that should lead.
+    #[prost(uint64, tag = "3")]
+    pub to_node: u64,
+}
+impl ::prost::Name for TransferLeaderRequest {
+    const NAME: &'static str = "TransferLeaderRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TransferLeaderRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TransferLeaderRequest".into()
+    }
+}
+/// See TransferLeader.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct TransferLeaderResponse {}
+impl ::prost::Name for TransferLeaderResponse {
+    const NAME: &'static str = "TransferLeaderResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TransferLeaderResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TransferLeaderResponse".into()
+    }
+}
+/// See MoveReplica.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MoveReplicaRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The shard's id or name.
+    #[prost(string, tag = "2")]
+    pub shard: ::prost::alloc::string::String,
+    /// The voter to retire.
+    #[prost(uint64, tag = "3")]
+    pub from_node: u64,
+    /// The node to take its place.
+    #[prost(uint64, tag = "4")]
+    pub to_node: u64,
+}
+impl ::prost::Name for MoveReplicaRequest {
+    const NAME: &'static str = "MoveReplicaRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MoveReplicaRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MoveReplicaRequest".into()
+    }
+}
+/// See MoveReplica.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MoveReplicaResponse {}
+impl ::prost::Name for MoveReplicaResponse {
+    const NAME: &'static str = "MoveReplicaResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MoveReplicaResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MoveReplicaResponse".into()
+    }
+}
+/// See RebalanceShard.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RebalanceShardRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The shard's id or name.
+    #[prost(string, tag = "2")]
+    pub shard: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RebalanceShardRequest {
+    const NAME: &'static str = "RebalanceShardRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RebalanceShardRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RebalanceShardRequest".into()
+    }
+}
+/// See RebalanceShard.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RebalanceShardResponse {}
+impl ::prost::Name for RebalanceShardResponse {
+    const NAME: &'static str = "RebalanceShardResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RebalanceShardResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RebalanceShardResponse".into()
+    }
+}
+/// See UpgradeCluster.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpgradeClusterRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+}
+impl ::prost::Name for UpgradeClusterRequest {
+    const NAME: &'static str = "UpgradeClusterRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.UpgradeClusterRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.UpgradeClusterRequest".into()
+    }
+}
+/// See UpgradeCluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct UpgradeClusterResponse {}
+impl ::prost::Name for UpgradeClusterResponse {
+    const NAME: &'static str = "UpgradeClusterResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.UpgradeClusterResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.UpgradeClusterResponse".into()
+    }
+}
+/// See RevokeToken.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RevokeTokenRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// What to revoke.
+    #[prost(oneof = "revoke_token_request::Target", tags = "2, 3, 4")]
+    pub target: ::core::option::Option<revoke_token_request::Target>,
+}
+/// Nested message and enum types in `RevokeTokenRequest`.
+pub mod revoke_token_request {
+    /// What to revoke.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Target {
+        /// A token, by its `jti`. It is remembered for 400 days, as its end is not known.
+        #[prost(string, tag = "2")]
+        TokenId(::prost::alloc::string::String),
+        /// A person's id: all of the person's tokens issued until now. Issuers' clocks may be a little ahead, so tokens that are issued in the
+        /// next seconds are ended too: who comes with one is told from when on new ones are good.
+        #[prost(string, tag = "3")]
+        Person(::prost::alloc::string::String),
+        /// A token whose end is known. It is remembered until then.
+        #[prost(message, tag = "4")]
+        Token(super::RevokedToken),
+    }
+}
+impl ::prost::Name for RevokeTokenRequest {
+    const NAME: &'static str = "RevokeTokenRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RevokeTokenRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RevokeTokenRequest".into()
+    }
+}
+/// A token to revoke.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RevokedToken {
+    /// Its `jti`.
+    #[prost(string, tag = "1")]
+    pub id: ::prost::alloc::string::String,
+    /// Its `exp`.
+    #[prost(message, optional, tag = "2")]
+    pub expires: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for RevokedToken {
+    const NAME: &'static str = "RevokedToken";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RevokedToken".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RevokedToken".into()
+    }
+}
+/// See RevokeToken.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RevokeTokenResponse {
+    /// The act that waits for a second operator's yes, by its number. One operator ends another one's tokens once a day; empty if it was done.
+    #[prost(string, tag = "1")]
+    pub act: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RevokeTokenResponse {
+    const NAME: &'static str = "RevokeTokenResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RevokeTokenResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RevokeTokenResponse".into()
+    }
+}
+/// See MeasureCluster.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MeasureClusterRequest {}
+impl ::prost::Name for MeasureClusterRequest {
+    const NAME: &'static str = "MeasureClusterRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MeasureClusterRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MeasureClusterRequest".into()
+    }
+}
+/// See MeasureCluster.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct MeasureClusterResponse {
+    /// The shards, by ordinal, `meta` first; without those of which no node that has them answers.
+    #[prost(message, repeated, tag = "1")]
+    pub shards: ::prost::alloc::vec::Vec<ShardMeasures>,
+}
+impl ::prost::Name for MeasureClusterResponse {
+    const NAME: &'static str = "MeasureClusterResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MeasureClusterResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MeasureClusterResponse".into()
+    }
+}
+/// What a shard takes, and how it grows.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ShardMeasures {
+    /// The shard's name: "meta", or its ordinal.
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// On how many nodes it is.
+    #[prost(uint32, tag = "2")]
+    pub replicas: u32,
+    /// Entries of its record.
+    #[prost(uint64, tag = "3")]
+    pub entries: u64,
+    /// Bytes that it takes on the disk of each of these nodes: estimated, by what its entries weigh.
+    #[prost(uint64, tag = "4")]
+    pub bytes: u64,
+    /// Its rooms.
+    #[prost(uint64, tag = "5")]
+    pub rooms: u64,
+    /// The company's people, of `meta`.
+    #[prost(uint64, tag = "6")]
+    pub people: u64,
+    /// Entries of its record within `recent_seconds`.
+    #[prost(uint64, tag = "7")]
+    pub recent_entries: u64,
+    /// The last so many seconds: 30 days, or as long as there is a record.
+    #[prost(uint64, tag = "8")]
+    pub recent_seconds: u64,
+}
+impl ::prost::Name for ShardMeasures {
+    const NAME: &'static str = "ShardMeasures";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ShardMeasures".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ShardMeasures".into()
+    }
+}
+/// See GetCheckpoints.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetCheckpointsRequest {
+    /// What the caller remembers.
+    #[prost(message, repeated, tag = "1")]
+    pub known: ::prost::alloc::vec::Vec<KnownCheckpoint>,
+}
+impl ::prost::Name for GetCheckpointsRequest {
+    const NAME: &'static str = "GetCheckpointsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetCheckpointsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetCheckpointsRequest".into()
+    }
+}
+/// A checkpoint that somebody remembers.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct KnownCheckpoint {
+    /// The shard's id, 32 hexadecimal digits; all zeros for `meta`.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// How many entries the record had.
+    #[prost(uint64, tag = "2")]
+    pub size: u64,
+}
+impl ::prost::Name for KnownCheckpoint {
+    const NAME: &'static str = "KnownCheckpoint";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.KnownCheckpoint".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.KnownCheckpoint".into()
+    }
+}
+/// See GetCheckpoints.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetCheckpointsResponse {
+    /// One for each shard that has one.
+    #[prost(message, repeated, tag = "1")]
+    pub checkpoints: ::prost::alloc::vec::Vec<RecordCheckpoint>,
+}
+impl ::prost::Name for GetCheckpointsResponse {
+    const NAME: &'static str = "GetCheckpointsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetCheckpointsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetCheckpointsResponse".into()
+    }
+}
+/// How a shard's record stands.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RecordCheckpoint {
+    /// The shard's id.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// The checkpoint: a signed note as C2SP's tlog-checkpoint has it.
+    #[prost(string, tag = "2")]
+    pub note: ::prost::alloc::string::String,
+    /// The proof of consistency with the size that the caller knows, RFC 9162: hashes of 32 bytes.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub consistency: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// What the nodes sign with that vote on the shard, as C2SP's signed notes write keys.
+    #[prost(string, repeated, tag = "4")]
+    pub voters: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// When the record stood so. It may be long ago where nobody has said anything since.
+    #[prost(message, optional, tag = "70")]
+    pub made: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for RecordCheckpoint {
+    const NAME: &'static str = "RecordCheckpoint";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RecordCheckpoint".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RecordCheckpoint".into()
+    }
+}
+/// See MeasureFiles.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MeasureFilesRequest {
+    /// What was stored within the last so many seconds is told apart.
+    #[prost(uint64, tag = "1")]
+    pub recent_seconds: u64,
+}
+impl ::prost::Name for MeasureFilesRequest {
+    const NAME: &'static str = "MeasureFilesRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MeasureFilesRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MeasureFilesRequest".into()
+    }
+}
+/// See MeasureFiles.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct MeasureFilesResponse {
+    /// Bytes of all that is stored.
+    #[prost(uint64, tag = "1")]
+    pub bytes: u64,
+    /// Of these, the recent ones.
+    #[prost(uint64, tag = "2")]
+    pub recent_bytes: u64,
+}
+impl ::prost::Name for MeasureFilesResponse {
+    const NAME: &'static str = "MeasureFilesResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.MeasureFilesResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.MeasureFilesResponse".into()
+    }
+}
+/// See GetBacklog.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct GetBacklogRequest {}
+impl ::prost::Name for GetBacklogRequest {
+    const NAME: &'static str = "GetBacklogRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetBacklogRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetBacklogRequest".into()
+    }
+}
+/// See GetBacklog.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct GetBacklogResponse {
+    /// Messages that nobody sees before a reviewer has let them pass.
+    #[prost(message, optional, tag = "1")]
+    pub held: ::core::option::Option<ReviewBacklog>,
+    /// Messages that have passed, and that reviewers are to look at.
+    #[prost(message, optional, tag = "2")]
+    pub passed: ::core::option::Option<ReviewBacklog>,
+    /// The workers that have cursors, by name: scanners, search indexes, schedules of backups and others.
+    #[prost(message, repeated, tag = "3")]
+    pub workers: ::prost::alloc::vec::Vec<WorkerBacklog>,
+}
+impl ::prost::Name for GetBacklogResponse {
+    const NAME: &'static str = "GetBacklogResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.GetBacklogResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.GetBacklogResponse".into()
+    }
+}
+/// What waits for reviewers.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReviewBacklog {
+    /// How many messages; of each shard the oldest 20,000 of the queue are counted.
+    #[prost(uint64, tag = "1")]
+    pub messages: u64,
+    /// When the oldest was written; absent if there is none.
+    #[prost(message, optional, tag = "2")]
+    pub oldest: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for ReviewBacklog {
+    const NAME: &'static str = "ReviewBacklog";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ReviewBacklog".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ReviewBacklog".into()
+    }
+}
+/// How a worker stands.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WorkerBacklog {
+    /// What it is called, such as "scan", "search" or "backup".
+    #[prost(string, tag = "1")]
+    pub name: ::prost::alloc::string::String,
+    /// For how long it has had something to do in a shard and not gone on; 0 if it is at the end of all.
+    #[prost(uint64, tag = "2")]
+    pub still_seconds: u64,
+    /// When it last went on in any shard.
+    #[prost(message, optional, tag = "3")]
+    pub moved: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for WorkerBacklog {
+    const NAME: &'static str = "WorkerBacklog";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.WorkerBacklog".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.WorkerBacklog".into()
+    }
+}
+/// What a node is doing in the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum NodeState {
+    /// Not said.
+    Unspecified = 0,
+    /// Known, holds no shards yet.
+    Standby = 1,
+    /// Holds its share.
+    Active = 2,
+    /// Its replicas are moving away.
+    Decommissioning = 3,
+    /// Gone for good; its id is never used again.
+    Decommissioned = 4,
+}
+impl NodeState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "NODE_STATE_UNSPECIFIED",
+            Self::Standby => "NODE_STATE_STANDBY",
+            Self::Active => "NODE_STATE_ACTIVE",
+            Self::Decommissioning => "NODE_STATE_DECOMMISSIONING",
+            Self::Decommissioned => "NODE_STATE_DECOMMISSIONED",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "NODE_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "NODE_STATE_STANDBY" => Some(Self::Standby),
+            "NODE_STATE_ACTIVE" => Some(Self::Active),
+            "NODE_STATE_DECOMMISSIONING" => Some(Self::Decommissioning),
+            "NODE_STATE_DECOMMISSIONED" => Some(Self::Decommissioned),
+            _ => None,
+        }
+    }
+}
+/// Generated client implementations.
+pub mod cluster_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// The cluster. Status is for everybody; all else asks for a token with the role "operator".
+    #[derive(Debug, Clone)]
+    pub struct ClusterServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> ClusterServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> ClusterServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            ClusterServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Nodes, shards, and who leads what. It has all that was acknowledged before the call, unless it says `unconfirmed`.
+        pub async fn get_cluster_status(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetClusterStatusRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetClusterStatusResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/GetClusterStatus",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.ClusterService", "GetClusterStatus"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: gives a standby node its share of the shards.
+        pub async fn join_node(
+            &mut self,
+            request: impl tonic::IntoRequest<super::JoinNodeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinNodeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/JoinNode",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "JoinNode"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: moves every replica off a node, then removes it for good. Returns when the intent is recorded; the status shows the way.
+        pub async fn decommission_node(
+            &mut self,
+            request: impl tonic::IntoRequest<super::DecommissionNodeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DecommissionNodeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/DecommissionNode",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.v1.ClusterService", "DecommissionNode"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: asks a shard's leader to hand over. From feature level 3 on the shard stays with the new one: see RebalanceShard.
+        pub async fn transfer_leader(
+            &mut self,
+            request: impl tonic::IntoRequest<super::TransferLeaderRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TransferLeaderResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/TransferLeader",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "TransferLeader"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: moves a shard's replica from one node to another. From feature level 3 on it stays there: see RebalanceShard.
+        pub async fn move_replica(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MoveReplicaRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MoveReplicaResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/MoveReplica",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "MoveReplica"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: the cluster places a shard by itself again, whatever TransferLeader and MoveReplica said of it.
+        pub async fn rebalance_shard(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RebalanceShardRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RebalanceShardResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/RebalanceShard",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RebalanceShard"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
+        /// cluster's data from then on.
+        pub async fn upgrade_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::UpgradeClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/UpgradeCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "UpgradeCluster"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: ends a token, or all tokens of a person issued until now. Live sessions are cut within a second.
+        pub async fn revoke_token(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RevokeTokenRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeTokenResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/RevokeToken",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RevokeToken"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
+        pub async fn measure_cluster(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MeasureClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MeasureClusterResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/MeasureCluster",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "MeasureCluster"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// How the records stand, signed by the nodes that keep them, with the proofs that they go on from what the caller knows: whoever remembers
+        /// the newest checkpoints can't be shown another history. They hold hashes and sizes only.
+        pub async fn get_checkpoints(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetCheckpointsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetCheckpointsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/GetCheckpoints",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "GetCheckpoints"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: what the store of files holds. It is listed for that, which takes too long where there are very many files.
+        pub async fn measure_files(
+            &mut self,
+            request: impl tonic::IntoRequest<super::MeasureFilesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MeasureFilesResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/MeasureFiles",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "MeasureFiles"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators and records officers: how much waits for reviewers, and for how long work has waited for each worker. Numbers alone.
+        pub async fn get_backlog(
+            &mut self,
+            request: impl tonic::IntoRequest<super::GetBacklogRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetBacklogResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/GetBacklog",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "GetBacklog"));
+            self.inner.unary(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod cluster_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with ClusterServiceServer.
+    #[async_trait]
+    pub trait ClusterService: std::marker::Send + std::marker::Sync + 'static {
+        /// Nodes, shards, and who leads what. It has all that was acknowledged before the call, unless it says `unconfirmed`.
+        async fn get_cluster_status(
+            &self,
+            request: tonic::Request<super::GetClusterStatusRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetClusterStatusResponse>,
+            tonic::Status,
+        >;
+        /// For operators: gives a standby node its share of the shards.
+        async fn join_node(
+            &self,
+            request: tonic::Request<super::JoinNodeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::JoinNodeResponse>,
+            tonic::Status,
+        >;
+        /// For operators: moves every replica off a node, then removes it for good. Returns when the intent is recorded; the status shows the way.
+        async fn decommission_node(
+            &self,
+            request: tonic::Request<super::DecommissionNodeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::DecommissionNodeResponse>,
+            tonic::Status,
+        >;
+        /// For operators: asks a shard's leader to hand over. From feature level 3 on the shard stays with the new one: see RebalanceShard.
+        async fn transfer_leader(
+            &self,
+            request: tonic::Request<super::TransferLeaderRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::TransferLeaderResponse>,
+            tonic::Status,
+        >;
+        /// For operators: moves a shard's replica from one node to another. From feature level 3 on it stays there: see RebalanceShard.
+        async fn move_replica(
+            &self,
+            request: tonic::Request<super::MoveReplicaRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MoveReplicaResponse>,
+            tonic::Status,
+        >;
+        /// For operators: the cluster places a shard by itself again, whatever TransferLeader and MoveReplica said of it.
+        async fn rebalance_shard(
+            &self,
+            request: tonic::Request<super::RebalanceShardRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RebalanceShardResponse>,
+            tonic::Status,
+        >;
+        /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
+        /// cluster's data from then on.
+        async fn upgrade_cluster(
+            &self,
+            request: tonic::Request<super::UpgradeClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::UpgradeClusterResponse>,
+            tonic::Status,
+        >;
+        /// For operators: ends a token, or all tokens of a person issued until now. Live sessions are cut within a second.
+        async fn revoke_token(
+            &self,
+            request: tonic::Request<super::RevokeTokenRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RevokeTokenResponse>,
+            tonic::Status,
+        >;
+        /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
+        async fn measure_cluster(
+            &self,
+            request: tonic::Request<super::MeasureClusterRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MeasureClusterResponse>,
+            tonic::Status,
+        >;
+        /// How the records stand, signed by the nodes that keep them, with the proofs that they go on from what the caller knows: whoever remembers
+        /// the newest checkpoints can't be shown another history. They hold hashes and sizes only.
+        async fn get_checkpoints(
+            &self,
+            request: tonic::Request<super::GetCheckpointsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetCheckpointsResponse>,
+            tonic::Status,
+        >;
+        /// For operators: what the store of files holds. It is listed for that, which takes too long where there are very many files.
+        async fn measure_files(
+            &self,
+            request: tonic::Request<super::MeasureFilesRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::MeasureFilesResponse>,
+            tonic::Status,
+        >;
+        /// For operators and records officers: how much waits for reviewers, and for how long work has waited for each worker. Numbers alone.
+        async fn get_backlog(
+            &self,
+            request: tonic::Request<super::GetBacklogRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::GetBacklogResponse>,
+            tonic::Status,
+        >;
+    }
+    /// The cluster. Status is for everybody; all else asks for a token with the role "operator".
+    #[derive(Debug)]
+    pub struct ClusterServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> ClusterServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for ClusterServiceServer<T>
+    where
+        T: ClusterService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/hansard.v1.ClusterService/GetClusterStatus" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetClusterStatusSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::GetClusterStatusRequest>
+                    for GetClusterStatusSvc<T> {
+                        type Response = super::GetClusterStatusResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetClusterStatusRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::get_cluster_status(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetClusterStatusSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/JoinNode" => {
+                    #[allow(non_camel_case_types)]
+                    struct JoinNodeSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::JoinNodeRequest>
+                    for JoinNodeSvc<T> {
+                        type Response = super::JoinNodeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::JoinNodeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::join_node(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = JoinNodeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/DecommissionNode" => {
+                    #[allow(non_camel_case_types)]
+                    struct DecommissionNodeSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::DecommissionNodeRequest>
+                    for DecommissionNodeSvc<T> {
+                        type Response = super::DecommissionNodeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::DecommissionNodeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::decommission_node(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = DecommissionNodeSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/TransferLeader" => {
+                    #[allow(non_camel_case_types)]
+                    struct TransferLeaderSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::TransferLeaderRequest>
+                    for TransferLeaderSvc<T> {
+                        type Response = super::TransferLeaderResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::TransferLeaderRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::transfer_leader(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = TransferLeaderSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/MoveReplica" => {
+                    #[allow(non_camel_case_types)]
+                    struct MoveReplicaSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::MoveReplicaRequest>
+                    for MoveReplicaSvc<T> {
+                        type Response = super::MoveReplicaResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MoveReplicaRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::move_replica(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MoveReplicaSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/RebalanceShard" => {
+                    #[allow(non_camel_case_types)]
+                    struct RebalanceShardSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::RebalanceShardRequest>
+                    for RebalanceShardSvc<T> {
+                        type Response = super::RebalanceShardResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RebalanceShardRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::rebalance_shard(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RebalanceShardSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/UpgradeCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct UpgradeClusterSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::UpgradeClusterRequest>
+                    for UpgradeClusterSvc<T> {
+                        type Response = super::UpgradeClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::UpgradeClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::upgrade_cluster(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = UpgradeClusterSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/RevokeToken" => {
+                    #[allow(non_camel_case_types)]
+                    struct RevokeTokenSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::RevokeTokenRequest>
+                    for RevokeTokenSvc<T> {
+                        type Response = super::RevokeTokenResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RevokeTokenRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::revoke_token(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RevokeTokenSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/MeasureCluster" => {
+                    #[allow(non_camel_case_types)]
+                    struct MeasureClusterSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::MeasureClusterRequest>
+                    for MeasureClusterSvc<T> {
+                        type Response = super::MeasureClusterResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MeasureClusterRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::measure_cluster(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MeasureClusterSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/GetCheckpoints" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetCheckpointsSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::GetCheckpointsRequest>
+                    for GetCheckpointsSvc<T> {
+                        type Response = super::GetCheckpointsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetCheckpointsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::get_checkpoints(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetCheckpointsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/MeasureFiles" => {
+                    #[allow(non_camel_case_types)]
+                    struct MeasureFilesSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::MeasureFilesRequest>
+                    for MeasureFilesSvc<T> {
+                        type Response = super::MeasureFilesResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::MeasureFilesRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::measure_files(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = MeasureFilesSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/GetBacklog" => {
+                    #[allow(non_camel_case_types)]
+                    struct GetBacklogSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::GetBacklogRequest>
+                    for GetBacklogSvc<T> {
+                        type Response = super::GetBacklogResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::GetBacklogRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::get_backlog(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = GetBacklogSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for ClusterServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "hansard.v1.ClusterService";
+    impl<T> tonic::server::NamedService for ClusterServiceServer<T> {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
@@ -17695,6 +18424,83 @@ impl ::prost::Name for ListBusiestResponse {
         "/hansard.v1.ListBusiestResponse".into()
     }
 }
+/// See SetAccountEnd.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetAccountEndRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// Whose. Accounts of operators and records officers have no end.
+    #[prost(string, tag = "2")]
+    pub person: ::prost::alloc::string::String,
+    /// When, in the future. Absent: never.
+    #[prost(message, optional, tag = "3")]
+    pub ends: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for SetAccountEndRequest {
+    const NAME: &'static str = "SetAccountEndRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetAccountEndRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetAccountEndRequest".into()
+    }
+}
+/// See SetAccountEnd.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetAccountEndResponse {
+    /// The person as all see them now.
+    #[prost(message, optional, tag = "1")]
+    pub person: ::core::option::Option<Person>,
+}
+impl ::prost::Name for SetAccountEndResponse {
+    const NAME: &'static str = "SetAccountEndResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetAccountEndResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetAccountEndResponse".into()
+    }
+}
+/// See InviteGuest.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InviteGuestRequest {
+    /// Who is invited: somebody new, who is not to be an operator.
+    #[prost(message, optional, tag = "1")]
+    pub invitation: ::core::option::Option<CreateInvitationRequest>,
+    /// When their account ends, in the future.
+    #[prost(message, optional, tag = "2")]
+    pub account_ends: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for InviteGuestRequest {
+    const NAME: &'static str = "InviteGuestRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.InviteGuestRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.InviteGuestRequest".into()
+    }
+}
+/// See InviteGuest.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct InviteGuestResponse {
+    /// The invitation.
+    #[prost(message, optional, tag = "1")]
+    pub credential: ::core::option::Option<Credential>,
+}
+impl ::prost::Name for InviteGuestResponse {
+    const NAME: &'static str = "InviteGuestResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.InviteGuestResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.InviteGuestResponse".into()
+    }
+}
 /// Generated client implementations.
 pub mod operator_service_client {
     #![allow(
@@ -17977,6 +18783,56 @@ pub mod operator_service_client {
                 .insert(GrpcMethod::new("hansard.v1.OperatorService", "ListBusiest"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: says when somebody's account ends, as that of a guest does. Within a minute of that time they are locked out.
+        pub async fn set_account_end(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetAccountEndRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetAccountEndResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.OperatorService/SetAccountEnd",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.OperatorService", "SetAccountEnd"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// For operators: invites somebody whose account is to end at a time, as AccountService.CreateInvitation does others.
+        pub async fn invite_guest(
+            &mut self,
+            request: impl tonic::IntoRequest<super::InviteGuestRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::InviteGuestResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.OperatorService/InviteGuest",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.OperatorService", "InviteGuest"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -18055,6 +18911,22 @@ pub mod operator_service_server {
             request: tonic::Request<super::ListBusiestRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListBusiestResponse>,
+            tonic::Status,
+        >;
+        /// For operators: says when somebody's account ends, as that of a guest does. Within a minute of that time they are locked out.
+        async fn set_account_end(
+            &self,
+            request: tonic::Request<super::SetAccountEndRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetAccountEndResponse>,
+            tonic::Status,
+        >;
+        /// For operators: invites somebody whose account is to end at a time, as AccountService.CreateInvitation does others.
+        async fn invite_guest(
+            &self,
+            request: tonic::Request<super::InviteGuestRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::InviteGuestResponse>,
             tonic::Status,
         >;
     }
@@ -18482,6 +19354,97 @@ pub mod operator_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListBusiestSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.OperatorService/SetAccountEnd" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetAccountEndSvc<T: OperatorService>(pub Arc<T>);
+                    impl<
+                        T: OperatorService,
+                    > tonic::server::UnaryService<super::SetAccountEndRequest>
+                    for SetAccountEndSvc<T> {
+                        type Response = super::SetAccountEndResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetAccountEndRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as OperatorService>::set_account_end(&inner, request)
+                                    .await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetAccountEndSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.OperatorService/InviteGuest" => {
+                    #[allow(non_camel_case_types)]
+                    struct InviteGuestSvc<T: OperatorService>(pub Arc<T>);
+                    impl<
+                        T: OperatorService,
+                    > tonic::server::UnaryService<super::InviteGuestRequest>
+                    for InviteGuestSvc<T> {
+                        type Response = super::InviteGuestResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::InviteGuestRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as OperatorService>::invite_guest(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = InviteGuestSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

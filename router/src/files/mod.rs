@@ -21,7 +21,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use hansard_domain::{PersonId, Refusal};
-use hansard_files::{Files, FilesError, ObjectsError};
+use hansard_files::{Files, FilesError, ObjectsError, Size};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use http::request::Parts;
@@ -53,6 +53,8 @@ const OF_PERSON: usize = 6;
 const WAIT: Duration = Duration::from_secs(10);
 /// How long somebody waits for a store that does not answer.
 const PATIENCE: Duration = Duration::from_secs(45);
+/// For how long the store is listed to measure it: less than a call may take.
+const MEASURING: Duration = Duration::from_secs(10);
 
 /// The store, and what one router does with it at a time.
 pub(crate) struct Store {
@@ -183,6 +185,14 @@ impl Edge {
             Fault::Here(status::new(Code::FailedPrecondition, reason::FILES_OFF, text))
         };
         self.store.as_ref().ok_or_else(off)
+    }
+
+    /// What the store holds, and how much of it came since a time.
+    pub(crate) async fn measure_files(&self, since_s: i64) -> Result<Size, Fault> {
+        let text = "there are too many files to be counted while somebody waits: `hansard cluster forecast --files` takes its time";
+        let too_many = |_| Fault::Here(status::new(Code::FailedPrecondition, reason::TOO_MANY_ITEMS, text));
+        let size = timeout(MEASURING, self.store()?.files.size(since_s)).await.map_err(too_many)?;
+        size.map_err(|error| fault(FilesError::Store(error)))
     }
 }
 

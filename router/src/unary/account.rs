@@ -136,10 +136,53 @@ pub(super) async fn create_invitation(
     cx: &Cx<'_>,
     asked: v1::CreateInvitationRequest,
 ) -> Result<v1::CreateInvitationResponse, Fault> {
+    invite(cx, asked, Attributes::default()).await
+}
+
+pub(super) async fn invite_guest(cx: &Cx<'_>, asked: v1::InviteGuestRequest) -> Result<v1::InviteGuestResponse, Fault> {
+    cx.only_operators()?;
+    let invitation = asked.invitation.unwrap_or_default();
+    if invitation.operator || !invitation.person.is_empty() {
+        let text = "a guest is somebody new, and no operator: others are invited by CreateInvitation";
+        return Err(field(reason::INVALID_ARGUMENT, "invitation", text));
+    }
+    let missing = || field(reason::INVALID_ARGUMENT, "account_ends", "`account_ends` is missing: say when it ends");
+    let ends = account_end(cx, "account_ends", Some(asked.account_ends.ok_or_else(missing)?))?;
+    Ok(v1::InviteGuestResponse { credential: invite(cx, invitation, ends).await?.credential })
+}
+
+pub(super) async fn set_end(cx: &Cx<'_>, asked: v1::SetAccountEndRequest) -> Result<v1::SetAccountEndResponse, Fault> {
+    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+    cx.only_operators()?;
+    if person == cx.who.person {
+        return Err(field(reason::INVALID_ARGUMENT, "person", "nobody says when their own account ends"));
+    }
+    let change = AccountAction::ChangeAccount { person, revision: 0, changes: account_end(cx, "ends", asked.ends)? };
+    Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
+}
+
+/// When an account ends, as it keeps that; none: never.
+fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) -> Result<Attributes, Fault> {
+    let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
+    if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock.now_us()) {
+        let text = format!("`{name}` is in the past: say a later time, or lock the person out");
+        return Err(field(reason::INVALID_ARGUMENT, name, text));
+    }
+    let mut attributes = Attributes::default();
+    attributes.set_number(Attribute::Ends, ends_us);
+    Ok(attributes)
+}
+
+/// `more`: what else the account is to have.
+async fn invite(
+    cx: &Cx<'_>,
+    asked: v1::CreateInvitationRequest,
+    more: Attributes,
+) -> Result<v1::CreateInvitationResponse, Fault> {
     let request = fields::request(&asked.request_id)?;
     let name = fields::line("name", &asked.name, 256)?;
     let email = fields::line("email", &asked.email, MAX_EMAIL)?;
-    let mut attributes = Attributes::default().with(Attribute::Name, name).with(Attribute::Email, email);
+    let mut attributes = more.with(Attribute::Name, name).with(Attribute::Email, email);
     attributes.set_flag(Attribute::Operator, asked.operator);
     attributes.set_number(Attribute::Zone, zone(asked.zone)?);
     let expires_s = fields::end("expires", asked.expires)?.unwrap_or(0);

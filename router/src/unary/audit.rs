@@ -269,6 +269,9 @@ fn account_words(entry: &RecordEntry) -> Option<String> {
         format!("locked out {person}")
     } else if changes.speaks_of(Attribute::Inactive) {
         format!("let {person} in again")
+    } else if changes.speaks_of(Attribute::Ends) {
+        let ends = changes.number(Attribute::Ends).map(convert::timestamp);
+        format!("let the account of {person} end {}", ends.map_or("never".to_owned(), |ends| format!("at {ends}")))
     } else {
         let zone = changes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default();
         format!("moved {person} to the zone {}", zone.name())

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use hansard_domain::{ClusterId, Refusal, ShardId, limits::MAX_TOKEN_ID_BYTES};
+use hansard_files::Size;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::operate::Command;
@@ -93,6 +94,16 @@ pub(super) async fn measure(
     // As the status has them: meta first, whose id is all zeros, then by ordinal.
     shards.sort_by_key(|shard| shard.name.parse::<u32>().map_or(0, |ordinal| ordinal + 1));
     Ok(v1::MeasureClusterResponse { shards: shards.iter().map(shown_measures).collect() })
+}
+
+pub(super) async fn measure_files(
+    cx: &Cx<'_>,
+    asked: v1::MeasureFilesRequest,
+) -> Result<v1::MeasureFilesResponse, Fault> {
+    cx.only_operators()?;
+    let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(asked.recent_seconds);
+    let Size { bytes, recent_bytes } = cx.edge.measure_files(since_s).await?;
+    Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
 }
 
 fn shown_measures(shard: &ShardStatus) -> v1::ShardMeasures {

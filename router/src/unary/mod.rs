@@ -2,10 +2,12 @@
 
 mod account;
 mod audit;
+mod backlog;
 mod changes;
 mod checkpoints;
 mod cluster;
 mod collect;
+mod erasure;
 mod look;
 mod messages;
 mod operators;
@@ -14,6 +16,7 @@ mod people;
 mod policy;
 mod proofs;
 mod quarantine;
+mod rehearsal;
 mod retention;
 mod reviews;
 mod rooms;
@@ -109,7 +112,11 @@ pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: 
 /// How many bytes a request of this method may have. Rule books name thousands of groups.
 pub(crate) fn request_bytes(path: &str) -> usize {
     match method(path) {
-        Some("hansard.v1.PolicyService/ProposePolicy" | "hansard.v1.PolicyService/CheckPolicy") => BOOK_TEXT_BYTES,
+        Some(
+            "hansard.v1.PolicyService/ProposePolicy"
+            | "hansard.v1.PolicyService/CheckPolicy"
+            | "hansard.v1.PolicyService/RehearsePolicy",
+        ) => BOOK_TEXT_BYTES,
         _ => MAX_FRAME_BYTES,
     }
 }
@@ -164,6 +171,7 @@ fn is_for(scopes: &Scopes, method: &str) -> bool {
         "AccountService/GetAccount" | "AccountService/ListActs" | "PersonService/GetPeople" => true,
         "RoomService/CloseRoom" | "RoomService/NameRoomOwner" => scopes.chat || scopes.operate,
         "PolicyService/GetPolicy" | "PolicyService/ProposePolicy" | "PolicyService/CheckPolicy" => scopes.operate,
+        "PolicyService/RehearsePolicy" => scopes.operate && scopes.account,
         cluster if cluster.starts_with("ClusterService/") => true,
         operator if operator.starts_with("OperatorService/") => scopes.operate,
         "AuditService/GetNotice" | "AuditService/AcceptNotice" => true,
@@ -248,6 +256,7 @@ methods! {
     "hansard.v1.PolicyService/GetPolicy" => policy::get,
     "hansard.v1.PolicyService/ProposePolicy" => policy::propose,
     "hansard.v1.PolicyService/CheckPolicy" => policy::check,
+    "hansard.v1.PolicyService/RehearsePolicy" => rehearsal::page,
     "hansard.v1.PolicyService/ExplainPolicy" => policy::explain,
     "hansard.v1.PolicyService/AskContact" => policy::ask_contact,
     "hansard.v1.PolicyService/ListContacts" => policy::list_contacts,
@@ -264,6 +273,8 @@ methods! {
     "hansard.v1.ClusterService/RevokeToken" => cluster::revoke_token,
     "hansard.v1.ClusterService/MeasureCluster" => cluster::measure,
     "hansard.v1.ClusterService/GetCheckpoints" => checkpoints::get,
+    "hansard.v1.ClusterService/MeasureFiles" => cluster::measure_files,
+    "hansard.v1.ClusterService/GetBacklog" => backlog::get,
     "hansard.v1.AuditService/SaveCase" => audit::save_case,
     "hansard.v1.AuditService/ListCases" => audit::list_cases,
     "hansard.v1.AuditService/AskScope" => audit::ask_scope,
@@ -280,6 +291,7 @@ methods! {
     "hansard.v1.AuditService/SetLeastTime" => retention::set_least_time,
     "hansard.v1.AuditService/ListRetention" => retention::list_retention,
     "hansard.v1.AuditService/EraseMessages" => audit::erase_messages,
+    "hansard.v1.AuditService/ErasePerson" => erasure::step,
     "hansard.v1.AuditService/ListQuarantine" => quarantine::list,
     "hansard.v1.AuditService/ReleaseFile" => quarantine::release,
     "hansard.v1.AuditService/PublishNotice" => audit::publish_notice,
@@ -294,6 +306,7 @@ methods! {
     "hansard.v1.AuditService/ExportMessages" => collect::export,
     "hansard.v1.AuditService/ListRecordHashes" => proofs::hashes,
     "hansard.v1.AuditService/ListSigners" => proofs::signers,
+    "hansard.v1.AuditService/ListNames" => proofs::names,
     "hansard.v1.AuditService/ListReviews" => reviews::list,
     "hansard.v1.AuditService/DecideReview" => reviews::decide,
     "hansard.v1.OperatorService/CutPerson" => operators::cut,
@@ -304,6 +317,8 @@ methods! {
     "hansard.v1.OperatorService/ReleaseSending" => operators::release,
     "hansard.v1.OperatorService/SetReach" => operators::set_reach,
     "hansard.v1.OperatorService/ListBusiest" => operators::list_busiest,
+    "hansard.v1.OperatorService/SetAccountEnd" => account::set_end,
+    "hansard.v1.OperatorService/InviteGuest" => account::invite_guest,
 }
 
 impl Cx<'_> {

@@ -95,7 +95,7 @@ async fn groups_of(cx: &Cx<'_>, wanted: wire::ReadGroups) -> Result<(Vec<(GroupI
 }
 
 /// The book that a text says, with the groups and people as they are known now.
-async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
+pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
     let draft = Draft::read(text).map_err(invalid)?;
     let mut groups = HashMap::new();
     if draft.groups().next().is_some() {
@@ -176,12 +176,6 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
         true => Place { shard: place.shard, after: convert::room(&page.last) },
         false => Place { shard: place.shard + 1, after: None },
     };
-    let rooms = page.rooms.iter().map(|room| v1::SplitRoom {
-        room: convert::room_text(&room.room),
-        name: room.name.clone(),
-        members: room.members,
-        leaving: room.leaving.iter().map(convert::person_text).collect(),
-    });
     let last = next.shard >= cx.edge.directory.shards();
     let next_page_token = if last { String::new() } else { next.write() };
     let rule = |it: wire::EndingRule| v1::EndingRule {
@@ -190,11 +184,20 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
         some: it.some.iter().map(convert::person_text).collect(),
     };
     Ok(v1::CheckPolicyResponse {
-        rooms: rooms.collect(),
+        rooms: page.rooms.iter().map(split_room).collect(),
         next_page_token,
         ending: draft.ending.into_iter().map(rule).collect(),
         unreviewed: draft.unreviewed.into_iter().map(rule).collect(),
     })
+}
+
+pub(super) fn split_room(room: &wire::SplitRoom) -> v1::SplitRoom {
+    v1::SplitRoom {
+        room: convert::room_text(&room.room),
+        name: room.name.clone(),
+        members: room.members,
+        leaving: room.leaving.iter().map(convert::person_text).collect(),
+    }
 }
 
 pub(super) async fn explain(cx: &Cx<'_>, asked: v1::ExplainPolicyRequest) -> Result<v1::ExplainPolicyResponse, Fault> {

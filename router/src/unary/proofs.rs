@@ -1,15 +1,17 @@
-//! What proofs of single entries are made of, for whoever has no worker's certificate.
+//! What exports and proofs of single entries are made of besides these, for whoever has no worker's certificate.
 
 use hansard_domain::ShardId;
+use hansard_domain::limits::MAX_PAGE;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::v1;
 
 use super::Cx;
 use crate::directory::Target;
-use crate::reason;
 use crate::refuse::{Fault, field, too_long, wrong_answer};
+use crate::{convert, fields, reason};
 
 /// Hashes of one answer.
 const HASHES: usize = 1_000;
@@ -33,19 +35,40 @@ pub(super) async fn hashes(
     }
 }
 
+/// The entry of the cluster's own record at which a page begins.
+fn index_of(token: &str) -> Result<u64, Fault> {
+    let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    if token.is_empty() { Ok(0) } else { token.parse().map_err(wrong) }
+}
+
+fn token_of(index: u64) -> String {
+    if index == 0 { String::new() } else { index.to_string() }
+}
+
 pub(super) async fn signers(cx: &Cx<'_>, asked: v1::ListSignersRequest) -> Result<v1::ListSignersResponse, Fault> {
-    let from = match asked.page_token.as_str() {
-        "" => 0,
-        token => {
-            let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
-            token.parse().map_err(wrong)?
-        }
-    };
+    let from = index_of(&asked.page_token)?;
     match cx.ask(Target::Meta, Call::ReadSigners(wire::ReadSigners { from })).await? {
-        Outcome::RecordEntries(found) => Ok(v1::ListSignersResponse {
-            entries: found.entries,
-            next_page_token: if found.next == 0 { String::new() } else { found.next.to_string() },
-        }),
+        Outcome::RecordEntries(found) => {
+            Ok(v1::ListSignersResponse { entries: found.entries, next_page_token: token_of(found.next) })
+        }
         _ => Err(wrong_answer()),
     }
+}
+
+pub(super) async fn names(cx: &Cx<'_>, asked: v1::ListNamesRequest) -> Result<v1::ListNamesResponse, Fault> {
+    if asked.people.len() > MAX_PAGE {
+        return Err(too_long(reason::TOO_MANY_ITEMS, "people", asked.people.len(), MAX_PAGE, "items"));
+    }
+    let people = asked.people.iter().map(|id| fields::person("people", id).map(bytes)).collect::<Result<_, _>>()?;
+    let wanted = wire::ReadNames { people, from: index_of(&asked.page_token)? };
+    let Outcome::Names(page) = cx.ask(Target::Meta, Call::ReadNames(wanted)).await? else { return Err(wrong_answer()) };
+    let change = |wire::GivenName { person, name, time_us }| v1::NameChange {
+        person: convert::person_text(&person),
+        name,
+        time: Some(timestamp(time_us)),
+    };
+    Ok(v1::ListNamesResponse {
+        names: page.names.into_iter().map(change).collect(),
+        next_page_token: token_of(page.next),
+    })
 }

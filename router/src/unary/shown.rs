@@ -68,6 +68,7 @@ pub(super) fn oneself(person: &wire::PersonView, now_us: i64) -> v1::Person {
         operator: known.has(Attribute::Operator),
         zone: known.number(Attribute::Zone).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
         records_officer: known.has(Attribute::Officer),
+        ends: known.number(Attribute::Ends).map(convert::timestamp),
     }
 }
 

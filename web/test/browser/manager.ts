@@ -60,10 +60,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     const alice = await world().people.sit('alice', { path: '/cluster' });
     await alice.getByRole('button', { name: 'Measure it' }).click();
     await alice.getByRole('row', { name: /^Backups/ }).waitFor();
-    await alice.getByText('Files are not in it').waitFor();
-    await alice.getByLabel('Files now, GB').fill('100');
-    // 100 GB for 36 months, at 0.08 each.
-    await alice.getByRole('row', { name: /^Files 100 GB .* 288\.00$/ }).waitFor();
+    await alice.getByRole('row', { name: /^Files/ }).waitFor();
     await alice.context().close();
   });
 

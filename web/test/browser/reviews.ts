@@ -50,6 +50,9 @@ export function reviews(world: () => { cluster: Cluster; people: People }): void
     await write(writer, 'Project Falcon begins');
     await writer.getByText('Compliance looks at it first').waitFor();
 
+    const operator = await people.sit('olga', { path: '/waits' });
+    await operator.getByText('One message waits until a reviewer lets it through').waitFor();
+
     const reviewer = await people.sit('vera', { path: '/record/reviews' });
     await reviewer.getByLabel('What you are looking for').fill('the week’s reviews');
     await reviewer.getByRole('button', { name: 'Begin' }).click();
@@ -61,6 +64,6 @@ export function reviews(world: () => { cluster: Cluster; people: People }): void
     await reviewer.getByRole('link', { name: 'Talks', exact: true }).click();
     await reviewer.getByRole('link', { name: 'deals' }).click();
     await reviewer.getByText(/^Written on .* held for review, and let through by vera/).waitFor();
-    await Promise.all([writer, reviewer].map(page => page.context().close()));
+    await Promise.all([writer, reviewer, operator].map(page => page.context().close()));
   });
 }

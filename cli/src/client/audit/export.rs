@@ -8,7 +8,7 @@ use std::task::{self, Poll};
 
 use anyhow::{Context, Result};
 use hansard_client::v1::{ExportMessagesRequest, Look, MessagePlace};
-use hansard_client::{Client, FilePlace, Message, Name};
+use hansard_client::{Client, ClientError, FilePlace, Message, Name};
 use hansard_domain::ShardId;
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::tree::Hash;
@@ -36,6 +36,10 @@ impl Cluster for ByClient<'_> {
         request: &Request,
     ) -> Result<Response> {
         Ok(self.0.call(method, request, None).await?)
+    }
+
+    fn lacks_method(error: &anyhow::Error) -> bool {
+        error.downcast_ref::<ClientError>().is_some_and(|error| error.reason() == Some("METHOD_UNKNOWN"))
     }
 
     async fn download(

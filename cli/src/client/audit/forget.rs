@@ -1,28 +1,24 @@
-//! `hansard audit forget`: erases all that somebody has said, room by room. The export of what is kept of them says where.
+//! `hansard audit forget`: erases all that somebody has said, in all rooms.
 
-use std::path::PathBuf;
+use std::collections::BTreeMap;
 
 use anyhow::Result;
-use aws_lc_rs::digest;
 use clap::Args;
-use data_encoding::HEXLOWER;
-use hansard_client::v1::{EraseMessagesRequest, EraseMessagesResponse};
-use hansard_client::{Client, RequestId};
-use hansard_export::Manifest;
+use hansard_client::RequestId;
+use hansard_client::v1::{EraseMessagesResponse, ErasePersonRequest};
 use serde_json::json;
 
 use super::show::seqs;
-use crate::client::render;
+use crate::client::names::person_id;
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
-use crate::exit::{Exit, Failure};
+use crate::exit::Exit;
 use crate::print;
 
-/// `audit forget FOLDER`
+/// `audit forget PERSON`
 #[derive(Debug, Args)]
 pub(crate) struct ForgetArgs {
-    /// What `hansard worker export --person` has written of them.
-    #[arg(value_name = "FOLDER")]
-    export: PathBuf,
+    /// Whose messages: an id, a user name, or the subject of the person's tokens.
+    person: String,
     /// The legal ground, which the members of the rooms see.
     #[arg(long)]
     ground: String,
@@ -33,57 +29,50 @@ pub(crate) struct ForgetArgs {
 
 /// Erases all, but for what must be kept.
 pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: ForgetArgs) -> Result<Exit> {
-    let (ForgetArgs { export, ground, case }, shown) = (&args, args.export.display());
-    let manifest = Manifest::read(export)?;
-    let Some(person) = manifest.person.filter(|_| manifest.complete) else {
-        let what = "is no whole export of what is kept of one person: write it by `hansard worker export --person ID`";
-        return Err(Failure::usage(format!("{shown} {what}")).into());
-    };
-    let (client, as_json) = (options.connect().await?, options.output == Output::Json);
-    let (request, mut erased, mut rooms, mut stays) = (repeat.request_id.unwrap_or_else(RequestId::fresh), 0, 0, false);
-    for room in manifest.last_seqs.into_keys() {
-        let client = client.with_request_id(in_room(request, &room)?);
-        let (room, person, ground, case) = (room.clone(), person.clone(), ground.clone(), case.clone());
-        let wanted = EraseMessagesRequest { room: room.clone(), person, ground, case, ..Default::default() };
-        let done = erase(&client, wanted).await?;
-        (erased, rooms) = (erased + done.erased, rooms + u64::from(done.erased > 0));
-        stays |= !(done.held_seqs.is_empty() && done.early_seqs.is_empty() && done.locked_seqs.is_empty());
-        if as_json {
+    let ForgetArgs { person, ground, case } = args;
+    let client = options.connect().await?;
+    let person = person_id(&client, &person).await?;
+    // All steps are one request, so that whoever repeats the command with its id is told the first answers.
+    let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
+    let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
+    let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
+    loop {
+        let step = client.erase_person(request.clone()).await?;
+        if let Some(done) = step.done {
+            add(rooms.entry(step.room).or_default(), done);
+        }
+        request.page_token = step.next_page_token;
+        if request.page_token.is_empty() {
+            break;
+        }
+    }
+    for (room, done) in &rooms {
+        if options.output == Output::Json {
             let act = done.act.as_ref().map(|act| &act.id);
             let (held, early, locked) = (&done.held_seqs, &done.early_seqs, &done.locked_seqs);
             let told = json!({ "room": room, "erased": done.erased, "held": held, "early": early, "locked": locked, "act": act });
             print::line(&told.to_string())?;
         } else {
-            let name = manifest.titles.get(&room).map_or("", |title| &title.name);
-            tell(&format!("{} ({room})", if name.is_empty() { "direct talk" } else { name }), &done)?;
+            tell(room, done)?;
         }
     }
-    if !as_json {
-        print::line(&format!("{erased} messages of {rooms} rooms are erased"))?;
+    if options.output != Output::Json {
+        let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
+        print::line(&format!("{} messages of {} rooms are erased", erased().sum::<u64>(), erased().count()))?;
     }
-    Ok(if stays { Exit::Refused } else { Exit::Ok })
+    let stays = |done: &EraseMessagesResponse| {
+        [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
+    };
+    Ok(if rooms.values().any(stays) { Exit::Refused } else { Exit::Ok })
 }
 
-/// One request for each room, the same whenever the command is repeated with its id.
-fn in_room(request: RequestId, room: &str) -> Result<RequestId> {
-    let hash = digest::digest(&digest::SHA256, format!("{request} {room}").as_bytes());
-    Ok(HEXLOWER.encode(&hash.as_ref()[..16]).parse()?)
-}
-
-/// Erases in one room, step by step.
-async fn erase(client: &Client, request: EraseMessagesRequest) -> Result<EraseMessagesResponse> {
-    let mut done = client.erase_messages(request.clone()).await?;
-    while done.next_seq > 0 {
-        let after_seq = done.next_seq;
-        let next = client.erase_messages(EraseMessagesRequest { after_seq, ..request.clone() }).await?;
-        done.erased += next.erased;
-        done.held_seqs.extend(next.held_seqs);
-        done.early_seqs.extend(next.early_seqs);
-        done.locked_seqs.extend(next.locked_seqs);
-        done.act = done.act.or(next.act);
-        done.next_seq = next.next_seq;
-    }
-    Ok(done)
+/// Adds a step to what was done in its room before.
+fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
+    done.erased += step.erased;
+    done.held_seqs.extend(step.held_seqs);
+    done.early_seqs.extend(step.early_seqs);
+    done.locked_seqs.extend(step.locked_seqs);
+    done.act = done.act.take().or(step.act);
 }
 
 /// What stays in a room, and why.
@@ -95,20 +84,8 @@ fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
         (&done.early_seqs, "a second person has to say yes to", &act),
     ] {
         if !kept.is_empty() {
-            print::line(&format!("{}: {why} {}{act}", render::printable(room), seqs(kept)))?;
+            print::line(&format!("room {room}: {why} {}{act}", seqs(kept)))?;
         }
     }
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_room_has_a_request_of_its_own_and_always_the_same() {
-        let request = RequestId::fresh();
-        let [one, again, other] = ["a", "a", "b"].map(|room| in_room(request, room).unwrap());
-        assert!(one == again && one != other && one != request);
-    }
 }

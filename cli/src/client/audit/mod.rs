@@ -4,7 +4,7 @@ mod args;
 mod collect;
 mod export;
 mod forget;
-mod moment;
+pub(super) mod moment;
 mod quarantine;
 mod queue;
 mod report;

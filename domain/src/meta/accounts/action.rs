@@ -10,7 +10,7 @@ use super::credentials::{CredentialKind, OWN_ISSUER};
 use super::deed::Deed;
 use crate::ids::{CredentialId, GroupId, PersonId};
 use crate::kind::Kind;
-use crate::level::{ACCOUNTS, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE, SECOND_PEOPLE};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 use crate::wire::{CodecError, Reader, Write};
 
@@ -198,8 +198,15 @@ impl AccountAction {
     }
 
     /// The feature level from which on replicas can read it.
-    pub const fn since(&self) -> u64 {
+    pub fn since(&self) -> u64 {
         match self {
+            Self::MakeAccount { attributes: told, .. }
+            | Self::ChangeAccount { changes: told, .. }
+            | Self::MakeCredential { attributes: told, .. }
+                if told.speaks_of(Attribute::Ends) =>
+            {
+                ACCOUNTS_END
+            }
             Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,

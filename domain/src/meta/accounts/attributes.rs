@@ -118,6 +118,8 @@ attributes! {
     UsedS = 37, Form::Number;
     /// The person whose password an invitation sets anew.
     Guest = 38, Form::Id;
+    /// When the account ends, microseconds UTC; of an invitation, when that of its guest will.
+    Ends = 39, Form::Number;
     /// Why an operator has cut the person off; only operators let them in again then.
     Cut = 65, Form::Text(1_024);
     /// To how many talks the person may send the same within minutes, if not to as many as all.

@@ -113,6 +113,7 @@ const OF_CREDENTIAL: &[Attribute] = &[
     Attribute::UsedS,
     Attribute::Guest,
     Attribute::Zone,
+    Attribute::Ends,
     Attribute::ExternalId,
 ];
 
@@ -349,6 +350,7 @@ pub(super) fn accept(
             let said = |attribute| found.attributes.get(attribute);
             let account = attributes.clone().with(Attribute::Email, said(Attribute::Email));
             let account = account.with(Attribute::Zone, said(Attribute::Zone));
+            let account = account.with(Attribute::Ends, said(Attribute::Ends));
             if let Err(refusal) = people::make(cx, person, OWN_ISSUER, &invitation.to_string(), &account)? {
                 return Ok(Err(refusal));
             }

@@ -13,6 +13,7 @@ mod digest;
 mod directory;
 #[cfg(test)]
 mod directory_tests;
+mod ends;
 mod groups;
 #[cfg(test)]
 mod joined_tests;
@@ -34,6 +35,7 @@ pub use credentials::{Credential, CredentialKind, OWN_ISSUER, id_of_hash, passke
 pub use deed::Deed;
 pub use digest::{DigestWish, MAX_AFTER_HOURS};
 pub use directory::arrival;
+pub use ends::overdue_accounts;
 pub use read::{
     Found, Group, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of, find_group,
     find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, person_by_external_id,
@@ -98,8 +100,8 @@ pub(super) fn apply(
         AccountAction::ChangeAccount { person, revision, changes } => {
             let done = people::change(cx, *person, *revision, changes)?;
             let by_operator = cx.rule == RuleId::OperatorsOperate.number() && cx.level >= OPERATORS_TOLD;
-            let is_told =
-                [Attribute::Inactive, Attribute::Cut, Attribute::Zone].iter().any(|of| changes.speaks_of(*of));
+            let told = [Attribute::Inactive, Attribute::Cut, Attribute::Zone, Attribute::Ends];
+            let is_told = told.iter().any(|of| changes.speaks_of(*of));
             if done.is_ok() && by_operator && is_told {
                 audit::note(cx, Kind::AccountChanged);
             }

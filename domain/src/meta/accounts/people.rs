@@ -3,7 +3,7 @@
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, directory, second};
+use super::{Checked, Cx, NotesKind, acts, directory, ends, second};
 use crate::authorize::RuleId;
 use crate::erased::Unread;
 use crate::ids::PersonId;
@@ -46,6 +46,7 @@ pub(super) const OF_PERSON: &[Attribute] = &[
     Attribute::Claimed,
     Attribute::Cut,
     Attribute::Reach,
+    Attribute::Ends,
 ];
 
 /// What only operators say of a person.
@@ -187,6 +188,9 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     let is_operator = officer || after.has(Attribute::Operator) || is_claimed(&after, cx.time_us);
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
+    }
+    if let Err(refusal) = ends::settle(cx, changes, is_operator, &mut after) {
+        return Ok(Err(refusal));
     }
     // People from outside sign in at the routers of the DMZ alone, which a company need not have.
     let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);

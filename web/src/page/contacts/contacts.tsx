@@ -4,7 +4,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { ContactAskJson, ContactJson, ListContactsResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { dateOf } from '../../model/time.ts';
 import { Refused } from '../../session/fault.ts';
-import { clusterNow } from '../../shared/clock.ts';
+import { endIn, LastDay } from '../operate/last-day.tsx';
 import { tell } from '../room/actions.ts';
 import { titleOf } from '../room/title.tsx';
 import { call, me, personOf, request, roomOf } from '../session.ts';
@@ -103,33 +103,14 @@ function Until({
   onDone: () => void;
 }): VNode {
   const submit = (form: FormData): Promise<unknown> => {
-    // All of that day.
-    const end = new Date(`${form.get('until')}T00:00`);
-    end.setDate(end.getDate() + 1);
     const whom = room ? { room } : { other };
-    return request('PolicyService/AllowContact', { person, ...whom, until: end.toISOString() });
+    return request('PolicyService/AllowContact', { person, ...whom, until: endIn(form) });
   };
   return (
     <FormDialog title={t('contact-until')} action={t('save')} isLink submit={submit} onDone={onDone}>
-      <label>
-        {t('contact-last-day')}
-        <input
-          name="until"
-          type="date"
-          required
-          min={dayIn(clusterNow())}
-          defaultValue={dayIn(Date.parse(until ?? ''))}
-        />
-      </label>
+      <LastDay label={t('contact-last-day')} ends={until} required />
     </FormDialog>
   );
-}
-
-/** As fields for dates have it; none of what is no time. */
-function dayIn(time: number): string {
-  const date = new Date(time);
-  if (Number.isNaN(time)) return '';
-  return [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(part => String(part).padStart(2, '0')).join('-');
 }
 
 /** People of other companies stand in no list: whoever wants to talk to one knows how they sign in. */

@@ -12,6 +12,7 @@ import { Page } from '../ui/page.tsx';
 import { Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
 import { Storage } from './storage.tsx';
+import { otherWorries } from './waiting.ts';
 import { nodesOf, type Worry, worriesOf } from './worries.ts';
 
 const EVERY_MS = 3000;
@@ -30,7 +31,7 @@ export function Cluster(): VNode {
   if (!status) return <Page title={t('cluster')}>{<Loading />}</Page>;
   const nodes = nodesOf(status);
   const sites = [...Map.groupBy(nodes, ({ site = '' }) => site)].sort(([a], [b]) => a.localeCompare(b));
-  const worries = worriesOf(status);
+  const worries = [...worriesOf(status), ...otherWorries.value];
   return (
     <Page title={t('cluster')}>
       <Health worries={worries}>

@@ -1,14 +1,17 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ZoneJson } from '../../gen/hansard/v1/person_pb.ts';
+import { drawId } from '../../shared/id.ts';
 import { readActs } from '../acts.ts';
 import { prefer, preferences } from '../preferences.ts';
 import { messageOf } from '../room/open-room.ts';
 import { drawSecret } from '../secret.ts';
-import { request } from '../session.ts';
+import { call, request } from '../session.ts';
 import { Dialog } from '../ui/dialog.tsx';
 import { OnceShown } from '../ui/once-shown.tsx';
 import { t } from '../words.ts';
+import { EndField } from './account-end.tsx';
+import { endIn } from './last-day.tsx';
 import { ZoneFields } from './zone.tsx';
 
 /** Makes a link by which somebody gets an account. */
@@ -31,7 +34,10 @@ export function Invite(): VNode {
     const [name, email, address = ''] = ['name', 'email', 'address'].map(field => String(form.get(field) ?? '').trim());
     const operator = form.has('operator');
     try {
-      await request('AccountService/CreateInvitation', { secretHash: hash, name, email, operator, zone });
+      const [invitation, accountEnds] = [{ secretHash: hash, name, email, operator, zone }, endIn(form)];
+      if (!accountEnds) await request('AccountService/CreateInvitation', invitation);
+      else
+        await call('OperatorService/InviteGuest', { invitation: { requestId: drawId(), ...invitation }, accountEnds });
       if (isGuest) prefer({ guestsAt: address });
       setLink(`${isGuest ? new URL(address).origin : location.origin}/join#${text}`);
       if (operator) readActs();
@@ -59,6 +65,7 @@ export function Invite(): VNode {
                 <input name="email" type="email" maxlength={256} autocomplete="off" />
               </label>
               <ZoneFields zone={zone} change={setZone} />
+              {isGuest && <EndField />}
               {isGuest ? (
                 <label>
                   {t('guests-at')}

@@ -19,6 +19,7 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { Empty } from '../ui/states.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
+import { ChangeEnd } from './account-end.tsx';
 import { Acts } from './acts.tsx';
 import { Invite } from './invite.tsx';
 import { Ownerless } from './ownerless.tsx';
@@ -127,6 +128,7 @@ interface LineProps {
 function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
   const person = personOf(id).value;
   const [isMoving, move] = useState(false);
+  const [isEnding, end] = useState(false);
   if (!person) return null;
   const { title, office, email, inactive, operator, recordsOfficer, bot } = person;
   const lock = (active: boolean): void => {
@@ -157,6 +159,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         {recordsOfficer && <span class="tag">{t('officer')}</span>}
         {bot && <span class="tag">{t('bot')}</span>}
         {inactive && <span class="tag">{t('locked-out')}</span>}
+        {person.ends && <span class="tag">{t('account-until', { day: dateOf(Date.parse(person.ends) - 1) })}</span>}
         <Outsider id={id} />
         {person.zone === 'ZONE_DMZ' && <span class="tag">{t('zone', { zone: 'dmz' })}</span>}
         <small>{[title, office, email].filter(Boolean).join(' · ')}</small>
@@ -186,6 +189,9 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
                   </MenuItem>
                 )}
                 {!bot && <MenuItem onClick={then(() => move(true))}>{t('change-zone')}</MenuItem>}
+                {!operator && !recordsOfficer && !inactive && (
+                  <MenuItem onClick={then(() => end(true))}>{t('change-account-end')}</MenuItem>
+                )}
                 <MenuItem danger={!inactive} onClick={then(() => (inactive ? lock(true) : askToLock()))}>
                   {t(inactive ? 'let-in' : 'lock-out')}
                 </MenuItem>
@@ -195,6 +201,7 @@ function PersonLine({ id, ends, isGuest }: LineProps): VNode | null {
         </Popup>
       )}
       {isMoving && <ChangeZone person={person} onClose={() => move(false)} />}
+      {isEnding && <ChangeEnd person={person} onClose={() => end(false)} />}
     </li>
   );
 }

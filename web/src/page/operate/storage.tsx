@@ -1,13 +1,17 @@
 // What storage will take and cost, with files, search indexes and backups.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { MeasureClusterResponseJson, ShardMeasuresJson } from '../../gen/hansard/v1/cluster_pb.ts';
-import { type Amount, forecast, measuredSeconds, type Plan } from '../../model/forecast.ts';
+import type {
+  MeasureClusterResponseJson,
+  MeasureFilesResponseJson,
+  ShardMeasuresJson,
+} from '../../gen/hansard/v1/cluster_pb.ts';
+import { forecast, measuredSeconds, type Plan } from '../../model/forecast.ts';
 import { sizeOf } from '../../model/size.ts';
 import { language } from '../../model/time.ts';
 import { messageOf } from '../room/open-room.ts';
 import { mostBytes } from '../server.ts';
-import { call } from '../session.ts';
+import { call, callOnce } from '../session.ts';
 import { t } from '../words.ts';
 
 const DAY_S = 86_400;
@@ -22,16 +26,30 @@ const FIELDS = [
 ] as const;
 const FIRST: Plan = { years: 3, price: 0.08, indexes: 1, backups: 31 };
 
-/** What somebody has looked up in the store of files, in GB. */
-const OF_FILES = ['storage-files-now', 'storage-files-year'] as const;
-
-async function measure(): Promise<ShardMeasuresJson[]> {
-  return (await call<MeasureClusterResponseJson>('ClusterService/MeasureCluster', {})).shards ?? [];
+interface Measured {
+  shards: ShardMeasuresJson[];
+  files?: MeasureFilesResponseJson;
+  /** Why files are not in it, though there are some. */
+  withoutFiles?: string;
 }
 
-/** It counts rooms and people, so it waits to be asked. */
+async function measure(): Promise<Measured> {
+  const { shards = [] } = await call<MeasureClusterResponseJson>('ClusterService/MeasureCluster', {});
+  if (!mostBytes.peek()) return { shards };
+  try {
+    const recentSeconds = String(measuredSeconds(shards));
+    return {
+      shards,
+      files: await callOnce<MeasureFilesResponseJson>('ClusterService/MeasureFiles', { recentSeconds }),
+    };
+  } catch (error) {
+    return { shards, withoutFiles: messageOf(error) };
+  }
+}
+
+/** It counts rooms and lists files, so it waits to be asked. */
 export function Storage(): VNode {
-  const [measured, setMeasured] = useState<ShardMeasuresJson[]>();
+  const [measured, setMeasured] = useState<Measured>();
   const [isBusy, setBusy] = useState(false);
   const [fault, setFault] = useState('');
   const start = async (): Promise<void> => {
@@ -44,7 +62,7 @@ export function Storage(): VNode {
     <section class="storage">
       <h2>{t('storage')}</h2>
       {measured ? (
-        <Forecast shards={measured} />
+        <Forecast measured={measured} />
       ) : (
         <p>
           <button type="button" class="button" disabled={isBusy} onClick={() => void start()}>
@@ -61,10 +79,8 @@ export function Storage(): VNode {
   );
 }
 
-function Forecast({ shards }: { shards: ShardMeasuresJson[] }): VNode {
+function Forecast({ measured: { shards, files, withoutFiles } }: { measured: Measured }): VNode {
   const [plan, setPlan] = useState(FIRST);
-  const [stored, setStored] = useState<Amount>([0, 0]);
-  const files = stored.some(Boolean) ? stored : undefined;
   const money = new Intl.NumberFormat(language(), { minimumFractionDigits: 2, maximumFractionDigits: 2 });
   const days = Math.floor(measuredSeconds(shards) / DAY_S);
   return (
@@ -84,21 +100,6 @@ function Forecast({ shards }: { shards: ShardMeasuresJson[] }): VNode {
             />
           </label>
         ))}
-        {mostBytes.value > 0 &&
-          OF_FILES.map((word, at) => (
-            <label key={word}>
-              {t(word)}
-              <input
-                type="number"
-                min={0}
-                step="any"
-                onInput={({ currentTarget: field }) => {
-                  const bytes = Math.max(0, field.valueAsNumber || 0) * 1e9;
-                  setStored(at ? [stored[0], bytes] : [bytes, stored[1]]);
-                }}
-              />
-            </label>
-          ))}
       </div>
       <div class="amounts" tabIndex={0}>
         <table>
@@ -124,7 +125,7 @@ function Forecast({ shards }: { shards: ShardMeasuresJson[] }): VNode {
           </tbody>
         </table>
       </div>
-      {mostBytes.value > 0 && !files && <p class="warning">{t('storage-without-files')}</p>}
+      {withoutFiles && <p class="warning">{t('storage-without-files', { why: withoutFiles })}</p>}
       <p class="quiet">
         {t('storage-text', { days })} {days < ENOUGH_DAYS && t('storage-young')}
       </p>

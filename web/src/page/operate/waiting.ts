@@ -1,14 +1,15 @@
 // What waits for operators and records officers, and what does not run: read now and then wherever they are, so that the sidebar can say so.
 import { computed, effect, signal } from '@preact/signals';
 import type { ListQuarantineResponseJson, QuarantinedFileJson } from '../../gen/hansard/v1/audit_pb.ts';
-import type { GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
+import type { GetBacklogResponseJson, GetClusterStatusResponseJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import type { ListStoppedResponseJson, StoppedSendingJson } from '../../gen/hansard/v1/operator_pb.ts';
 import type { SearchMessagesResponseJson } from '../../gen/hansard/v1/search_pb.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
+import { statesOf } from '../../model/workers.ts';
 import { isPassing, Refused } from '../../session/fault.ts';
 import { clusterNow } from '../../shared/clock.ts';
 import { acts, contactAsks, every, readContactAsks, SELDOM_MS, waiting } from '../acts.ts';
-import { isOperator } from '../server.ts';
+import { isOfficer, isOperator } from '../server.ts';
 import { call, callOnce, me } from '../session.ts';
 import { type Worry, worriesOf } from './worries.ts';
 
@@ -24,8 +25,20 @@ export const stopped = signal<StoppedSendingJson[]>([]);
 export const closedFiles = signal<QuarantinedFileJson[]>([]);
 const cluster = signal<Worry[]>([]);
 const search = signal<Worry[]>([]);
-/** What does not run. */
-export const worries = computed(() => [...cluster.value, ...search.value]);
+/** What waits for reviewers and workers; absent until it is known. */
+export const backlog = signal<GetBacklogResponseJson | undefined>(undefined);
+export const workers = computed(() => statesOf(backlog.value?.workers ?? [], clusterNow()));
+/** What does not run beside the nodes. Search is tried by itself, as an index may keep up and not answer. */
+export const otherWorries = computed(() => [
+  ...search.value,
+  ...workers.value.flatMap(({ kind, name, standsSince }): Worry[] =>
+    standsSince && !(kind === 'search' && search.value.length)
+      ? [['worry-worker', { kind, name, time: dayAndTimeOf(standsSince) }]]
+      : [],
+  ),
+]);
+/** All that does not run. */
+export const worries = computed(() => [...cluster.value, ...otherWorries.value]);
 
 export async function readStopped(): Promise<void> {
   const all: StoppedSendingJson[] = [];
@@ -50,6 +63,10 @@ async function readCluster(): Promise<void> {
   cluster.value = worriesOf(await call<GetClusterStatusResponseJson>('ClusterService/GetClusterStatus', {}));
 }
 
+async function readBacklog(): Promise<void> {
+  backlog.value = await callOnce<GetBacklogResponseJson>('ClusterService/GetBacklog', {});
+}
+
 async function readSearch(): Promise<void> {
   try {
     // Nothing is as old as that.
@@ -68,6 +85,7 @@ const quietly = (read: () => Promise<void>): void => void read().catch(() => und
 /** What can be read as often as one likes. */
 export function readHealth(): void {
   quietly(readCluster);
+  quietly(readBacklog);
   quietly(readSearch);
 }
 
@@ -111,6 +129,8 @@ function keep(look: Looked): void {
 }
 
 every(EVERY_MS, () => {
+  // Others come here with the page for contacts.
+  if (!isOfficer.peek()) return;
   readHealth();
   looked.value = lastLook();
   if (Date.now() - looked.peek().at > SELDOM_MS) void lookAround();
@@ -120,5 +140,6 @@ effect(() => {
   if (hasLooked.value && found !== looked.peek().waits) keep({ ...looked.peek(), waits: found });
 });
 effect(() => {
-  waiting.value = acts.value.length + worries.value.length + looked.value.waits;
+  const held = Number(backlog.value?.held?.messages ?? 0);
+  waiting.value = acts.value.length + worries.value.length + looked.value.waits + held;
 });

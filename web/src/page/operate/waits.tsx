@@ -1,7 +1,8 @@
 // One list of what waits for operators and records officers, and of what does not run.
-import { CircleCheck, FileQuestionMark } from 'lucide';
+import { CircleCheck, FileQuestionMark, Hourglass } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
+import type { ReviewBacklogJson } from '../../gen/hansard/v1/cluster_pb.ts';
 import type { CheckPolicyResponseJson, EndingRuleJson, GetPolicyResponseJson } from '../../gen/hansard/v1/policy_pb.ts';
 import { readBook } from '../../model/book.ts';
 import { shortOf } from '../../model/time.ts';
@@ -19,13 +20,16 @@ import { Acts } from './acts.tsx';
 import { Health } from './cluster.tsx';
 import { Stopped } from './stopped.tsx';
 import { Unreviewed } from './unreviewed.tsx';
-import { closedFiles, lookAround, readHealth, worries } from './waiting.ts';
+import { backlog, closedFiles, lookAround, readHealth, workers, worries } from './waiting.ts';
+import { Workers } from './workers.tsx';
 
 /** So many files are named here; all are with the record. */
 const MOST_FILES = 5;
 
 export function Waits(): VNode {
-  const held = useHeld();
+  const unreviewed = useUnreviewed();
+  const { held, passed } = backlog.value ?? {};
+  const forReviewers = Number(held?.messages ?? 0) + Number(passed?.messages ?? 0) + unreviewed.length;
   useEffect(() => {
     readActs();
     readHealth();
@@ -35,7 +39,7 @@ export function Waits(): VNode {
   return (
     <Page title={t('waits')}>
       <Health worries={worries.value} />
-      {!waiting.value && !held.unreviewed.length && (
+      {!waiting.value && !forReviewers && (
         <p class="nothing-waits">
           <Icon of={CircleCheck} size={20} /> {t('nothing-waits')}
         </p>
@@ -69,16 +73,21 @@ export function Waits(): VNode {
           <a href="/record/quarantine">{t('waits-files-all')}</a>
         </p>
       </Part>
-      <Part title={t('waits-held')} count={held.holding.length}>
-        {held.unreviewed.map(rule => (
+      <Part title={t('waits-held')} count={forReviewers}>
+        {unreviewed.map(rule => (
           <p key={rule.rule} class="warning">
             <Unreviewed rule={rule} />
           </p>
         ))}
-        <p class="quiet">
-          {t('waits-held-text', { rules: held.holding.join(', ') })} <a href="/record/reviews">{t('waits-reviews')}</a>
+        <ul class="lines">
+          <Queued isHeld queued={held} />
+          <Queued isHeld={false} queued={passed} />
+        </ul>
+        <p>
+          <a href="/record/reviews">{t('waits-reviews')}</a>
         </p>
       </Part>
+      {backlog.value && <Workers workers={workers.value} />}
     </Page>
   );
 }
@@ -93,25 +102,32 @@ function Part({ title, count, children }: { title: string; count: number; childr
   );
 }
 
-interface Held {
-  /** Rules that hold messages. */
-  holding: string[];
-  /** Those whose messages nobody could release. */
-  unreviewed: EndingRuleJson[];
+function Queued({ isHeld, queued = {} }: { isHeld: boolean; queued: ReviewBacklogJson | undefined }): VNode | null {
+  if (!queued.oldest) return null;
+  return (
+    <li>
+      <Icon of={Hourglass} size={20} />
+      <div>
+        <strong>
+          {t(isHeld ? 'waits-held-count' : 'waits-passed-count', { messages: Number(queued.messages ?? 0) })}
+        </strong>
+        <small>{t('waits-oldest', { time: shortOf(Date.parse(queued.oldest)) })}</small>
+      </div>
+    </li>
+  );
 }
 
-/** How many messages are held, reviewers alone are told, each time for a reason. Whether there is anybody who could release them can be known. */
-function useHeld(): Held {
-  const [held, setHeld] = useState<Held>({ holding: [], unreviewed: [] });
+/** Rules that hold messages which nobody could release. */
+function useUnreviewed(): EndingRuleJson[] {
+  const [rules, setRules] = useState<EndingRuleJson[]>([]);
   const read = async (): Promise<void> => {
     const { text = '' } = await call<GetPolicyResponseJson>('PolicyService/GetPolicy', {});
-    const { holding } = readBook(text);
-    if (!holding.length) return;
+    if (!readBook(text).holding.length) return;
     const { unreviewed = [] } = await call<CheckPolicyResponseJson>('PolicyService/CheckPolicy', { text });
-    setHeld({ holding, unreviewed });
+    setRules(unreviewed);
   };
   useEffect(() => {
     if (isOperator.value) void read().catch(tell);
   }, [isOperator.value]);
-  return held;
+  return rules;
 }

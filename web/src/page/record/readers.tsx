@@ -1,7 +1,7 @@
-// Who could read a message; and when it was written, if a reviewer had to let it through.
+// Who could read a message, by the names that they had then; and when it was written, if a reviewer had to let it through.
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ListTalkResponseJson, LookJson } from '../../gen/hansard/v1/audit_pb.ts';
+import type { ListTalkResponseJson, LookJson, NameChangeJson } from '../../gen/hansard/v1/audit_pb.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { tell } from '../room/actions.ts';
 import { call, personOf } from '../session.ts';
@@ -9,17 +9,41 @@ import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 import { zonedMoment } from './zoned.ts';
 
+interface Reader {
+  id: string;
+  /** Absent for whoever has never had one of their own. */
+  name: string | undefined;
+}
+
 interface Found {
-  readers: string[];
+  readers: Reader[];
   /** Beyond those that are named. */
   more: number;
+}
+
+async function namesOf(people: string[]): Promise<NameChangeJson[]> {
+  const all: NameChangeJson[] = [];
+  let pageToken = '';
+  do {
+    type Page = { names?: NameChangeJson[]; nextPageToken?: string };
+    const page: Page = await call('AuditService/ListNames', { people, pageToken });
+    all.push(...(page.names ?? []));
+    pageToken = page.nextPageToken ?? '';
+  } while (pageToken);
+  return all;
 }
 
 async function read(look: LookJson, room: string, { seq = '0', time = '', sender }: EventJson): Promise<Found> {
   const wanted = { look, room, beforeSeq: String(Number(seq) + 1), pageSize: 1, at: time, withPeople: true };
   const { people = [], peopleCount = '0' } = await call<ListTalkResponseJson>('AuditService/ListTalk', wanted);
-  const readers = people.map(({ person = '' }) => person).filter(id => id !== sender);
-  return { readers, more: Number(peopleCount) - people.length };
+  const ids = people.map(({ person = '' }) => person).filter(id => id !== sender);
+  const names = Map.groupBy(await namesOf(ids), ({ person }) => person);
+  const nameThen = (id: string): string | undefined => {
+    const all = names.get(id) ?? [];
+    // Whoever had none yet has the first one, as in exports.
+    return (all.findLast(change => Date.parse(change.time ?? '') <= Date.parse(time)) ?? all[0])?.name;
+  };
+  return { readers: ids.map(id => ({ id, name: nameThen(id) })), more: Number(peopleCount) - people.length };
 }
 
 /** It is asked for by a click, as it is a look of its own. */
@@ -35,9 +59,9 @@ export function Readers({ look, room, event }: { look: LookJson; room: string; e
   return (
     <ul class="readers" aria-label={t('readers')}>
       <li>{t('readers-were', { people: found.readers.length + found.more })}</li>
-      {found.readers.map(id => (
+      {found.readers.map(({ id, name }) => (
         <li key={id}>
-          <bdi>{nameOf(personOf(id).value)}</bdi> <code>{id}</code>
+          <bdi>{name ?? nameOf(personOf(id).value)}</bdi> <code>{id}</code>
         </li>
       ))}
       {found.more > 0 && <li>{t('more-then', { people: found.more })}</li>}

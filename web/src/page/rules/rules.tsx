@@ -13,6 +13,7 @@ import { Empty, Loading } from '../ui/states.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { Changes } from './changes.tsx';
+import { Rehearsal } from './rehearsal.tsx';
 import { Splits } from './splits.tsx';
 import { Table } from './table.tsx';
 
@@ -175,9 +176,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
         )}
       </div>
       {checked !== undefined && <Splits key={checked} text={checked} />}
-      <p class="quiet">
-        {t('rules-rehearse')} <code>hansard policy rehearse book.toml --days 30</code>
-      </p>
+      {checked !== undefined && <Rehearsal key={`of ${checked}`} text={checked} />}
     </>
   );
 }

@@ -91,8 +91,16 @@ waits-acts = Jemand Zweites muss zustimmen
 waits-contacts = Jemand bittet um einen Kontakt
 waits-files = Dateien, in die kein Scanner sehen kann
 waits-files-all = Öffnen oder geschlossen lassen
-waits-held = Zurückgehaltene Nachrichten
-waits-held-text = Was diese Regeln zurückhalten, lassen Prüfende durch: { $rules }.
+waits-held = Für die Prüfung
+waits-held-count = { $messages ->
+        [one] Eine Nachricht wartet, bis jemand sie prüft und durchlässt
+       *[other] { $messages } Nachrichten warten, bis jemand sie prüft und durchlässt
+    }
+waits-passed-count = { $messages ->
+        [one] Eine Nachricht ist zugestellt und noch zu prüfen
+       *[other] { $messages } Nachrichten sind zugestellt und noch zu prüfen
+    }
+waits-oldest = Die älteste wurde am { $time } geschrieben.
 waits-reviews = Zu den Prüfungen
 unreviewed = { $people ->
         [one] Niemand könnte freigeben, was die Regel „{ $rule }“ von einer Person zurückhält: { $names }.
@@ -168,12 +176,42 @@ storage-part = { $name ->
         [backups] Sicherungen, mit einer Kopie der Dateien
        *[all] Zusammen
     }
-storage-files-now = Dateien jetzt, GB
-storage-files-year = Dateien im Jahr, GB
-storage-without-files = Dateien fehlen darin und sind oft der größte Teil: Tragen Sie ein, was ihr Speicher enthält und was im Jahr dazukommt.
+storage-without-files = Dateien fehlen darin und sind oft der größte Teil: { $why }
 storage-text = { $days ->
         [0] Wenn es weitergeht wie heute.
         [one] Wenn es weitergeht wie am letzten Tag.
        *[other] Wenn es weitergeht wie in den letzten { $days } Tagen.
     } Niemand weiß, wie viele Menschen es sein werden und was die Aufbewahrungsfristen löschen.
 storage-young = Eine Woche oder mehr wäre aussagekräftiger.
+
+## Konten, die enden
+account-until = Bis { $day }
+change-account-end = Ende des Kontos ändern…
+account-end-of = Bis wann { $name } Zugang hat
+account-last-day = Letzter Tag des Kontos
+account-last-day-text = Danach ist es gesperrt. Ohne einen Tag endet es nicht.
+
+## Was im Hintergrund arbeitet
+workers = Im Hintergrund
+worker = { $kind ->
+        [scan] Virenscanner
+        [search] Suchindex
+        [backup] Sicherungen
+       *[other] { $name }
+    }
+worker-moved = { $kind ->
+        [backup] Die neueste: { $time }.
+       *[other] Auf dem Laufenden.
+    }
+worker-stands = Arbeit wartet seit: { $time }.
+worker-missing = { $kind ->
+        [backup] Kein Zeitplan hat sich hier gemeldet. Falls kein eigener Job sichert, ginge bei einem Unglück alles verloren.
+        [scan] Keiner hat sich hier gemeldet. Niemand kann eine Datei öffnen, bevor einer sie geprüft hat.
+       *[other] Keiner hat sich hier gemeldet.
+    }
+worry-worker = { $kind ->
+        [scan] Der Virenscanner kommt nicht weiter, neue Dateien lassen sich nicht öffnen. Seit: { $time }.
+        [search] Der Suchindex { $name } kommt nicht weiter. Seit: { $time }.
+        [backup] Was gesagt wurde, ist in keiner Sicherung von { $name }. Seit: { $time }.
+       *[other] Der Dienst { $name } kommt nicht weiter. Seit: { $time }.
+    }

@@ -91,8 +91,16 @@ waits-acts = A second person has to say yes
 waits-contacts = People ask for a contact
 waits-files = Files that no scanner can look into
 waits-files-all = Open them, or leave them closed
-waits-held = Messages that are held back
-waits-held-text = Reviewers let through what these rules hold: { $rules }.
+waits-held = For reviewers
+waits-held-count = { $messages ->
+        [one] One message waits until a reviewer lets it through
+       *[other] { $messages } messages wait until a reviewer lets them through
+    }
+waits-passed-count = { $messages ->
+        [one] One message has passed, and is still to be looked at
+       *[other] { $messages } messages have passed, and are still to be looked at
+    }
+waits-oldest = The oldest was written on { $time }.
 waits-reviews = To the reviews
 unreviewed = { $people ->
         [one] Nobody could release what the rule “{ $rule }” holds of one person: { $names }.
@@ -168,12 +176,42 @@ storage-part = { $name ->
         [backups] Backups, with a copy of the files
        *[all] All of it
     }
-storage-files-now = Files now, GB
-storage-files-year = Files a year, GB
-storage-without-files = Files are not in it, and often the largest part: enter what their store holds, and what a year adds.
+storage-without-files = Files are not in it, and often the largest part: { $why }
 storage-text = { $days ->
         [0] If it goes on as today.
         [one] If it goes on as in the last day.
        *[other] If it goes on as in the last { $days } days.
     } Nobody knows how many people there will be, or what retention will erase.
 storage-young = A week or more would say it better.
+
+## Accounts that end
+account-until = Until { $day }
+change-account-end = Change the account's end…
+account-end-of = Until when { $name } comes in
+account-last-day = The account's last day
+account-last-day-text = After it they are locked out. Without one the account does not end.
+
+## What works in the background
+workers = In the background
+worker = { $kind ->
+        [scan] Virus scanner
+        [search] Search index
+        [backup] Backups
+       *[other] { $name }
+    }
+worker-moved = { $kind ->
+        [backup] The newest one: { $time }.
+       *[other] It keeps up.
+    }
+worker-stands = Work has waited for it since: { $time }.
+worker-missing = { $kind ->
+        [backup] No schedule has reported here. Unless a job of your own takes backups, a disaster would take all that was said.
+        [scan] None has reported here. Nobody can open a file before one has looked into it.
+       *[other] None has reported here.
+    }
+worry-worker = { $kind ->
+        [scan] The virus scanner does not go on, and new files can't be opened. Since: { $time }.
+        [search] The search index { $name } does not go on. Since: { $time }.
+        [backup] What was said is in no backup of { $name }. Since: { $time }.
+       *[other] The worker { $name } does not go on. Since: { $time }.
+    }

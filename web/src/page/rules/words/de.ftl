@@ -40,7 +40,6 @@ rules-leave = { $more ->
        *[other] { $names } und { $more } weitere müssten gehen, von { $members }
     }
 rules-parted = { $names } könnten nicht mehr miteinander sprechen
-rules-rehearse = Was es letzten Monat verhindert hätte, sagt ein Terminal:
 
 ## Was angehalten wurde
 stopped = Angehalten
@@ -86,3 +85,21 @@ sides-why = { $meeting ->
        *[never] Sie dürfen nicht miteinander sprechen
     }
 sides-rule = (Regel „{ $rule }“)
+
+## Probe
+rehearsal = Was es verhindert hätte
+rehearsal-text = Das Regelwerk wird an dem erprobt, was zuletzt gesagt wurde, in den Räumen, wie sie jetzt sind. Weil das verrät, was gesagt wurde, zählt nur, was Sie für einen Fall lesen dürfen, und die Probe wird aufgezeichnet.
+rehearsal-no-case = Bitten Sie um einen Fall, in dem Sie lesen dürfen.
+rehearsal-case = Fall
+rehearsal-reason = Warum
+rehearsal-days = Tage zurück
+rehearse = Erproben
+rehearsal-sum = Erprobte Nachrichten: { $messages }. Von Personen, die ausgeschlossen gewesen wären: { $stopped }.
+rehearsal-partial = Aus sehr lebhaften Räumen wurden die neuesten erprobt.
+rehearsal-rule = { $answer ->
+        [refuse] Wären abgelehnt worden
+        [hold] Wären angehalten worden
+        [ask] Hätten eine Rückfrage ausgelöst
+       *[log] Wären vermerkt worden
+    }: { $messages }.
+rehearsal-room = Ausgeschlossen: { $names }. Ihre Nachrichten: { $stopped }. Nicht gelesen hätten sie: { $unread }.

@@ -40,7 +40,6 @@ rules-leave = { $more ->
        *[other] { $names } and { $more } more would leave it, of { $members }
     }
 rules-parted = { $names } could not talk any more
-rules-rehearse = What it would have stopped last month, a terminal tells:
 
 ## What was stopped
 stopped = Stopped
@@ -86,3 +85,24 @@ sides-why = { $meeting ->
        *[never] they may not talk
     }
 sides-rule = (rule “{ $rule }”)
+
+## Rehearsal
+rehearsal = What it would have stopped
+rehearsal-text = The book is tried on what was said lately, in the rooms as they are now. As that tells what was said, it counts what a case lets you read, and is put on the record.
+rehearsal-no-case = Ask for a case in which you may read.
+rehearsal-case = Case
+rehearsal-reason = Why
+rehearsal-days = Days back
+rehearse = Rehearse
+rehearsal-sum = Messages that were tried: { $messages }. Of people who would have been kept out: { $stopped }.
+rehearsal-partial = Of very busy rooms the newest were tried.
+rehearsal-rule = { $answer ->
+        [refuse] Would have refused
+        [hold] Would have held back
+        [ask] Would have asked about
+       *[log] Would have noted
+    } { $messages ->
+        [one] one message.
+       *[other] { $messages } messages.
+    }
+rehearsal-room = Kept out: { $names }. Their messages: { $stopped }. Those that they would not have read: { $unread }.

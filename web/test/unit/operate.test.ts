@@ -2,12 +2,13 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { forecast } from '../../src/model/forecast.ts';
+import { statesOf } from '../../src/model/workers.ts';
 
 test('storage is reckoned as the command does, by the figures of its own test', () => {
   const year = String(365 * 86_400);
   const shard = { replicas: 3, entries: '1000', bytes: '1000000000', recentEntries: '1000', recentSeconds: year };
   const plan = { years: 2, price: 0.5, indexes: 2, backups: 10 };
-  const parts = forecast([shard], [5e9, 1e9], plan);
+  const parts = forecast([shard], { bytes: '5000000000', recentBytes: '1000000000' }, plan);
   const after = parts.map(({ name, bytesAfter }) => `${name} ${Math.round(bytesAfter)}`);
   assert.deepEqual(after, [
     'record 9000000000',
@@ -19,4 +20,13 @@ test('storage is reckoned as the command does, by the figures of its own test', 
   assert.equal(parts[2]?.cost, 72);
   assert.equal(forecast([shard], undefined, plan).at(-1)?.bytesAfter, 39_000_648_000);
   assert.match(readFileSync('../cli/src/client/forecast.rs', 'utf8'), /const INDEX_BYTES: f64 = 108\.0;/);
+});
+
+test('a scanner is missed after minutes, and backups after an hour', () => {
+  const stands = (name: string, seconds: number) => statesOf([{ name, stillSeconds: String(seconds) }], 0)[0];
+  assert.equal(stands('scan', 5)?.standsSince, undefined);
+  assert.equal(stands('scan', 300)?.standsSince, -300_000);
+  assert.equal(stands('backup-offsite', 300)?.standsSince, undefined);
+  const stopped = stands('backup-offsite', 4000);
+  assert.deepEqual([stopped?.kind, stopped?.standsSince], ['backup', -4_000_000]);
 });

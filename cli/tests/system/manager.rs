@@ -1,0 +1,142 @@
+//! What whoever answers for the company's Hansard asks of it: what waits, what a rule book would have stopped, and guests who go again.
+
+use std::time::Duration;
+
+use hansard_client::v1::{
+    GetBacklogRequest, GetBacklogResponse, Look, RehearsePolicyRequest, RehearsePolicyResponse, Role, Visibility,
+};
+use hansard_client::{Client, ClientError};
+use serde_json::{Value, json};
+
+use crate::audit::reason;
+use crate::harness::{Browser, Cluster, PATIENCE, eventually, request_id, shared};
+use crate::policy::{WALL, put_up, staff};
+use crate::record::worker;
+use crate::talk::client;
+
+const HOLDS: &str = r#"
+[[content]]
+name = "Deals"
+words = ["falcon"]
+answer = "hold"
+"#;
+
+async fn backlog(who: &Client) -> Result<GetBacklogResponse, ClientError> {
+    who.call("hansard.v1.ClusterService/GetBacklog", &GetBacklogRequest {}, None).await
+}
+
+/// All pages of a rehearsal, as one.
+async fn rehearse(who: &Client, text: &str) -> Result<RehearsePolicyResponse, ClientError> {
+    let look = Some(Look { case: "7".into(), reason: "the new wall".into() });
+    let mut request = RehearsePolicyRequest { text: text.to_owned(), days: 30, look, page_token: String::new() };
+    let mut all = RehearsePolicyResponse::default();
+    loop {
+        let page: RehearsePolicyResponse = who.call("hansard.v1.PolicyService/RehearsePolicy", &request, None).await?;
+        all.rooms.extend(page.rooms);
+        all.rules.extend(page.rules);
+        all.messages += page.messages;
+        request.page_token = page.next_page_token;
+        if request.page_token.is_empty() {
+            return Ok(all);
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_much_it_holds() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    let (alice, rita, sam) =
+        (client(&cluster, "alice").await, client(&cluster, "rita").await, client(&cluster, "sam").await);
+    let room = rita.create_room("plans", "", Visibility::Private).await.expect("a room").id;
+    rita.invite(&room, &sam.person(), Role::Member).await.expect("invited");
+    // More than is read at first of a room.
+    for number in 0..25 {
+        rita.send(&room, if number == 0 { "Falcon begins" } else { "hello" }).await.expect("sent");
+    }
+    sam.send(&room, "When does Falcon begin?").await.expect("sent");
+    let other = rita.create_room("out of scope", "", Visibility::Private).await.expect("a room").id;
+    rita.send(&other, "Falcon, too").await.expect("sent");
+
+    let book = format!("{WALL}{HOLDS}");
+    cluster.run("alice", 0, &["audit", "case", "open", "7", "A wall"]);
+    assert_eq!(reason(rehearse(&rita, &book).await), "NOT_OPERATOR");
+    assert!(rehearse(&alice, &book).await.is_err(), "an operator alone would learn by it what was said");
+    let olga = cluster.issue(&["--subject", "olga", "--role", "operator"]);
+    let as_olga = |args: &[&str]| {
+        let done = cluster.command("alice", 0, args).env("HANSARD_TOKEN", &olga).output().unwrap();
+        assert!(done.status.success(), "{done:?}");
+        serde_json::from_slice::<Value>(&done.stdout).unwrap_or_default()
+    };
+    let asked = as_olga(&["audit", "scope", "give", "alice", "--case", "7", "--room", &room, "--output", "json"]);
+    let third = cluster.issue(&["--subject", "otto", "--role", "operator"]);
+    let mut confirm = cluster.command("alice", 0, &["audit", "confirm", asked["id"].as_str().expect("an act")]);
+    assert!(confirm.env("HANSARD_TOKEN", third).output().unwrap().status.success());
+    let found = rehearse(&alice, &book).await.expect("in scope");
+    let ([split], [rule]) = (&found.rooms[..], &found.rules[..]) else { panic!("{found:?}") };
+    assert_eq!((found.messages, split.stopped, split.unread), (26, 1, 25));
+    assert_eq!(split.room.as_ref().map(|room| &room.leaving[..]), Some(&[sam.person()][..]));
+    assert_eq!((&*rule.name, &*rule.answer, rule.messages), ("Deals", "hold", 2));
+    let log = cluster.run("alice", 0, &["audit", "log", "--case", "7"]);
+    assert!(log.contains("the new wall") && log.contains("would have stopped in the last 30 days"), "{log}");
+
+    assert_eq!(reason(backlog(&rita).await), "NOT_RECORDS_OFFICER");
+    assert_eq!(backlog(&alice).await.expect("an operator").held.unwrap_or_default().messages, 0);
+    put_up(&cluster, HOLDS);
+    eventually("a message is held", || !cluster.try_run("rita", 0, &["send", &room, "falcon"]).status.success()).await;
+    let waits = backlog(&alice).await.expect("an operator");
+    let held = waits.held.unwrap_or_default();
+    assert!(held.messages == 1 && held.oldest.is_some(), "{waits:?}");
+    assert!(waits.workers.iter().any(|worker| worker.name == "scan"), "{waits:?}");
+
+    // A worker that has ended before the record's end is missed.
+    let mut export = worker(&cluster, &["export", "--live", "--name", "copy"]);
+    let mut export = export.arg("--folder").arg(cluster.data().join("copy")).spawn().unwrap();
+    let still = async || {
+        let workers = backlog(&alice).await.expect("an operator").workers;
+        workers.into_iter().find(|worker| worker.name == "copy").map(|worker| worker.still_seconds)
+    };
+    until("it has begun", async || still().await.is_some()).await;
+    export.kill().and_then(|()| export.wait()).unwrap();
+    until("it stands still", async || {
+        // It may have begun with one shard alone.
+        sam.create_room("later", "", Visibility::Private).await.expect("a room");
+        still().await > Some(0)
+    })
+    .await;
+}
+
+async fn until(what: &str, holds: impl AsyncFn() -> bool) {
+    let deadline = tokio::time::Instant::now() + PATIENCE;
+    while !holds().await {
+        assert!(tokio::time::Instant::now() < deadline, "{what}");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again() {
+    let cluster = shared();
+    let (site, name, browser) = (&cluster.ready.routers[0].url, request_id(), Browser::new());
+    let link = cluster.run("alice", 0, &["people", "invite", "Gwen", "--until", "2099-07-01T00:00:00Z"]);
+    let bearer = format!("authorization: Bearer {}", link.trim().split_once('#').expect("a link").1);
+    let body = json!({"user_name": name, "name": "Gwen", "password": "a sentence to remember"}).to_string();
+    let origin = format!("origin: {site}");
+    let came = browser.ask(&["-H", &bearer, "-H", &origin, "-d", &body, &format!("{site}/v1/invitation")]);
+    assert!(came.code < 300 && browser.token(site).is_ok(), "{came:?}");
+    let found = || cluster.run("alice", 0, &["people", "find", &name]);
+    assert!(found().contains("until 2099-07-01 00:00:00 UTC"), "{}", found());
+
+    let past = cluster.try_run("alice", 0, &["people", "until", &name, "2001-01-01"]);
+    assert!(String::from_utf8_lossy(&past.stderr).contains("is in the past"), "{past:?}");
+    assert!(!cluster.try_run("bob", 0, &["people", "until", &name, "--never"]).status.success());
+    eventually("a time that is still to come is taken", || {
+        let soon = (chrono::Utc::now() + chrono::Duration::seconds(3)).to_rfc3339();
+        cluster.try_run("alice", 0, &["people", "until", &name, &soon]).status.success()
+    })
+    .await;
+    until("the session has ended", async || browser.token(site).is_err()).await;
+    assert!(found().contains("locked out"), "{}", found());
+    let again = cluster.run("alice", 0, &["people", "unlock", &name]);
+    assert!(!again.contains("locked out") && !again.contains("until"), "{again}");
+}

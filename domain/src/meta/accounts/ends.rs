@@ -1,0 +1,95 @@
+//! Accounts that last until a day, as those of guests do. The node that leads meta locks them then.
+
+use super::attributes::{Attribute, Attributes};
+use super::rows::Account;
+use super::{Cx, people};
+use crate::authorize::RuleId;
+use crate::ids::PersonId;
+use crate::keys;
+use crate::refusal::Refusal;
+use crate::rows::{Rows, Table};
+use crate::stage::sound;
+
+fn is_over(account: &Attributes, now_us: i64) -> bool {
+    account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
+}
+
+/// At most `limit` accounts that have come to their end and are not locked yet, each with its revision. Whoever has become an operator or a
+/// records officer since stays, as it takes two people to get rid of them.
+pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<(PersonId, u64)>, R::Error> {
+    let mut found = Vec::new();
+    rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
+        let Account { revision, attributes, .. } = sound(Account::decode(row), Table::Account);
+        let stays = || people::is_second(&attributes) || people::is_claimed(&attributes, now_us);
+        if is_over(&attributes, now_us) && !attributes.has(Attribute::Inactive) && !stays() {
+            found.extend(PersonId::from_slice(key).ok().map(|person| (person, revision)));
+        }
+        found.len() < limit
+    })?;
+    Ok(found)
+}
+
+/// Judges what a change says of an account's end, and makes the account fit it. `is_second`: others need this person's yes.
+pub(super) fn settle(
+    cx: &Cx<'_, '_>,
+    changes: &Attributes,
+    is_second: bool,
+    after: &mut Attributes,
+) -> Result<(), Refusal> {
+    let by_operator = cx.rule == RuleId::OperatorsOperate.number();
+    if changes.speaks_of(Attribute::Ends) && !by_operator {
+        return Err(Refusal::NotOperator);
+    }
+    if changes.has(Attribute::Ends) && is_second {
+        return Err(Refusal::IsOperator);
+    }
+    let lets_in = changes.speaks_of(Attribute::Inactive) && !after.has(Attribute::Inactive);
+    if lets_in && is_over(after, cx.time_us) {
+        // An operator who lets somebody in again takes the end away. The company's directory knows nothing of it, and can't.
+        let change = if by_operator { (Attribute::Ends, &[][..]) } else { (Attribute::Inactive, &[1][..]) };
+        *after = after.changed(&Attributes::default().with(change.0, change.1));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::AccountAction;
+    use super::super::tests::{ANN, BEN, World};
+    use super::*;
+    use crate::level::ACCOUNTS_END;
+
+    fn change(person: PersonId, attribute: Attribute, value: &[u8]) -> AccountAction {
+        AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default().with(attribute, value) }
+    }
+
+    #[test]
+    fn an_account_ends_when_an_operator_says_and_no_directory_brings_it_back() {
+        let mut world = World::with_operator();
+        world.level = ACCOUNTS_END;
+        let (operate, directory) = (RuleId::OperatorsOperate, RuleId::DirectoryKeepsPeople);
+        let ends_us = world.now_us + 1_000_000;
+        let end = |person| change(person, Attribute::Ends, &ends_us.to_be_bytes());
+        assert_eq!(end(BEN).since(), ACCOUNTS_END, "no earlier release knows of it");
+        assert_eq!(world.refused(BEN, operate, end(ANN)), Refusal::IsOperator);
+        world.ok(ANN, operate, end(BEN));
+        let never = || change(BEN, Attribute::Ends, &[]);
+        assert_eq!(world.refused(PersonId::SYSTEM, directory, never()), Refusal::NotOperator);
+        assert!(matches!(
+            world.refused(BEN, RuleId::PeopleKeepAccounts, never()),
+            Refusal::InvalidContent | Refusal::Managed
+        ));
+        let overdue = |world: &World, now_us| overdue_accounts(&world.rows, 10, now_us);
+        assert_eq!(overdue(&world, ends_us - 1), Ok(vec![]));
+        assert_eq!(overdue(&world, ends_us), Ok(vec![(BEN, world.account(BEN).revision)]));
+
+        world.now_us = ends_us;
+        world.ok(ANN, operate, change(BEN, Attribute::Inactive, &[1]));
+        assert_eq!(overdue(&world, ends_us), Ok(vec![]));
+        world.ok(PersonId::SYSTEM, directory, change(BEN, Attribute::Inactive, &[]));
+        assert!(world.account(BEN).attributes.has(Attribute::Inactive));
+        world.ok(ANN, operate, change(BEN, Attribute::Inactive, &[]));
+        let account = world.account(BEN).attributes;
+        assert!(!account.has(Attribute::Inactive) && !account.has(Attribute::Ends));
+    }
+}

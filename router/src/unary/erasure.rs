@@ -1,0 +1,59 @@
+//! `AuditService.ErasePerson`: all that somebody has said is erased, room by room and shard by shard.
+
+use hansard_domain::{PersonId, RequestId, RoomId};
+use hansard_proto::cluster::v1::FindNextRoom;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::bytes;
+use hansard_proto::v1;
+
+use super::page::Place;
+use super::{Cx, audit};
+use crate::directory::Target;
+use crate::refuse::{Fault, field, wrong_answer};
+use crate::{convert, fields, reason};
+
+/// Erases a part of one room. A page token has the room before it, and the seq above which this one goes on.
+pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
+    let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
+    if fields::why(&asked.ground)?.trim().is_empty() {
+        return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure has a legal ground"));
+    }
+    let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
+    let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let (place, after_seq) = (Place::read(place)?, after_seq.parse().map_err(wrong)?);
+    let Some((place, room)) = next_room(cx, person, place).await? else {
+        return Ok(v1::ErasePersonResponse::default());
+    };
+    let in_room = v1::EraseMessagesRequest {
+        // Each room has a request of its own, and the same one whenever this is repeated.
+        request_id: RequestId::derive_answer(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
+        room: room.to_string(),
+        seqs: Vec::new(),
+        person: asked.person,
+        ground: asked.ground,
+        case: asked.case,
+        after_seq,
+    };
+    let done = audit::erase_messages(cx, in_room).await?;
+    let next_page_token = match done.next_seq {
+        0 => Place { after: Some(room), ..place }.write(),
+        next_seq => format!("{}/{next_seq}", place.write()),
+    };
+    Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token })
+}
+
+/// The next room in which the person has done something, and the place just before it.
+async fn next_room(cx: &Cx<'_>, person: PersonId, mut place: Place) -> Result<Option<(Place, RoomId)>, Fault> {
+    while place.shard < cx.edge.directory.shards() {
+        let wanted = FindNextRoom { person: bytes(person), after: place.after_bytes() };
+        let Outcome::NextRoom(found) = cx.ask(Target::Ordinal(place.shard), Call::FindNextRoom(wanted)).await? else {
+            return Err(wrong_answer());
+        };
+        if let Some(room) = convert::room(&found.room) {
+            return Ok(Some((place, room)));
+        }
+        place = Place { shard: place.shard + 1, after: None };
+    }
+    Ok(None)
+}

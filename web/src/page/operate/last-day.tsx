@@ -1,0 +1,36 @@
+// The last day of something that ends, as people choose it: all of that day belongs to it.
+import type { VNode } from 'preact';
+import { clusterNow } from '../../shared/clock.ts';
+
+/** As fields for dates have it; none of what is no time. */
+function dayIn(time: number): string {
+  const date = new Date(time);
+  if (Number.isNaN(time)) return '';
+  return [date.getFullYear(), date.getMonth() + 1, date.getDate()].map(part => String(part).padStart(2, '0')).join('-');
+}
+
+/** When it ends by what a form's field says; absent if that is empty. */
+export function endIn(form: FormData): string | undefined {
+  if (!form.get('until')) return undefined;
+  const end = new Date(`${form.get('until')}T00:00`);
+  end.setDate(end.getDate() + 1);
+  return end.toISOString();
+}
+
+interface Props {
+  label: string;
+  hint?: string;
+  ends: string | undefined;
+  required?: boolean;
+}
+
+export function LastDay({ label, hint, ends = '', required = false }: Props): VNode {
+  const last = dayIn(Date.parse(ends) - 1);
+  return (
+    <label>
+      {label}
+      <input name="until" type="date" required={required} min={dayIn(clusterNow())} defaultValue={last} />
+      {hint && <small>{hint}</small>}
+    </label>
+  );
+}

@@ -1,0 +1,43 @@
+// What works in the background, and when each last went on. What is missing altogether is said, too.
+import type { VNode } from 'preact';
+import { dayAndTimeOf } from '../../model/time.ts';
+import type { WorkerKind, WorkerState } from '../../model/workers.ts';
+import { canSearch, mostBytes } from '../server.ts';
+import { t } from '../words.ts';
+
+export function Workers({ workers }: { workers: readonly WorkerState[] }): VNode {
+  const expected: WorkerKind[] = ['backup'];
+  if (mostBytes.value) expected.push('scan');
+  if (canSearch.value) expected.push('search');
+  const missing = expected.filter(kind => !workers.some(worker => worker.kind === kind));
+  return (
+    <section>
+      <h2>{t('workers')}</h2>
+      <ul class="lines">
+        {workers.map(({ name, kind, standsSince, moved }) => (
+          <li key={name}>
+            <span class={standsSince ? 'dot gone' : 'dot available'} />
+            <div>
+              <strong>{t('worker', { kind, name })}</strong>
+              {kind !== 'other' && name !== kind && <span class="tag">{name}</span>}
+              <small>
+                {standsSince
+                  ? t('worker-stands', { time: dayAndTimeOf(standsSince) })
+                  : t('worker-moved', { kind, time: dayAndTimeOf(moved) })}
+              </small>
+            </div>
+          </li>
+        ))}
+        {missing.map(kind => (
+          <li key={kind}>
+            <span class="dot away" />
+            <div>
+              <strong>{t('worker', { kind, name: '' })}</strong>
+              <small>{t('worker-missing', { kind })}</small>
+            </div>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
