@@ -1,1 +1,0 @@
-export{t as closedFiles,n as lookAround,r as readHealth,i as readStopped,a as stopped,o as worries}from"./common-DaY_jsT8.js";
