@@ -3,7 +3,7 @@
 use std::{
     io::{BufRead, BufReader, Write},
     net::{TcpListener, TcpStream},
-    process::{Child, Command, Stdio},
+    process::{Child, Stdio},
     sync::{Arc, Mutex},
     thread,
 };
@@ -11,7 +11,7 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Browser, Cluster, eventually, hansard, metric},
+    harness::{Browser, Cluster, eight_days_ago, eventually, hansard, metric},
     people::{http, provisioner},
 };
 
@@ -137,16 +137,6 @@ async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
     cluster.run("ann", 0, &["read", "Bridges", "4"]);
     cluster.run("alice", 0, &["send", "Bridges", "and more"]);
     eventually("Ann is written to for her second absence", || server.to("ann@example.com").len() == 2).await;
-}
-
-/// The clock's library, by which the cluster believes that it is eight days ago.
-fn eight_days_ago() -> Command {
-    let places = std::fs::read_dir("/usr/lib").unwrap().flatten();
-    let mut libraries = places.map(|place| place.path().join("faketime/libfaketimeMT.so.1"));
-    let library = libraries.find(|path| path.exists()).expect("`make deps-test` installs libfaketime");
-    let mut command = Command::new(env!("CARGO_BIN_EXE_hansard"));
-    command.env("LD_PRELOAD", library).env("FAKETIME", "-8d").env("FAKETIME_DONT_FAKE_MONOTONIC", "1");
-    command
 }
 
 /// Opens a link, chooses a password, and signs in by it in another browser, which is handed back.
