@@ -190,7 +190,7 @@ impl Edge {
     /// What the store holds, and how much of it came since a time.
     pub(crate) async fn measure_files(&self, since_s: i64) -> Result<Size, Fault> {
         let text = "there are too many files to be counted while somebody waits: `hansard cluster forecast --files` takes its time";
-        let too_many = |_| Fault::Here(status::new(Code::FailedPrecondition, reason::TOO_MANY_ITEMS, text));
+        let too_many = |_| Fault::Here(status::new(Code::InvalidArgument, reason::TOO_MANY_ITEMS, text));
         let size = timeout(MEASURING, self.store()?.files.size(since_s)).await.map_err(too_many)?;
         size.map_err(|error| fault(FilesError::Store(error)))
     }

@@ -163,7 +163,7 @@ impl From<ExportError> for Fault {
         let text = error.to_string();
         Self::Here(match error {
             ExportError::Refused(_) | ExportError::NotFound(_) => {
-                status::new(Code::FailedPrecondition, reason::INVALID_ARGUMENT, text)
+                status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
             }
             ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
             _ => status::new(Code::Internal, reason::INTERNAL, text),
