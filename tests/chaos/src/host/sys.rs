@@ -2,7 +2,6 @@
 
 use std::fs::File;
 use std::os::fd::AsFd;
-use std::path::Path;
 
 use anyhow::{Context, Result};
 use rustix::ioctl::{Setter, ioctl};
@@ -16,12 +15,12 @@ const TUN_SET_INTERFACE: u32 = 0x4004_54ca;
 const TAP_WITHOUT_HEADER: i16 = 0x0002 | 0x1000;
 
 /// Stops a mounted filesystem as a power cut would: nothing more reaches its device, and what was not synced is gone.
-pub(crate) fn cut_power(mounted: &Path) -> Result<()> {
-    let directory = File::open(mounted)?;
+pub(crate) fn cut_power(root: &File) -> rustix::io::Result<()> {
     // SAFETY: the request reads a u32 behind the pointer, which is what is passed.
     #[expect(unsafe_code, reason = "a request to the kernel; nothing safe wraps it")]
-    unsafe { ioctl(directory.as_fd(), Setter::<SHUTDOWN, u32>::new(NO_LOG_FLUSH)) }
-        .with_context(|| format!("cutting the power of {}", mounted.display()))
+    unsafe {
+        ioctl(root.as_fd(), Setter::<SHUTDOWN, u32>::new(NO_LOG_FLUSH))
+    }
 }
 
 /// What the kernel calls `struct ifreq`, as far as this request goes.

@@ -1,5 +1,7 @@
 //! A filesystem of a node's own: ext4 in a file, so that its power can be cut without the machine's.
 
+use std::fs::File;
+use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
@@ -40,7 +42,7 @@ impl Volume {
         std::fs::create_dir_all(&self.mounted)?;
         // Anew, so that what the old one held takes no space any more.
         let _ = std::fs::remove_file(&self.image);
-        std::fs::File::create(&self.image)?.set_len(BYTES)?;
+        File::create(&self.image)?.set_len(BYTES)?;
         sh(&format!("mkfs.ext4 -q -F -m 0 -E lazy_itable_init=1,lazy_journal_init=1 {}", self.image.display()))?;
         self.mount()
     }
@@ -71,11 +73,20 @@ impl Volume {
         })
     }
 
+    /// Opens its root. After a mount that failed the same path is a folder of the machine's own filesystem, which no fault may strike.
+    fn open(&self) -> Result<File> {
+        let root = File::open(&self.mounted)?;
+        let outside = std::fs::metadata(self.mounted.join(".."))?;
+        ensure!(root.metadata()?.dev() != outside.dev(), "{} is not mounted", self.mounted.display());
+        Ok(root)
+    }
+
     /// Nothing more reaches the disk from now on; what was not synced is gone, which [`boot`](Self::boot) sees to.
     pub(crate) fn cut_power(&self) -> Result<()> {
+        let root = self.open()?;
         let unsynced = self.unsynced();
         std::fs::write(&unsynced, "not synced")?;
-        sys::cut_power(&self.mounted)?;
+        sys::cut_power(&root).with_context(|| format!("cutting the power of {}", self.mounted.display()))?;
         ensure!(std::fs::write(&unsynced, "too late").is_err(), "{} is written without power", self.mounted.display());
         Ok(())
     }
@@ -121,7 +132,22 @@ impl Volume {
 
     /// Bytes that can still be written.
     pub(crate) fn free_bytes(&self) -> Result<u64> {
-        let stat = rustix::fs::statvfs(&self.mounted).context("asking for free space")?;
+        let stat = rustix::fs::fstatvfs(self.open()?).context("asking for free space")?;
         Ok(stat.f_bavail * stat.f_frsize)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Both faults that could harm the machine go by `open`. A test must not try them to see whether they do.
+    #[test]
+    fn a_folder_on_which_nothing_is_mounted_is_no_volume() {
+        let directory = tempfile::tempdir().unwrap();
+        let volume = Volume::new(directory.path(), "node");
+        std::fs::create_dir(volume.path()).unwrap();
+        assert!(volume.open().unwrap_err().to_string().ends_with("is not mounted"));
+        assert!(volume.free_bytes().is_err());
     }
 }
