@@ -70,8 +70,10 @@ pub(super) async fn run(
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
     let (now_us, days) = (node.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    // The calls to all shards within a minute are one entry, and each other book is another.
-    let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &wanted.book].join(&0);
+    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new scope, which
+    // would otherwise be answered by the refusal of the call before it.
+    let scopes = scope::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
+    let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let what = format!("what a rule book would have stopped in the last {days} days");
     let (request, look) =
         (RequestId::derive_minute(now_us, &asked), AuditAction::Look { case, reason, room: None, what });
