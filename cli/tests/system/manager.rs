@@ -87,7 +87,7 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     let waits = backlog(&alice).await.expect("an operator");
     let held = waits.held.unwrap_or_default();
     assert!(held.messages == 1 && held.oldest.is_some(), "{waits:?}");
-    assert!(waits.workers.iter().any(|worker| worker.name == "scan"), "{waits:?}");
+    assert!(waits.workers.iter().any(|worker| worker.name == "files@node1"), "{waits:?}");
 
     // A worker that has ended before the record's end is missed.
     let mut export = worker(&cluster, &["export", "--live", "--name", "copy"]);
@@ -117,7 +117,7 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again() {
     let cluster = shared();
-    let (site, name, browser) = (&cluster.ready.routers[0].url, request_id(), Browser::new());
+    let (site, name, browser) = (&cluster.ready.routers[0].url, format!("gwen-{}", request_id()), Browser::new());
     let link = cluster.run("alice", 0, &["people", "invite", "Gwen", "--until", "2099-07-01T00:00:00Z"]);
     let bearer = format!("authorization: Bearer {}", link.trim().split_once('#').expect("a link").1);
     let body = json!({"user_name": name, "name": "Gwen", "password": "a sentence to remember"}).to_string();
