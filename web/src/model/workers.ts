@@ -1,7 +1,7 @@
 // How the programs stand that work on the record: scanners, search indexes, schedules of backups and others.
 import type { WorkerBacklogJson } from '../gen/hansard/v1/cluster_pb.ts';
 
-export type WorkerKind = 'scan' | 'search' | 'backup' | 'other';
+export type WorkerKind = 'scan' | 'search' | 'backup' | 'files' | 'other';
 
 export interface WorkerState {
   name: string;
@@ -13,11 +13,11 @@ export interface WorkerState {
 }
 
 /** For how long work may wait: people wait for files and searches, and a full backup takes half an hour. */
-const PATIENCE_S: Record<WorkerKind, number> = { scan: 120, search: 600, backup: 3600, other: 3600 };
+const PATIENCE_S: Record<WorkerKind, number> = { scan: 120, search: 600, backup: 3600, files: 3600, other: 3600 };
 
 /** Workers are known by how their names begin, unless somebody has called them otherwise. */
 const kindOf = (name: string): WorkerKind =>
-  (['scan', 'search', 'backup'] as const).find(kind => name.startsWith(kind)) ?? 'other';
+  (['scan', 'search', 'backup', 'files'] as const).find(kind => name.startsWith(kind)) ?? 'other';
 
 export function statesOf(workers: readonly WorkerBacklogJson[], now: number): WorkerState[] {
   return workers.map(({ name = '', stillSeconds = '0', moved = '' }) => {

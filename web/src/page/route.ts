@@ -3,9 +3,24 @@ import { signal } from '@preact/signals';
 
 const here = (): string => location.pathname + location.search;
 const current = signal(here());
+/** The current entry of the history was made for a cover that has been closed since, so Back would seem to do nothing. */
+let isLeftOver = false;
 addEventListener('popstate', () => {
+  if (isLeftOver) history.back();
+  isLeftOver = false;
   current.value = here();
 });
+
+/** Has Back close something that covers the page, as people expect on a phone. Returns what to call once it is closed. */
+export function closeOnBack(close: () => void): () => void {
+  if (!history.state?.covers) history.pushState({ covers: true }, '');
+  isLeftOver = false;
+  addEventListener('popstate', close);
+  return () => {
+    removeEventListener('popstate', close);
+    isLeftOver = Boolean(history.state?.covers);
+  };
+}
 
 /** The parts of the address after the slash: `['rooms', 'ID']`. */
 export function route(): string[] {
@@ -25,7 +40,8 @@ export function go(path: string, instead = false): void {
     revisits.value++;
     return;
   }
-  history[instead ? 'replaceState' : 'pushState'](null, '', path);
+  history[instead || history.state?.covers ? 'replaceState' : 'pushState'](null, '', path);
+  isLeftOver = false;
   current.value = path;
 }
 

@@ -26,6 +26,11 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await alice.getByRole('button', { name: 'Whom would it part?' }).click();
     await alice.getByText('One room or direct talk would lose people').waitFor();
     await alice.getByText('quinn would leave it, of 3').waitFor();
+    // The draft outlives the way to the cases, without which nothing can be rehearsed.
+    await alice.getByRole('button', { name: 'What would it have stopped?' }).click();
+    await alice.getByRole('link', { name: 'You have no such case yet' }).click();
+    await alice.getByRole('textbox', { name: 'The rule book' }).waitFor({ state: 'detached' });
+    await alice.goBack();
     await alice.getByRole('button', { name: 'Propose' }).click();
     await alice.getByText('Proposed, and not in force').waitFor();
     const olga = await people.sit('olga', { path: '/people' });
@@ -34,7 +39,7 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await olga.getByRole('button', { name: 'Agree' }).click();
     await olga.getByText('In force since').waitFor();
     await olga.getByRole('button', { name: 'Whose rules have ended?' }).click();
-    await olga.getByText('No rule of this book has ended for anybody').waitFor();
+    await olga.getByText('nobody has left a group or zone').waitFor();
 
     const seller = await people.sit('pia', { path: `/rooms/${room}` });
     await seller.getByRole('button', { name: '2 members' }).waitFor();

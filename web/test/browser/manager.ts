@@ -19,6 +19,7 @@ export function manager(world: () => { cluster: Cluster; people: People }): void
     }
     const alice = await people.sit('alice');
     await alice.getByRole('link', { name: 'What waits' }).click();
+    await alice.locator('.health.bad', { hasText: 'No schedule of backups has reported' }).waitFor();
     const stopped = alice.locator('.acts li', { hasText: /mallory sent the same link to \d+ talks: prizes.example/ });
     await stopped.getByRole('button', { name: 'Let it go on' }).click();
     await stopped.waitFor({ state: 'detached' });

@@ -92,6 +92,13 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
       await alice.locator('.panel').waitFor({ state: 'detached' });
       await sees(alice.locator('.message.sought'));
     }
+
+    // Back closes what covers the room, and stays in the room.
+    await alice.getByRole('button', { name: 'Pinned messages' }).tap();
+    await alice.locator('.panel').waitFor();
+    await alice.goBack();
+    await alice.locator('.panel').waitFor({ state: 'detached' });
+    await sees(question);
     await alice.context().close();
   });
 }

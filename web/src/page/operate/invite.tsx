@@ -15,17 +15,20 @@ import { endIn } from './last-day.tsx';
 import { ZoneFields } from './zone.tsx';
 
 /** Makes a link by which somebody gets an account. */
-export function Invite(): VNode {
+export function Invite({ usualZone }: { usualZone: ZoneJson }): VNode {
   const [isOpen, setOpen] = useState(false);
   const [link, setLink] = useState('');
   const [fault, setFault] = useState('');
-  const [zone, setZone] = useState<ZoneJson>('ZONE_INSIDE');
+  const [zone, setZone] = useState(usualZone);
   const isGuest = zone === 'ZONE_OUTSIDE';
   const close = (): void => {
     setOpen(false);
     setLink('');
     setFault('');
-    setZone('ZONE_INSIDE');
+  };
+  const open = (): void => {
+    setZone(usualZone);
+    setOpen(true);
   };
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault();
@@ -47,7 +50,7 @@ export function Invite(): VNode {
   };
   return (
     <>
-      <button type="button" class="button primary" onClick={() => setOpen(true)}>
+      <button type="button" class="button primary" onClick={open}>
         {t('invite')}
       </button>
       {isOpen && (

@@ -70,7 +70,7 @@ function Everybody(): VNode {
           value={words}
           onInput={event => setWords(event.currentTarget.value)}
         />
-        {canDraw && <Invite />}
+        {canDraw && <Invite usualZone={onlyGuests ? 'ZONE_OUTSIDE' : 'ZONE_INSIDE'} />}
       </div>
       <div class="chips">
         {[false, true].map(one => (

@@ -21,7 +21,8 @@ import { Health } from './cluster.tsx';
 import { Stopped } from './stopped.tsx';
 import { Unreviewed } from './unreviewed.tsx';
 import { backlog, closedFiles, lookAround, readHealth, workers, worries } from './waiting.ts';
-import { Workers } from './workers.tsx';
+import { missingOf, Workers } from './workers.tsx';
+import type { Worry } from './worries.ts';
 
 /** So many files are named here; all are with the record. */
 const MOST_FILES = 5;
@@ -30,6 +31,8 @@ export function Waits(): VNode {
   const unreviewed = useUnreviewed();
   const { held, passed } = backlog.value ?? {};
   const forReviewers = Number(held?.messages ?? 0) + Number(passed?.messages ?? 0) + unreviewed.length;
+  // A company may do without these on purpose, so they leave no sign in the sidebar. But not all is well without them.
+  const missing = backlog.value ? missingOf(workers.value).map((kind): Worry => ['worry-missing', { kind }]) : [];
   useEffect(() => {
     readActs();
     readHealth();
@@ -38,7 +41,7 @@ export function Waits(): VNode {
   if (!isOfficer.value) return <Page title={t('waits')}>{<Empty title={t('waits-not-yours')} />}</Page>;
   return (
     <Page title={t('waits')}>
-      <Health worries={worries.value} />
+      <Health worries={[...worries.value, ...missing]} />
       {!waiting.value && !forReviewers && (
         <p class="nothing-waits">
           <Icon of={CircleCheck} size={20} /> {t('nothing-waits')}

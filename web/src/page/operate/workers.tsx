@@ -5,11 +5,16 @@ import type { WorkerKind, WorkerState } from '../../model/workers.ts';
 import { canSearch, mostBytes } from '../server.ts';
 import { t } from '../words.ts';
 
-export function Workers({ workers }: { workers: readonly WorkerState[] }): VNode {
+/** The kinds of workers that this cluster should have, and of which none has reported. */
+export function missingOf(workers: readonly WorkerState[]): WorkerKind[] {
   const expected: WorkerKind[] = ['backup'];
   if (mostBytes.value) expected.push('scan');
   if (canSearch.value) expected.push('search');
-  const missing = expected.filter(kind => !workers.some(worker => worker.kind === kind));
+  return expected.filter(kind => !workers.some(worker => worker.kind === kind));
+}
+
+export function Workers({ workers }: { workers: readonly WorkerState[] }): VNode {
+  const missing = missingOf(workers);
   return (
     <section>
       <h2>{t('workers')}</h2>

@@ -4,10 +4,11 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
+import { closeOnBack } from '../route.ts';
 import { Icon } from '../ui/icon.tsx';
 import { t } from '../words.ts';
 import { Details } from './details.tsx';
-import { type Panel as Open, panel } from './open.ts';
+import { coversRoom, type Panel as Open, panel } from './open.ts';
 import { PersonCard } from './person.tsx';
 import { Pins } from './pins.tsx';
 import { Thread } from './thread.tsx';
@@ -26,6 +27,7 @@ export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): V
     addEventListener('keydown', key);
     return () => removeEventListener('keydown', key);
   }, []);
+  useLayoutEffect(() => (coversRoom() ? closeOnBack(close) : undefined), []);
   // Whoever has no mouse goes on in the panel, and afterwards where they came from.
   const aside = useRef<HTMLElement>(null);
   useLayoutEffect(() => {

@@ -10,6 +10,11 @@ export function RemoveDialog(): VNode | null {
   if (!entry) return null;
   const close = (): void => {
     removing.value = undefined;
+    // The button that has opened the dialog is gone, so the keyboard goes on at its message.
+    requestAnimationFrame(() => {
+      if (document.activeElement !== document.body) return;
+      document.querySelector<HTMLElement>(`[data-seq="${entry.seq}"]`)?.focus({ preventScroll: true });
+    });
   };
   return (
     <Dialog title={t('delete-title')} onClose={close}>

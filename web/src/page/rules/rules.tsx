@@ -33,6 +33,9 @@ const EXAMPLE = `# [segments.support]
 # and = ["outside"]
 `;
 
+/** By the version from which each began. */
+const drafts = new Map<number, string>();
+
 type Book = Required<Pick<GetPolicyResponseJson, 'version' | 'text'>> & { since?: string | undefined };
 
 async function readBook(version: number): Promise<Book> {
@@ -70,11 +73,23 @@ function versionsOf(force: Book): number[] {
   return Array.from({ length: newest }, (_, at) => newest - at);
 }
 
+/** The text that is being written. It outlives a visit to another page, such as that of the cases. */
+function useDraft(version: number): [string | undefined, (text: string | undefined) => void] {
+  const [draft, setDraft] = useState(drafts.get(version));
+  const change = (text: string | undefined): void => {
+    if (text === undefined) drafts.delete(version);
+    else drafts.set(version, text);
+    setDraft(text);
+  };
+  return [draft, change];
+}
+
 function Version({ version, force }: { version: number; force: Book }): VNode {
   const isForce = version === Number(force.version);
   const [other, setOther] = useState<Book>();
   const book = isForce ? force : other;
-  const [draft, setDraft] = useState<string>();
+  const [draft, setDraft] = useDraft(version);
+  const [isRehearsing, setRehearsing] = useState(false);
   const [fault, setFault] = useState('');
   const [checked, setChecked] = useState<string>();
   const [isBusy, setBusy] = useState(false);
@@ -90,6 +105,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
     try {
       const { act } = await request<ProposePolicyResponseJson>('PolicyService/ProposePolicy', { text });
       say(t('act-asked'));
+      setDraft(undefined);
       readActs();
       go(`/rules?version=${act?.what?.putUpBook?.version ?? ''}`);
     } catch (error) {
@@ -136,6 +152,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
           onInput={event => {
             setDraft(event.currentTarget.value);
             setChecked(undefined);
+            setRehearsing(false);
           }}
         />
       )}
@@ -144,7 +161,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
           {fault}
         </p>
       )}
-      <div class="beside">
+      <div class="beside wraps">
         {draft === undefined ? (
           <button type="button" class="button primary" onClick={() => setDraft(book.text || EXAMPLE)}>
             {t(version ? 'rules-edit' : 'rules-write')}
@@ -169,6 +186,11 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
             {t('rules-check')}
           </button>
         )}
+        {text.trim() && (
+          <button type="button" class="button" onClick={() => setRehearsing(true)}>
+            {t('rules-rehearse')}
+          </button>
+        )}
         {isForce && version > 0 && draft === undefined && (
           <button type="button" class="button" onClick={() => setChecked('')}>
             {t('rules-check-ended')}
@@ -176,7 +198,7 @@ function Version({ version, force }: { version: number; force: Book }): VNode {
         )}
       </div>
       {checked !== undefined && <Splits key={checked} text={checked} />}
-      {checked !== undefined && <Rehearsal key={`of ${checked}`} text={checked} />}
+      {isRehearsing && <Rehearsal text={text} />}
     </>
   );
 }

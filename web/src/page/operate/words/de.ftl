@@ -24,7 +24,7 @@ lock-out-text = Alle Sitzungen von { $name } enden sofort, und nichts lässt die
 let-in = Wieder einlassen
 invite-person = Jemanden einladen
 invite-operator = Jemand anderes aus der Verwaltung muss zustimmen.
-invite-link = Schicken Sie diesen Link. Er gilt einmal, sieben Tage lang.
+invite-link = Schicken Sie diesen Link. Er gilt einmal, sieben Tage lang. Wer ihn benutzt hat, steht bei den Personen.
 make-link = Link anlegen
 act-set-operator = { $operator ->
         [yes] { $who } möchte { $whom } in die Verwaltung aufnehmen
@@ -197,6 +197,7 @@ worker = { $kind ->
         [scan] Virenscanner
         [search] Suchindex
         [backup] Sicherungen
+        [files] Dateiablage
        *[other] { $name }
     }
 worker-moved = { $kind ->
@@ -206,8 +207,13 @@ worker-moved = { $kind ->
 worker-stands = Arbeit wartet seit: { $time }.
 worker-missing = { $kind ->
         [backup] Kein Zeitplan hat sich hier gemeldet. Falls kein eigener Job sichert, ginge bei einem Unglück alles verloren.
-        [scan] Keiner hat sich hier gemeldet. Niemand kann eine Datei öffnen, bevor einer sie geprüft hat.
+        [scan] Keiner hat sich hier gemeldet. Dateien warten auf einen, außer der Cluster lässt sie ungeprüft öffnen.
        *[other] Keiner hat sich hier gemeldet.
+    }
+worry-missing = { $kind ->
+        [backup] Kein Zeitplan für Sicherungen hat sich gemeldet.
+        [scan] Kein Virenscanner hat sich gemeldet.
+       *[other] Kein Suchindex hat sich gemeldet.
     }
 worry-worker = { $kind ->
         [scan] Der Virenscanner kommt nicht weiter, neue Dateien lassen sich nicht öffnen. Seit: { $time }.

@@ -24,7 +24,7 @@ lock-out-text = All sessions of { $name } end at once, and nothing lets them in 
 let-in = Let in again
 invite-person = Invite somebody
 invite-operator = Another operator has to agree.
-invite-link = Send this link to them. It works once, within seven days.
+invite-link = Send this link to them. It works once, within seven days. They stand among the people once they have used it.
 make-link = Make a link
 act-set-operator = { $operator ->
         [yes] { $who } wants to make { $whom } an operator
@@ -197,6 +197,7 @@ worker = { $kind ->
         [scan] Virus scanner
         [search] Search index
         [backup] Backups
+        [files] Store of files
        *[other] { $name }
     }
 worker-moved = { $kind ->
@@ -206,8 +207,13 @@ worker-moved = { $kind ->
 worker-stands = Work has waited for it since: { $time }.
 worker-missing = { $kind ->
         [backup] No schedule has reported here. Unless a job of your own takes backups, a disaster would take all that was said.
-        [scan] None has reported here. Nobody can open a file before one has looked into it.
+        [scan] None has reported here. Files wait for one, unless the cluster is set to let them be opened unscanned.
        *[other] None has reported here.
+    }
+worry-missing = { $kind ->
+        [backup] No schedule of backups has reported.
+        [scan] No virus scanner has reported.
+       *[other] No search index has reported.
     }
 worry-worker = { $kind ->
         [scan] The virus scanner does not go on, and new files can't be opened. Since: { $time }.

@@ -26,7 +26,7 @@ rules-splits = { $rooms ->
             }
     }
 rules-check-ended = Wessen Regeln sind entfallen?
-rules-none-ended = In den letzten 30 Tagen ist keine dieser Regeln für jemanden entfallen.
+rules-none-ended = In den letzten 30 Tagen hat niemand eine Gruppe oder Zone verlassen, für die eine Regel gilt.
 rules-ended = { $people ->
         [one] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für eine Person nicht mehr: { $names }
        *[other] Durch geänderte Gruppen oder Zonen gilt die Regel „{ $rule }“ für { $people } Personen nicht mehr, etwa { $names }
@@ -89,7 +89,8 @@ sides-rule = (Regel „{ $rule }“)
 ## Probe
 rehearsal = Was es verhindert hätte
 rehearsal-text = Das Regelwerk wird an dem erprobt, was zuletzt gesagt wurde, in den Räumen, wie sie jetzt sind. Weil das verrät, was gesagt wurde, zählt nur, was Sie für einen Fall lesen dürfen, und die Probe wird aufgezeichnet.
-rehearsal-no-case = Bitten Sie um einen Fall, in dem Sie lesen dürfen.
+rehearsal-no-case = Sie haben noch keinen solchen Fall: Eröffnen Sie einen und geben Sie sich darin Einsicht, der eine zweite Person zustimmt.
+rules-rehearse = Was hätte es verhindert?
 rehearsal-case = Fall
 rehearsal-reason = Warum
 rehearsal-days = Tage zurück

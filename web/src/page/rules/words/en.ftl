@@ -26,7 +26,7 @@ rules-splits = { $rooms ->
             }
     }
 rules-check-ended = Whose rules have ended?
-rules-none-ended = No rule of this book has ended for anybody in the last 30 days.
+rules-none-ended = In the last 30 days nobody has left a group or zone for which a rule holds.
 rules-ended = { $people ->
         [one] By a change of groups or zones the rule “{ $rule }” has ended for one person: { $names }
        *[other] By a change of groups or zones the rule “{ $rule }” has ended for { $people } people, such as { $names }
@@ -89,7 +89,8 @@ sides-rule = (rule “{ $rule }”)
 ## Rehearsal
 rehearsal = What it would have stopped
 rehearsal-text = The book is tried on what was said lately, in the rooms as they are now. As that tells what was said, it counts what a case lets you read, and is put on the record.
-rehearsal-no-case = Ask for a case in which you may read.
+rehearsal-no-case = You have no such case yet: open one and give yourself a scope in it, to which a second person says yes.
+rules-rehearse = What would it have stopped?
 rehearsal-case = Case
 rehearsal-reason = Why
 rehearsal-days = Days back
