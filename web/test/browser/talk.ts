@@ -105,6 +105,8 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
         scroller.scrollTop -= STEP;
         await drawn();
         const moved = (row?.getBoundingClientRect().top ?? 0) - before;
+        // The room's beginning was nearer than the estimated heights of its rows had said.
+        if (scroller.scrollTop === 0 && moved >= 0 && moved < STEP) break;
         // Where history is put in at that moment the step may be lost, and nothing moves.
         if (row?.isConnected && moved !== 0 && Math.abs(moved - STEP) > 2) found.push(`${moved} px at step ${step}`);
       }

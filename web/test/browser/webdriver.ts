@@ -96,6 +96,16 @@ export class WebKit {
     }
   }
 
+  /** Follows a link in a list that others change: the driver clicks where the link was a moment before, which may be another one by then. */
+  async follow(path: string): Promise<void> {
+    const here = { script: 'return location.pathname', args: [] };
+    for (let tries = 0; tries < 10; tries++) {
+      await this.click(`a[href="${path}"]`);
+      if ((await ask(`${this.session}/execute/sync`, here)) === path) return;
+    }
+    throw new Error(`the link to ${path} leads elsewhere`);
+  }
+
   /** Chooses a file in a field for files. */
   async choose(selector: string, path: string): Promise<void> {
     await ask(`${this.session}/element/${(await this.shows(selector))[ELEMENT]}/value`, { text: path });

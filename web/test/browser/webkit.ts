@@ -18,7 +18,7 @@ export function webkit(world: () => { cluster: Cluster }): void {
     const bob = await WebKit.open(cluster.address(0));
     try {
       await bob.click('.demo button', 'bob');
-      await bob.click(`.room-link[href="/rooms/${room}"]`);
+      await bob.follow(`/rooms/${room}`);
       await bob.shows(MESSAGE, 'Which walnut table?');
 
       await bob.click(FIELD);
