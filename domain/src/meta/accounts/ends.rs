@@ -55,9 +55,11 @@ pub(super) fn settle(
 #[cfg(test)]
 mod tests {
     use super::super::AccountAction;
-    use super::super::tests::{ANN, BEN, World};
+    use super::super::tests::{BEN, World};
     use super::*;
     use crate::level::ACCOUNTS_END;
+
+    const OLGA: PersonId = PersonId::from_bytes([0x01; 16]);
 
     fn change(person: PersonId, attribute: Attribute, value: &[u8]) -> AccountAction {
         AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default().with(attribute, value) }
@@ -71,8 +73,8 @@ mod tests {
         let ends_us = world.now_us + 1_000_000;
         let end = |person| change(person, Attribute::Ends, &ends_us.to_be_bytes());
         assert_eq!(end(BEN).since(), ACCOUNTS_END, "no earlier release knows of it");
-        assert_eq!(world.refused(BEN, operate, end(ANN)), Refusal::IsOperator);
-        world.ok(ANN, operate, end(BEN));
+        assert_eq!(world.refused(BEN, operate, end(OLGA)), Refusal::IsOperator);
+        world.ok(OLGA, operate, end(BEN));
         let never = || change(BEN, Attribute::Ends, &[]);
         assert_eq!(world.refused(PersonId::SYSTEM, directory, never()), Refusal::NotOperator);
         assert!(matches!(
@@ -84,11 +86,11 @@ mod tests {
         assert_eq!(overdue(&world, ends_us), Ok(vec![(BEN, world.account(BEN).revision)]));
 
         world.now_us = ends_us;
-        world.ok(ANN, operate, change(BEN, Attribute::Inactive, &[1]));
+        world.ok(OLGA, operate, change(BEN, Attribute::Inactive, &[1]));
         assert_eq!(overdue(&world, ends_us), Ok(vec![]));
         world.ok(PersonId::SYSTEM, directory, change(BEN, Attribute::Inactive, &[]));
         assert!(world.account(BEN).attributes.has(Attribute::Inactive));
-        world.ok(ANN, operate, change(BEN, Attribute::Inactive, &[]));
+        world.ok(OLGA, operate, change(BEN, Attribute::Inactive, &[]));
         let account = world.account(BEN).attributes;
         assert!(!account.has(Attribute::Inactive) && !account.has(Attribute::Ends));
     }

@@ -87,7 +87,7 @@ impl World {
         found.account
     }
 
-    /// Ann is an operator, as a node's machine wanted it.
+    /// Olga is an operator, as a node's machine wanted it.
     pub(super) fn with_operator() -> Self {
         let mut world = Self::new();
         let secret = [7; 32];
