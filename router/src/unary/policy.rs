@@ -165,10 +165,13 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
     let Outcome::SplitRooms(page) = cx.ask(Target::Ordinal(place.shard), Call::CheckRooms(wanted)).await? else {
         return Err(wrong_answer());
     };
-    // Nodes of earlier releases know nothing of it.
     let draft = if asked.page_token.is_empty() {
         let draft = if asked.text.is_empty() { Vec::new() } else { book.encode() };
-        ask_policy(cx, About::Draft(draft.into())).await.unwrap_or_default()
+        match ask_policy(cx, About::Draft(draft.into())).await {
+            // A node of an earlier release does not know this question. Any other failure must not read as "no rule has ended".
+            Err(fault) if fault.has_reason(hansard_proto::reason::INVALID_ARGUMENT) => wire::PolicyView::default(),
+            answer => answer?,
+        }
     } else {
         wire::PolicyView::default()
     };
