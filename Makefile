@@ -8,6 +8,8 @@ SHELL := /bin/bash
 
 export ROCKSDB ?= system
 ENV := source scripts/env.sh
+# Where scripts/for_tests.sh puts its programs.
+FOR_TESTS := $${CARGO_TARGET_DIR:-target}/tests/release
 
 .PHONY: help deps deps-test deps-faults build dist up test faults nightly bench instructions properties fuzz sim seeded-bugs failpoints chaos upgrade packages lint gen web fmt env
 
@@ -54,24 +56,24 @@ properties: deps ## Run the property tests with other cases than every build: CA
 	@$(ENV) && CASES=$(CASES) SEED=$(SEED) scripts/properties.sh
 
 fuzz: deps ## Feed every reader with mutated inputs: SECONDS=60, SEED=, TARGET=name; INPUT=hex or FIRST=number replay
-	@$(ENV) && scripts/build.sh -- hansard-fuzz && exec "$${CARGO_TARGET_DIR:-target}/release/hansard-fuzz" \
+	@$(ENV) && scripts/for_tests.sh build --bin hansard-fuzz && exec "$(FOR_TESTS)/hansard-fuzz" \
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
 sim: deps ## Simulate the whole stack under faults: SEEDS=50 seeds, from FIRST=0 on; or SEED=7 replays one and prints its trace; TRACE=file keeps all of it; LIMITS=1 adds old disks and clocks far ahead, which are found out within known limits
-	@$(ENV) && scripts/build.sh -- hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$${CARGO_TARGET_DIR:-target}/release/hansard-sim" \
+	@$(ENV) && scripts/for_tests.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(FOR_TESTS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 
 seeded-bugs: deps ## Plant bugs, one after the other, and print which invariant of the simulation catches each, and by which seed
-	@$(ENV) && scripts/build.sh --features hansard-sim/seeded-bugs -- hansard-sim && exec \
-		"$${CARGO_TARGET_DIR:-target}/release/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
+	@$(ENV) && scripts/for_tests.sh build --features hansard-sim/seeded-bugs --bin hansard-sim && exec \
+		"$(FOR_TESTS)/hansard-sim" --bugs $(if $(SEEDS),--seeds $(SEEDS)) $(if $(FIRST),--first $(FIRST))
 
 failpoints: deps ## Crash, fail and delay real processes at every durable step and every ack: SEED=1, ONLY= some points or scenes
 	@$(ENV) && scripts/failpoints.sh
 
 chaos: deps-faults ## Real processes under real faults, as root: MINUTES=3, SEED=, RATE=400 messages/s, DRILLS=5 kills of a leader before, ONLY= and ALLOW_SKIP= kinds; CAMPAIGN= one kind, COUNT= times; HANSARD= another build, as target/dist/hansard
-	@$(ENV) && scripts/for_tests.sh build --bin hansard --bin hansard-chaos && programs="$${CARGO_TARGET_DIR:-target}/tests/release" && \
-		"$$programs/hansard-chaos" run --hansard "$${HANSARD:-$$programs/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
+	@$(ENV) && scripts/for_tests.sh build --bin hansard --bin hansard-chaos && \
+		"$(FOR_TESTS)/hansard-chaos" run --hansard "$${HANSARD:-$(FOR_TESTS)/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
 
 upgrade: deps ## Upgrade a cluster of an earlier release, and go back, while people talk: RELEASED=its program, or that as .zst
 	@$(ENV) && scripts/upgrade.sh $(RELEASED)

@@ -5,10 +5,9 @@ set -euo pipefail
 export PROPTEST_CASES=${CASES:-20000}
 export PROPTEST_RNG_SEED=${SEED:-$((RANDOM << 15 | RANDOM))}
 
-packages=()
-for manifest in $(grep -l '^proptest' ./*/Cargo.toml ./tests/*/Cargo.toml); do
-    packages+=(-p "$(sed -n 's/^name = "\(.*\)"/\1/p' "$manifest" | head -1)")
-done
+# Asking cargo for these crates alone would give their dependencies other features, and compile them anew.
+ONLY_TESTS_IN=$(grep -l '^proptest' ./*/Cargo.toml ./tests/*/Cargo.toml | xargs dirname | xargs realpath)
+export ONLY_TESTS_IN
 echo "properties: CASES=$PROPTEST_CASES SEED=$PROPTEST_RNG_SEED"
-cargo test --release --locked --no-fail-fast "${packages[@]}"
+scripts/for_tests.sh test --no-fail-fast --tests
 echo "properties cases=$PROPTEST_CASES seed=$PROPTEST_RNG_SEED failures=0"
