@@ -153,6 +153,15 @@ export class Cluster {
     return Number(unread[0]?.messages ?? 0);
   }
 
+  /** Waits until somebody has read all of a room: a page says so only once its list has come to rest. */
+  async readToEnd(person: string, room: string): Promise<void> {
+    const until = Date.now() + PATIENCE_MS;
+    while ((await this.unread(person, room)) > 0) {
+      if (Date.now() > until) throw new Error(`${person} does not read ${room} to its end`);
+      await wait(AGAIN_MS);
+    }
+  }
+
   async stop(): Promise<void> {
     const ended = once(this.child, 'exit');
     this.child.stdin?.end();

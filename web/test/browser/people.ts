@@ -1,4 +1,5 @@
 // People at their browsers: each has one of their own, signed in, at some office's router.
+import assert from 'node:assert/strict';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
@@ -67,16 +68,15 @@ export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
 
-/** Waits until all of a row is on the screen. */
+/** Waits until all of a row is on the screen. It is looked up anew in each frame, as the list is replaced whenever its history is read again. */
 export async function sees(row: Locator): Promise<void> {
-  await row.waitFor();
-  await row.page().waitForFunction(
-    row => {
-      const [box, edge] = [row?.getBoundingClientRect(), row?.closest('.scroller')?.getBoundingClientRect()];
-      return box && edge && box.top >= edge.top - 1 && box.bottom <= edge.bottom + 1;
-    },
-    await row.elementHandle(),
-  );
+  const isInSight = async (element: Element): Promise<boolean> => {
+    await new Promise(requestAnimationFrame);
+    const [box, edge] = [element.getBoundingClientRect(), element.closest('.scroller')?.getBoundingClientRect()];
+    return edge !== undefined && box.height > 0 && box.top >= edge.top - 1 && box.bottom <= edge.bottom + 1;
+  };
+  const until = Date.now() + PATIENCE_MS;
+  while (!(await row.evaluate(isInSight))) assert.ok(Date.now() < until, `${row} does not come into sight`);
 }
 
 /** Has the page run as on an old phone, or beside a compiler. */

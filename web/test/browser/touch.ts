@@ -66,6 +66,7 @@ export function touch(world: () => { cluster: Cluster; people: People }): void {
     const question = alice.locator('.room-main .message', { hasText: 'Who drives?' }).first();
     await choose(alice, question, 'Pin');
     await alice.getByText('pinned a message').waitFor();
+    await cluster.readToEnd('alice', room);
     await question.locator('.text').tap();
     await alice.getByRole('button', { name: 'Reply in a thread' }).tap();
     const reply = alice.getByRole('textbox', { name: 'Reply' });
