@@ -82,7 +82,7 @@ if (tests.length) {
   });
   const files = Object.keys(input).map(name => `${BUILT}/run/${name}.mjs`);
   const results = run({ files, concurrency: 2, testNamePatterns: word && [word, 'went wrong'] })
-    .on('test:pass', ({ details }) => details.type !== 'suite' && sum.passed++)
+    .on('test:pass', ({ details, skip }) => details.type !== 'suite' && !skip && sum.passed++)
     .on('test:fail', ({ details }) => details.type !== 'suite' && sum.failed++);
   for await (const text of results.compose(spec)) process.stdout.write(text);
 }
