@@ -159,6 +159,8 @@ def nightly(wanted: str) -> list[Result]:
         ).stdout.strip()
         now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M")
         failed = sum(result.failed for result in ran)
+        # Another part may have ended meanwhile.
+        seen = last_runs()
         seen[part] = [
             part,
             commit,
