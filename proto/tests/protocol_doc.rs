@@ -1,9 +1,12 @@
-//! `docs/protocol.md` says what is true: its conversation can be typed, and its tables name every reason.
+//! The protocol's pages say what is true: the manual's conversation can be typed, and the reference names every reason.
 
 use std::{collections::BTreeSet, fs, path::Path};
 
 use hansard_domain::Refusal;
 use hansard_proto::{json, pool, status, v1};
+
+const MANUAL: &str = "docs/protocol.md";
+const REFERENCE: &str = "docs/protocol-reference.md";
 
 fn read(path: &str) -> String {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
@@ -17,7 +20,7 @@ fn row<'a>(page: &'a str, reason: &str) -> Option<&'a str> {
 
 #[test]
 fn every_frame_is_shown_as_it_is_typed() {
-    let page = read("docs/protocol.md");
+    let page = read(MANUAL);
     let conversations = page.split("```conversation\n").skip(1).map(|rest| rest.split_once("```").unwrap().0);
     let (mut up, mut down) = (BTreeSet::new(), BTreeSet::new());
     for line in conversations.flat_map(str::lines) {
@@ -65,7 +68,7 @@ fn for_operators() -> BTreeSet<String> {
 /// `make gen` writes them anew.
 #[test]
 fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
-    let page = read("docs/protocol.md");
+    let page = read(REFERENCE);
     let operators = for_operators();
     let services = hansard_proto::pool::pool().services().filter(|service| service.package_name() == "hansard.v1");
     let methods = services.filter(|service| service.name() != "SessionService").map(|service| {
@@ -88,21 +91,21 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
     let head = "### Of requests, by the room's rules\n| reason | code | meaning |\n|---|---|---|\n";
     let written = with_rows(&written, head, &refusals.collect::<Vec<_>>());
     if std::env::var_os("HANSARD_GEN").is_some() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("docs/protocol.md");
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join(REFERENCE);
         return fs::write(path, written).unwrap();
     }
-    assert!(written == page, "the tables of docs/protocol.md are not what the code says; run `make gen`");
+    assert!(written == page, "the tables of {REFERENCE} are not what the code says; run `make gen`");
 }
 
 #[test]
 fn every_other_reason_is_named() {
-    let page = read("docs/protocol.md");
+    let page = read(REFERENCE);
     for file in ["proto/src/reason.rs", "router/src/reason.rs"] {
         let source = read(file);
         let mut found = 0;
         for line in source.lines().filter(|line| line.starts_with("pub") && line.contains(" const ")) {
             let reason = line.split('"').nth(1).unwrap();
-            assert!(page.contains(&format!("`{reason}`")), "docs/protocol.md does not speak of {reason}");
+            assert!(page.contains(&format!("`{reason}`")), "{REFERENCE} does not speak of {reason}");
             found += 1;
         }
         assert!(found > 10, "{file} has {found} reasons");
@@ -132,7 +135,7 @@ fn codes(folder: &Path, found: &mut Vec<(String, String)>) {
 
 #[test]
 fn codes_are_those_that_are_sent() {
-    let page = read("docs/protocol.md");
+    let page = read(REFERENCE);
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut sent = vec![];
     codes(&root.join("router/src"), &mut sent);
