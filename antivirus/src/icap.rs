@@ -136,7 +136,7 @@ async fn verdict(reader: &mut Reader, head: &Head, size: u64) -> Result<Verdict,
         200 => {
             let inner = Head::read(reader, "HTTP/").await?;
             let whole = inner.status == 200 && came_back(reader, head, size).await?;
-            Ok(if whole { Verdict::Clean } else { Verdict::Infected(format!("held back with {}", inner.first)) })
+            Ok(if whole { Verdict::Clean } else { Verdict::held_back(&inner.first) })
         }
         _ => Err(Trouble::Scanner(format!("it answers {:?}", head.first))),
     }
@@ -218,7 +218,7 @@ mod tests {
         assert_eq!(said("ICAP/1.0 204 Unmodified\r\n\r\n").await, Some(Verdict::Clean));
         assert_eq!(said(back("2\r\nhe\r\n3;x\r\nllo\r\n0\r\n\r\n")).await, Some(Verdict::Clean));
         for held in ["0\r\n\r\n", "2\r\nhe\r\n0\r\n\r\n", "6\r\nhello!\r\n0\r\n\r\n"] {
-            assert!(matches!(said(back(held)).await, Some(Verdict::Infected(_))), "{held}");
+            assert_eq!(said(back(held)).await, Some(Verdict::held_back("HTTP/1.1 200 OK")), "{held}");
         }
         let found = "ICAP/1.0 200 OK\r\nX-Infection-Found: Type=0; Resolution=2; Threat=Some.Virus;\r\n\t-\r\n\r\n";
         assert_eq!(said(found).await, Some(Verdict::Infected("Some.Virus".to_owned())));

@@ -3,10 +3,10 @@
 //! ```text
 //! let scanner = Scanner::new("clamd://127.0.0.1:3310".parse()?, largest);
 //! scanner.prove().await?;                                  // it lets nothing pass that it has not looked at
-//! scanner.scan(size, content).await?                       // Clean, Infected(name) or Unscannable(why)
+//! scanner.scan(size, || content).await?                    // Clean, Infected(name) or Unscannable(why)
 //! ```
 //!
-//! A file comes in pieces and goes on at once: however large it is, memory stays the same. An error is never a verdict: the file is to be
+//! A file comes in pieces and goes on at once: however large it is, memory is bounded. An error is never a verdict: the file is to be
 //! scanned again.
 
 mod address;
@@ -16,11 +16,10 @@ mod date;
 mod error;
 mod icap;
 mod inside;
-mod lzma;
+mod inspected;
 mod packing;
 mod proof;
 mod scanner;
-mod seven_zip;
 mod wire;
 mod zip;
 

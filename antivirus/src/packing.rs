@@ -2,6 +2,10 @@
 //! has the password of an Office document.
 
 use std::fmt;
+use std::io::Read;
+
+use bzip2::read::BzEncoder;
+use flate2::read::ZlibEncoder;
 
 use crate::proof::harmless;
 use crate::zip;
@@ -9,6 +13,8 @@ use crate::zip;
 /// See the module.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Packing {
+    /// A ZIP archive or a PDF document that is encrypted: scanners tell of these themselves.
+    Password,
     Rar,
     ZipByLzma,
     /// A ZIP archive by a method that few programs know.
@@ -19,14 +25,25 @@ pub(crate) enum Packing {
     Office,
     Lzma,
     Zstandard,
+    /// bzip2 in more than one stream, as pbzip2 writes it.
+    Bzip2Streams,
+    /// A compressed attachment of a PDF document, written as qpdf does it.
+    PdfAttachment,
     /// A format that few scanners know.
     Rare,
+    /// A CAB archive by LZX or Quantum, or one whose table can't be read.
+    Cabinet,
+    /// A format that scanners may open, but in which nothing tells us how the members are packed.
+    Opaque,
+    /// An archive that can't be unpacked to its end.
+    Damaged,
     /// Too deep or too large to tell what is within.
     TooMuch,
 }
 
 impl Packing {
-    pub(crate) const ALL: [Self; 9] = [
+    pub(crate) const ALL: [Self; 15] = [
+        Self::Password,
         Self::Rar,
         Self::ZipByLzma,
         Self::Zip,
@@ -34,7 +51,12 @@ impl Packing {
         Self::Office,
         Self::Lzma,
         Self::Zstandard,
+        Self::Bzip2Streams,
+        Self::PdfAttachment,
         Self::Rare,
+        Self::Cabinet,
+        Self::Opaque,
+        Self::Damaged,
         Self::TooMuch,
     ];
 
@@ -55,7 +77,20 @@ impl Packing {
                 let block = ((virus.len() as u32) << 3 | 1).to_le_bytes();
                 Some([&head[..], &block[..3], &virus].concat())
             }
-            Self::Zip | Self::SevenZip | Self::Office | Self::Rare | Self::TooMuch => None,
+            Self::Bzip2Streams => {
+                let stream = |half| all_of(BzEncoder::new(half, bzip2::Compression::fast()));
+                Some(virus.chunks(virus.len() / 2).flat_map(stream).collect())
+            }
+            Self::PdfAttachment => Some(pdf()),
+            Self::Password
+            | Self::Zip
+            | Self::SevenZip
+            | Self::Office
+            | Self::Rare
+            | Self::Cabinet
+            | Self::Opaque
+            | Self::Damaged
+            | Self::TooMuch => None,
         }
     }
 }
@@ -63,13 +98,19 @@ impl Packing {
 impl fmt::Display for Packing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
+            Self::Password => "an encrypted archive or document",
             Self::Rar => "a RAR archive, which this scanner does not open",
-            Self::ZipByLzma | Self::Zip => "a ZIP archive packed in a way that this scanner does not know",
+            Self::ZipByLzma | Self::Zip => "a ZIP archive packed in a way that few programs know",
             Self::SevenZip => "a 7z archive that is not whole, or packed in a way that few scanners know",
             Self::Office => "an Office document with a password",
             Self::Lzma => "an LZMA archive, which this scanner does not open",
             Self::Zstandard => "a Zstandard archive, which this scanner does not open",
+            Self::Bzip2Streams => "a bzip2 archive in several streams, of which this scanner reads only the first",
+            Self::PdfAttachment => "a PDF document with an attachment that this scanner does not open",
             Self::Rare => "an archive of a kind that few scanners open",
+            Self::Cabinet => "a CAB archive that is not whole, or packed by LZX or Quantum",
+            Self::Opaque => "an archive of a kind that may hide from the scanner what it holds",
+            Self::Damaged => "an archive that can't be unpacked to its end",
             Self::TooMuch => "archives within archives, too deep or too large to tell what they hold",
         })
     }
@@ -121,6 +162,32 @@ fn zip_by_lzma() -> Vec<u8> {
     end.extend((member.len() as u32).to_le_bytes());
     end.extend([0; 2]);
     [member, directory, end].concat()
+}
+
+fn all_of(mut encoder: impl Read) -> Vec<u8> {
+    let mut packed = Vec::new();
+    encoder.read_to_end(&mut packed).expect("what is in memory can be compressed");
+    packed
+}
+
+/// A PDF document without pages, to which the harmless file is attached with its checksum before its filter.
+fn pdf() -> Vec<u8> {
+    let packed = all_of(ZlibEncoder::new(&harmless()[..], flate2::Compression::default()));
+    let parameters = "/Params << /CheckSum <44d88612fea8a8f36de82e1278abb02f> /Size 68 >>";
+    let about = format!("<< {parameters} /Type /EmbeddedFile /Length {} /Filter /FlateDecode >>", packed.len());
+    let objects = [
+        b"<< /Type /Catalog /Pages 2 0 R /Names << /EmbeddedFiles << /Names [ (eicar.com) 3 0 R ] >> >> >>".to_vec(),
+        b"<< /Type /Pages /Count 0 /Kids [ ] >>".to_vec(),
+        b"<< /Type /Filespec /F (eicar.com) /EF << /F 4 0 R >> >>".to_vec(),
+        [about.as_bytes(), b"\nstream\n", &packed, b"\nendstream"].concat(),
+    ];
+    let (mut file, mut table) = (b"%PDF-1.4\n".to_vec(), "xref\n0 5\n0000000000 65535 f \n".to_owned());
+    for (object, number) in objects.iter().zip(1..) {
+        table += &format!("{:010} 00000 n \n", file.len());
+        file.extend([format!("{number} 0 obj\n").as_bytes(), object, b"\nendobj\n"].concat());
+    }
+    table += &format!("trailer << /Root 1 0 R /Size 5 >>\nstartxref\n{}\n%%EOF\n", file.len());
+    [file, table.into_bytes()].concat()
 }
 
 /// A RAR archive of the old kind, with a file as it is.

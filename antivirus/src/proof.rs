@@ -34,8 +34,7 @@ impl Scanner {
     /// It lets something pass, or nothing is shown, as it is away.
     pub async fn prove(&self) -> Result<Option<String>, ProofError> {
         let virus = harmless();
-        let plain = self.scan(virus.len() as u64, pieces(virus.clone())).await?;
-        if !matches!(plain, Verdict::Infected(_)) {
+        if !self.try_virus(&virus).await? {
             return Err(self.unfit(
                 "the EICAR test file",
                 "It has no signatures yet: run freshclam.",
@@ -58,7 +57,7 @@ impl Scanner {
         }
         self.try_packings().await?;
         let (size, large) = large(&virus, self.largest().min(LARGEST_ARCHIVE));
-        match self.scan(size, large).await? {
+        match self.scan(size, || large.clone()).await? {
             Verdict::Infected(_) => Ok(None),
             Verdict::Unscannable(why) => Ok(Some(why)),
             Verdict::Clean => {
@@ -78,12 +77,13 @@ impl Scanner {
     }
 }
 
-fn pieces(file: Vec<u8>) -> impl Content {
-    vec![Bytes::from(file)].into_iter()
+fn pieces(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
+    let file = Bytes::from(file);
+    move || vec![file.clone()].into_iter()
 }
 
 /// An archive of at most this size: zeros, and after them the virus.
-fn large(virus: &[u8], most: u64) -> (u64, impl Content + use<>) {
+fn large(virus: &[u8], most: u64) -> (u64, Large) {
     // Heads and directory take less.
     let count = most.saturating_sub(virus.len() as u64 + 400);
     let mut archive = Archive::new();
@@ -95,6 +95,7 @@ fn large(virus: &[u8], most: u64) -> (u64, impl Content + use<>) {
     (size, Large { head: Some(head.into()), zeros: count, tail: Some(tail.into()) })
 }
 
+#[derive(Clone)]
 struct Large {
     head: Option<Bytes>,
     zeros: u64,

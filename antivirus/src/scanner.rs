@@ -1,6 +1,7 @@
 //! One scanner, whatever it speaks.
 
 use std::io;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 
 use bytes::Bytes;
@@ -11,11 +12,14 @@ use crate::content::Content;
 use crate::error::ScanError;
 use crate::icap::{self, Place, Service};
 use crate::inside::Inside;
+use crate::inspected::Inspected;
 use crate::packing::{Packing, Packings};
 use crate::wire::{self, Trouble};
 
 /// Characters of what a scanner found that are kept.
 const NAME: usize = 200;
+/// What is said of a file that a scanner has not let pass, though it has named nothing.
+const HELD_BACK: &str = "held back with";
 
 /// What a scanner says of a file that it was given.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -31,6 +35,15 @@ pub enum Verdict {
 impl Verdict {
     pub(crate) fn unscannable(why: &str) -> Self {
         Self::Unscannable(line(why))
+    }
+
+    /// The scanner has sent this instead of the file. It may do so for a virus, and for a password.
+    pub(crate) fn held_back(answer: &str) -> Self {
+        Self::Infected(line(&format!("{HELD_BACK} {answer}")))
+    }
+
+    fn is_held_back(&self) -> bool {
+        matches!(self, Self::Infected(name) if name.starts_with(HELD_BACK))
     }
 
     /// The verdict if the scanner has taken all of the file, or only a part of it, of which it can say what it found.
@@ -74,12 +87,20 @@ pub struct Scanner {
     service: Mutex<Option<Service>>,
     /// The ways of packing into which it has shown that it looks.
     opens: Mutex<Packings>,
+    /// Whether it has shown that it says so when it finds a virus.
+    names_viruses: AtomicBool,
 }
 
 impl Scanner {
     /// Nothing is asked yet. `largest`: bytes of the largest file that it is to be given. Before it judges any, it must [prove](Self::prove) itself.
     pub fn new(address: Address, largest: u64) -> Self {
-        Self { address, largest, service: Mutex::default(), opens: Mutex::default() }
+        Self {
+            address,
+            largest,
+            service: Mutex::default(),
+            opens: Mutex::default(),
+            names_viruses: AtomicBool::new(false),
+        }
     }
 
     /// Where it is.
@@ -107,24 +128,54 @@ impl Scanner {
         asked.map_err(|trouble| self.error(trouble))
     }
 
-    /// Has a file of `size` bytes scanned.
+    /// Has a file of `size` bytes scanned. `open` gives it from its beginning, and is called again for a file with
+    /// 7z archives.
     ///
     /// # Errors
     /// It is away, or the file can't be read: there is no verdict, and the file is to be scanned again.
-    pub async fn scan(&self, size: u64, content: impl Content) -> Result<Verdict, ScanError> {
+    pub async fn scan<C: Content>(&self, size: u64, mut open: impl FnMut() -> C) -> Result<Verdict, ScanError> {
         if size > self.largest {
             return Ok(Verdict::Unscannable(format!("it has more than {} bytes", self.largest)));
         }
         if size == 0 {
             return Ok(Verdict::Clean);
         }
-        let content = Whole { content, left: size };
-        let mut content = Inspected { content, inside: Inside::new() };
+        let mut content = Inspected::new(Whole { content: open(), left: size }, Inside::new());
         let verdict = self.ask(size, &mut content).await?;
-        // Most scanners call clean what they can't open.
-        let opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
-        let unseen = content.inside.finish().beyond(opens).filter(|_| verdict == Verdict::Clean);
-        Ok(unseen.map_or(verdict, |packing| Verdict::Unscannable(packing.to_string())))
+        let mut opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
+        match &verdict {
+            // Most scanners call clean what they can't open. They have shown that they tell of these passwords.
+            Verdict::Clean => opens.add(Packing::Password),
+            Verdict::Infected(how) if verdict.is_held_back() && self.names_viruses.load(Ordering::Relaxed) => {
+                return Ok(Verdict::unscannable(how));
+            }
+            // It counts as a virus unless the file shows another reason.
+            _ if verdict.is_held_back() => {}
+            _ => return Ok(verdict),
+        }
+        loop {
+            let (packings, again) = content.finish().await.map_err(ScanError::Content)?;
+            match (packings.beyond(opens), again) {
+                (Some(packing), _) if verdict == Verdict::Clean => {
+                    return Ok(Verdict::Unscannable(packing.to_string()));
+                }
+                (Some(packing), _) => {
+                    return Ok(Verdict::Unscannable(format!(
+                        "{packing}; the scanner holds it back, maybe for a virus"
+                    )));
+                }
+                (None, Some(inside)) => content = Inspected::new(Whole { content: open(), left: size }, inside),
+                (None, None) => return Ok(verdict),
+            }
+        }
+    }
+
+    /// Whether it stops this virus. Notes whether it also says that it is one.
+    pub(crate) async fn try_virus(&self, virus: &[u8]) -> Result<bool, ScanError> {
+        let verdict = self.ask(virus.len() as u64, vec![Bytes::copy_from_slice(virus)].into_iter()).await?;
+        let is_stopped = matches!(verdict, Verdict::Infected(_));
+        self.names_viruses.store(is_stopped && !verdict.is_held_back(), Ordering::Relaxed);
+        Ok(is_stopped)
     }
 
     /// What it says itself of a file.
@@ -175,22 +226,6 @@ impl Scanner {
             Trouble::Scanner(why) => ScanError::Unavailable { scanner: self.address.to_string(), why },
             Trouble::Content(error) => ScanError::Content(error),
         }
-    }
-}
-
-/// A file that is looked at on its way.
-struct Inspected<C> {
-    content: C,
-    inside: Inside,
-}
-
-impl<C: Content> Content for Inspected<C> {
-    async fn piece(&mut self) -> io::Result<Option<Bytes>> {
-        let piece = self.content.piece().await?;
-        if let Some(piece) = &piece {
-            self.inside.take(piece);
-        }
-        Ok(piece)
     }
 }
 

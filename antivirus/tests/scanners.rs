@@ -10,7 +10,7 @@ use std::io;
 use bytes::Bytes;
 use hansard_antivirus::{Content, ProofError, ScanError, Scanner, Verdict, harmless};
 use servers::{Clamd, Icap, SAFE};
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
 const LARGEST: u64 = 100 << 20;
@@ -21,7 +21,7 @@ fn scanner(address: &str, largest: u64) -> Scanner {
 
 async fn scan(scanner: &Scanner, content: &[u8]) -> Result<Verdict, ScanError> {
     let pieces: Vec<_> = content.chunks(50).map(Bytes::copy_from_slice).collect();
-    scanner.scan(content.len() as u64, pieces.into_iter()).await
+    scanner.scan(content.len() as u64, || pieces.clone().into_iter()).await
 }
 
 #[tokio::test]
@@ -45,7 +45,7 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
         let (by_bzip2, by_lzma2) = (include_bytes!("samples/bzip2.7z"), include_bytes!("samples/lzma2.7z"));
         assert!(matches!(scan(&scanner, by_bzip2).await.unwrap(), Verdict::Unscannable(why) if why.contains("7z")));
         assert_eq!(scan(&scanner, by_lzma2).await.unwrap(), Verdict::Clean, "{address}");
-        let cut = scanner.scan(7, vec![Bytes::from_static(b"Hello.")].into_iter()).await;
+        let cut = scanner.scan(7, || vec![Bytes::from_static(b"Hello.")].into_iter()).await;
         assert!(matches!(cut, Err(ScanError::Content(_))), "{cut:?}");
     }
     // This one lets whatever is above 5 MB pass unseen, and is caught at it.
@@ -75,6 +75,75 @@ async fn a_scanner_that_lets_something_pass_is_told_what_to_change() {
     }
 }
 
+#[tokio::test]
+async fn what_clamd_does_not_open_is_not_clean_within_what_it_opens() {
+    let clamd = Clamd::start(SAFE);
+    let scanner = scanner(&clamd.socket(), 1 << 20);
+    scanner.prove().await.unwrap();
+    let samples = |folder: &str| {
+        let entries = std::fs::read_dir(format!("{}/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        entries.map(|entry| entry.unwrap().path()).map(|path| (std::fs::read(&path).unwrap(), path))
+    };
+    // The files are kept with all bits turned, as other scanners would find the harmless file in them.
+    let verdict =
+        async |turned: Vec<u8>| scan(&scanner, &Vec::from_iter(turned.iter().map(|byte| !byte))).await.unwrap();
+    for (file, path) in samples("hiding") {
+        let said = verdict(file).await;
+        assert!(matches!(&said, Verdict::Unscannable(why) if why.contains("RAR")), "{path:?}: {said:?}");
+    }
+    for (file, path) in samples("closed") {
+        assert!(matches!(verdict(file).await, Verdict::Unscannable(_)), "{path:?}");
+    }
+    for (file, path) in samples("ordinary") {
+        assert_eq!(verdict(file).await, Verdict::Clean, "{path:?}");
+    }
+}
+
+/// An ICAP service that answers by a bare page of refusal whatever has the harmless file, a ZIP archive or the word
+/// "refused" in it. With `names_viruses` it says so of the harmless file by itself.
+async fn refuse_by_pages(listener: TcpListener, names_viruses: bool) {
+    loop {
+        let (mut stream, _) = listener.accept().await.unwrap();
+        let mut request = Vec::new();
+        let is_whole = |request: &[u8]| {
+            request.ends_with(if request.starts_with(b"OPTIONS") { b"\r\n\r\n" } else { b"\r\n0\r\n\r\n" })
+        };
+        while !is_whole(&request) {
+            assert!(stream.read_buf(&mut request).await.unwrap() > 0);
+        }
+        let has = |part: &[u8]| request.windows(part.len()).any(|bytes| bytes == part);
+        let answer = if request.starts_with(b"OPTIONS") {
+            "ICAP/1.0 200 OK\r\nMethods: RESPMOD\r\n\r\n"
+        } else if names_viruses && has(&[b"\r\n", &harmless()[..]].concat()) {
+            "ICAP/1.0 200 OK\r\nX-Virus-ID: Eicar\r\n\r\n"
+        } else if has(&harmless()) || has(b"PK\x03\x04") || has(b"refused") {
+            "ICAP/1.0 200 OK\r\nEncapsulated: res-hdr=0, null-body=26\r\n\r\nHTTP/1.1 403 Forbidden\r\n\r\n"
+        } else {
+            "ICAP/1.0 204 Unmodified\r\n\r\n"
+        };
+        stream.write_all(answer.as_bytes()).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn what_is_refused_without_a_reason_can_be_released_unless_it_can_only_be_a_virus() {
+    for names_viruses in [true, false] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let scanner = scanner(&format!("icap://{}/avscan", listener.local_addr().unwrap()), 10_000);
+        let service = tokio::spawn(refuse_by_pages(listener, names_viruses));
+        scanner.prove().await.unwrap();
+        assert_eq!(scan(&scanner, b"Hello.").await.unwrap(), Verdict::Clean);
+        let virus = scanner.scan(68, || vec![Bytes::from(harmless())].into_iter()).await.unwrap();
+        assert!(matches!(virus, Verdict::Infected(_)), "{virus:?}");
+        let encrypted = scan(&scanner, include_bytes!("samples/password.zip")).await.unwrap();
+        assert!(matches!(encrypted, Verdict::Unscannable(_)), "{encrypted:?}");
+        let why = "held back with HTTP/1.1 403 Forbidden".to_owned();
+        let expected = if names_viruses { Verdict::Unscannable(why) } else { Verdict::Infected(why) };
+        assert_eq!(scan(&scanner, b"It is refused.").await.unwrap(), expected);
+        service.abort();
+    }
+}
+
 /// A file at whose middle the scanner is killed.
 struct Deadly<'a>(&'a mut Clamd, u32);
 
@@ -92,7 +161,8 @@ impl Content for Deadly<'_> {
 async fn who_is_killed_half_way_or_talks_nonsense_gives_no_verdict() {
     let mut clamd = Clamd::start(SAFE);
     let scanner_there = scanner(&clamd.address(), LARGEST);
-    let killed = scanner_there.scan(1_000_000, Deadly(&mut clamd, 0)).await;
+    let mut deadly = Some(Deadly(&mut clamd, 0));
+    let killed = scanner_there.scan(1_000_000, || deadly.take().unwrap()).await;
     assert!(matches!(killed, Err(ScanError::Unavailable { .. })), "{killed:?}");
     assert!(scan(&scanner_there, b"Hello.").await.is_err());
     clamd.go_on();

@@ -133,8 +133,8 @@ impl Judge {
     async fn scan(&self, file: &File) -> Result<Verdict, ScanError> {
         let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
         let info = self.files.info(&ticket).await.map_err(|error| ScanError::Content(io::Error::other(error)))?;
-        let opened = self.files.opened(&ticket, &info).read(0..file.bytes);
-        self.trust.scanner.scan(file.bytes, Pieces(Box::pin(opened))).await
+        let open = || Pieces(Box::pin(self.files.opened(&ticket, &info).read(0..file.bytes)));
+        self.trust.scanner.scan(file.bytes, open).await
     }
 }
 

@@ -3,8 +3,11 @@ use std::io::Write;
 use flate2::write::DeflateEncoder;
 use flate2::{Compression, GzBuilder};
 
+use super::signatures::{COMPOUND_FILE, ENCRYPTED_PACKAGE, ENCRYPTED_PRESENTATION, WORKBOOK};
 use super::*;
 use crate::zip;
+
+mod containers;
 
 /// An archive that 7-Zip has made of two short texts, by the method that it is named after.
 macro_rules! by_7zip {
@@ -14,9 +17,11 @@ macro_rules! by_7zip {
 }
 
 fn found_in_pieces(file: &[u8], size: usize) -> Vec<Packing> {
-    let mut inside = Inside::new();
-    file.chunks(size).for_each(|piece| inside.take(piece));
-    let packings = inside.finish();
+    let (mut packings, mut next) = (Packings::default(), Some(Inside::new()));
+    while let Some(mut inside) = next {
+        file.chunks(size).for_each(|piece| inside.take(piece));
+        (packings, next) = inside.finish();
+    }
     Packing::ALL.into_iter().filter(|packing| packings.has(*packing)).collect()
 }
 
@@ -75,6 +80,9 @@ fn samples() -> Vec<(Packing, Vec<u8>)> {
     let others = [
         (Packing::Zip, streamed(98, b"by PPMd")),
         (Packing::Zip, streamed(93, b"by Zstandard")),
+        (Packing::Zip, streamed(9, b"by Deflate64")),
+        (Packing::Password, zip::of("secret", b"by a password", true)),
+        (Packing::Password, b"trailer << /Encrypt 5 0 R >>".to_vec()),
         (Packing::Office, compound(ENCRYPTED_PACKAGE)),
         (Packing::Office, word(0x13)),
         (Packing::Office, workbook(b"\x2f\0\x36\0")),
@@ -130,13 +138,13 @@ fn ordinary_files_have_none() {
 
 #[test]
 fn what_is_too_deep_or_too_large_to_be_looked_into_is_told() {
-    let nested = |depth: u8| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
+    let nested = |depth: usize| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
     assert_eq!(found(&nested(DEEPEST)), []);
     assert_eq!(found(&nested(DEEPEST + 1)), [Packing::TooMuch]);
     let mut inside = Inside::new();
     inside.found.unpacked_bytes = MOST_UNPACKED - 2 * PIECE as u64;
     inside.take(&deflated(&vec![0; 2 * PIECE]));
-    assert!(inside.finish().has(Packing::TooMuch));
+    assert!(inside.finish().0.has(Packing::TooMuch));
 }
 
 #[test]

@@ -1,0 +1,60 @@
+//! bzip2. Programs that compress on several cores write many streams, which are one file; clamd reads the first alone.
+
+use bzip2::{Decompress, Status};
+
+use super::part::{Input, Step, Then, Unpacker};
+use crate::packing::Packing;
+
+/// Bytes of memory for the largest blocks.
+const MEMORY: u64 = 4 << 20;
+
+/// Whether a stream begins here: with a block, or with its end.
+pub(super) fn begins(head: &[u8]) -> bool {
+    matches!(head, [b'B', b'Z', b'h', b'1'..=b'9', rest @ ..] if rest.starts_with(b"1AY&SY") || rest.starts_with(b"\x17rE8P\x90"))
+}
+
+#[derive(Default)]
+pub(super) struct Bzip2 {
+    /// None between streams.
+    stream: Option<Decompress>,
+    ended_streams: u64,
+    has_given: bool,
+    has_given_after_first: bool,
+}
+
+impl Unpacker for Bzip2 {
+    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+        let Some(stream) = &mut self.stream else {
+            let then = match input.head {
+                _ if input.bytes.is_empty() => Then::More,
+                [b'B', b'Z', b'h', b'1'..=b'9', ..] => Then::File,
+                _ => Then::End,
+            };
+            self.stream = (then == Then::File).then(|| Decompress::new(false));
+            return Some(Step { then, ..Step::default() });
+        };
+        let (read, written) = (stream.total_in(), stream.total_out());
+        let status = stream.decompress(input.bytes, piece);
+        let (taken, given) = ((stream.total_in() - read) as usize, (stream.total_out() - written) as usize);
+        self.has_given |= given > 0;
+        self.has_given_after_first |= given > 0 && self.ended_streams > 0;
+        if status.ok()? == Status::StreamEnd {
+            self.stream = None;
+            self.ended_streams += 1;
+        }
+        Some(Step { taken, given, then: Then::More })
+    }
+
+    /// The signature is made of letters, and texts about the format quote it. Nothing comes of those.
+    fn may_end(&self) -> bool {
+        self.stream.is_none() || !self.has_given
+    }
+
+    fn packing(&self) -> Option<Packing> {
+        self.has_given_after_first.then_some(Packing::Bzip2Streams)
+    }
+
+    fn memory(&self) -> u64 {
+        MEMORY
+    }
+}

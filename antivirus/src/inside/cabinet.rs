@@ -1,0 +1,161 @@
+//! Windows' CAB archives: a table of folders and files, then each folder in blocks. Those that are stored or deflated
+//! (MSZIP) are unpacked; those by LZX or Quantum are not.
+
+use flate2::{Decompress, FlushDecompress};
+
+use super::part::{Folder, Input, Method, Step, Then, Unpacker};
+
+/// Bytes of the header without what is optional.
+const HEADER_BYTES: usize = 36;
+/// Bytes before the first folder's blocks at most, and folders at most.
+const TABLE_BYTES: usize = 1 << 20;
+const MOST_FOLDERS: usize = 4_096;
+/// Bytes of the blocks before to which a deflated one may refer.
+const HISTORY: usize = 32 << 10;
+
+/// Whether an archive with a folder begins here.
+pub(super) fn begins(head: &[u8]) -> bool {
+    let has_folder = number::<2>(head, 26).is_some_and(|folders| folders > 0);
+    head.starts_with(b"MSCF") && head.len() >= HEADER_BYTES && head[24..26] == [3, 1] && has_folder
+}
+
+fn number<const BYTES: usize>(bytes: &[u8], at: usize) -> Option<usize> {
+    let digits: &[u8; BYTES] = bytes.get(at..)?.first_chunk()?;
+    Some(digits.iter().rev().fold(0, |number, byte| (number << 8) | usize::from(*byte)))
+}
+
+/// Keeps the beginning of an archive, up to its first block.
+pub(super) struct Table {
+    kept: Vec<u8>,
+    wanted: usize,
+}
+
+impl Table {
+    pub(super) fn new(head: &[u8]) -> Self {
+        // First the folders, which end where the files begin.
+        Self { kept: Vec::new(), wanted: number::<4>(head, 16).unwrap_or(0).clamp(HEADER_BYTES, TABLE_BYTES) }
+    }
+
+    /// Returns how many of the bytes were its own.
+    pub(super) fn take(&mut self, bytes: &[u8]) -> usize {
+        let taken = bytes.len().min(self.wanted - self.kept.len());
+        self.kept.extend_from_slice(&bytes[..taken]);
+        if self.is_whole() {
+            let first = self.folders_alone().into_iter().flatten().map(|folder| folder.offset as usize).min();
+            self.wanted = first.unwrap_or(0).clamp(self.wanted, TABLE_BYTES);
+        }
+        taken
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.kept.len() == self.wanted
+    }
+
+    /// None if the archive can't be unpacked.
+    pub(super) fn folders(&self) -> Option<Vec<Folder>> {
+        let mut folders = self.folders_alone()?;
+        let (mut at, mut files) = (number::<4>(&self.kept, 16)?, Vec::new());
+        for _ in 0..number::<2>(&self.kept, 28)? {
+            let file = self.kept.get(at..)?;
+            files.push((number::<2>(file, 8)?, number::<4>(file, 4)? as u64, number::<4>(file, 0)? as u64));
+            at += 17 + file.get(16..)?.iter().position(|byte| *byte == 0)?;
+        }
+        // Equal files may share their bytes. Others must not: a signature could be cut in two.
+        files.retain(|(_, _, size)| *size > 0);
+        files.sort_unstable();
+        files.dedup();
+        let mut ends = vec![0; folders.len()];
+        for (folder, offset, size) in files {
+            let gap = offset.checked_sub(*ends.get(folder)?)?;
+            folders[folder].sizes.extend([gap, size].into_iter().filter(|bytes| *bytes > 0));
+            ends[folder] = offset + size;
+        }
+        folders.retain(|folder| !matches!(folder.method, Method::Cabinet(Blocks { count: 0, .. })));
+        folders.sort_by_key(|folder| folder.offset);
+        Some(folders)
+    }
+
+    fn folders_alone(&self) -> Option<Vec<Folder>> {
+        let (kept, count) = (&self.kept[..], number::<2>(&self.kept, 26).filter(|count| *count <= MOST_FOLDERS)?);
+        let (first, of_folder, reserved) = match number::<2>(kept, 30)? & 7 {
+            0 => (HEADER_BYTES, 0, 0),
+            // The header, each folder and each block have reserved bytes.
+            4 => (HEADER_BYTES + 4 + number::<2>(kept, 36)?, number::<1>(kept, 38)?, number::<1>(kept, 39)?),
+            // It is one volume of several.
+            _ => return None,
+        };
+        let folder = |at: usize| {
+            let is_deflated = number::<2>(kept, at + 6).filter(|method| method & 0xf <= 1)? & 1 == 1;
+            let method = Method::Cabinet(Blocks { count: number::<2>(kept, at + 4)?, reserved, is_deflated });
+            Some(Folder { offset: number::<4>(kept, at)? as u64, method, sizes: Vec::new() })
+        };
+        (0..count).map(|index| folder(first + index * (8 + of_folder))).collect()
+    }
+}
+
+/// Those of a folder.
+#[derive(Clone, Copy)]
+pub(super) struct Blocks {
+    count: usize,
+    /// Bytes between the header of each and its content.
+    reserved: usize,
+    is_deflated: bool,
+}
+
+/// Unpacks a folder.
+pub(super) struct Cabinet {
+    /// Those that have not begun.
+    blocks: Blocks,
+    /// Of the present block: bytes that are to come, those that have, and how many it unpacks to.
+    missing: usize,
+    packed: Vec<u8>,
+    bytes: usize,
+    history: Vec<u8>,
+}
+
+impl Cabinet {
+    pub(super) fn new(blocks: Blocks) -> Self {
+        Self { blocks, missing: 0, packed: Vec::new(), bytes: 0, history: Vec::new() }
+    }
+
+    fn inflate(&mut self, piece: &mut [u8]) -> Option<usize> {
+        // The inflater takes no dictionary, so it gets the history as a stored block before this one.
+        let (mut inflater, length) = (Decompress::new(false), self.history.len() as u16);
+        let stored = [&[0][..], &length.to_le_bytes(), &(!length).to_le_bytes(), &self.history].concat();
+        inflater.decompress(&stored, piece, FlushDecompress::None).ok()?;
+        inflater.decompress(self.packed.strip_prefix(b"CK")?, piece, FlushDecompress::None).ok()?;
+        if inflater.total_out() != (self.history.len() + self.bytes) as u64 {
+            return None;
+        }
+        self.history.extend_from_slice(piece.get(..self.bytes)?);
+        self.history.drain(..self.history.len().saturating_sub(HISTORY));
+        self.packed.clear();
+        Some(self.bytes)
+    }
+}
+
+impl Unpacker for Cabinet {
+    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+        if self.missing == 0 && self.blocks.count == 0 {
+            return Some(Step { then: Then::End, ..Step::default() });
+        }
+        if input.bytes.is_empty() {
+            return Some(Step::default());
+        }
+        if self.missing == 0 {
+            (self.missing, self.bytes) = (number::<2>(input.head, 4)?, number::<2>(input.head, 6)?);
+            self.blocks.count -= 1;
+            return Some(Step { taken: 8 + self.blocks.reserved, given: 0, then: Then::Block });
+        }
+        let own = &input.bytes[..self.missing.min(input.bytes.len()).min(piece.len())];
+        self.missing -= own.len();
+        let given = if self.blocks.is_deflated {
+            self.packed.extend_from_slice(own);
+            if self.missing == 0 { self.inflate(piece)? } else { 0 }
+        } else {
+            piece[..own.len()].copy_from_slice(own);
+            own.len()
+        };
+        Some(Step { taken: own.len(), given, then: Then::More })
+    }
+}

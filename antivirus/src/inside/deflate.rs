@@ -1,0 +1,84 @@
+//! Deflate, as ZIP archives and PDF documents have it, and gzip.
+
+use flate2::{Decompress, FlushDecompress, Status};
+
+use super::part::{Input, Step, Then, Unpacker};
+
+const GZIP: &[u8] = b"\x1f\x8b\x08";
+/// Bytes behind a member of gzip: its checksum and length.
+const GZIP_TRAILER: usize = 8;
+/// Bytes of gzip's header at most.
+const LONGEST_HEADER: usize = 1_024;
+
+/// None if no header of gzip begins here, or one that is too long.
+pub(super) fn gzip_header_bytes(head: &[u8]) -> Option<usize> {
+    let head = &head[..head.len().min(LONGEST_HEADER)];
+    let flags = *head.strip_prefix(GZIP)?.first()?;
+    let [checksum, extra, name, comment] = [2, 4, 8, 16].map(|flag| flags & flag != 0);
+    let mut bytes = 10;
+    if extra {
+        bytes += 2 + usize::from(u16::from_le_bytes(*head.get(bytes..)?.first_chunk()?));
+    }
+    for _ in 0..u8::from(name) + u8::from(comment) {
+        bytes += 1 + head.get(bytes..)?.iter().position(|byte| *byte == 0)?;
+    }
+    // Three bytes are in large files by chance, and what follows them must not be passed over as a long header.
+    Some(bytes + if checksum { 2 } else { 0 }).filter(|bytes| *bytes <= LONGEST_HEADER)
+}
+
+/// Whether these are the two bytes that zlib puts before what is deflated.
+pub(super) fn begins_zlib(head: &[u8]) -> bool {
+    head.first_chunk().map(|two| u16::from_be_bytes(*two)).is_some_and(|two| two & 0x8f20 == 0x0800 && two % 31 == 0)
+}
+
+/// Its signatures are short enough to be met by chance, so damage only ends it: nobody unpacks what follows damage.
+pub(super) struct Deflate {
+    inflater: Decompress,
+    is_gzip: bool,
+    /// A member of gzip may begin here.
+    is_between: bool,
+    has_unread_member: bool,
+}
+
+impl Deflate {
+    pub(super) fn bare() -> Self {
+        Self { inflater: Decompress::new(false), is_gzip: false, is_between: false, has_unread_member: false }
+    }
+
+    pub(super) fn gzip() -> Self {
+        Self { is_gzip: true, is_between: true, ..Self::bare() }
+    }
+}
+
+impl Unpacker for Deflate {
+    fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
+        if self.is_between {
+            if input.bytes.is_empty() {
+                return Some(Step::default());
+            }
+            if !input.head.starts_with(GZIP) {
+                return Some(Step { then: Then::End, ..Step::default() });
+            }
+            let header = gzip_header_bytes(input.head);
+            (self.is_between, self.has_unread_member) = (false, header.is_none());
+            self.inflater.reset(false);
+            return Some(Step { taken: header?, given: 0, then: Then::File });
+        }
+        let (read, written) = (self.inflater.total_in(), self.inflater.total_out());
+        let status = self.inflater.decompress(input.bytes, piece, FlushDecompress::None);
+        let taken = (self.inflater.total_in() - read) as usize;
+        let given = (self.inflater.total_out() - written) as usize;
+        Some(match status {
+            Ok(Status::StreamEnd) if self.is_gzip => {
+                self.is_between = true;
+                Step { taken: taken + GZIP_TRAILER, given, then: Then::More }
+            }
+            Ok(Status::StreamEnd) | Err(_) => Step { taken, given, then: Then::End },
+            Ok(_) => Step { taken, given, then: Then::More },
+        })
+    }
+
+    fn may_end(&self) -> bool {
+        !self.has_unread_member
+    }
+}

@@ -1,0 +1,105 @@
+//! The bytes by which those packings are known that are not unpacked.
+
+use super::{deflate, pdf};
+use crate::packing::Packing;
+
+/// What the documents of Office up to 2003 begin with, and later ones that have a password.
+pub(super) const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1";
+/// The stream that holds a later document, by its name in UTF-16.
+pub(super) const ENCRYPTED_PACKAGE: &[u8] = b"E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k\0a\0g\0e\0\0\0";
+/// The first record of a workbook; if it has a password, that of the password follows it.
+pub(super) const WORKBOOK: &[u8] = b"\x09\x08\x10\0\0\x06\x05\0";
+/// How the record of its last user marks a presentation that has a password.
+pub(super) const ENCRYPTED_PRESENTATION: &[u8] = b"\x14\0\0\0\xdf\xc4\xd1\xf3";
+/// What the manifest of an OpenDocument file says of parts that have a password.
+const ENCRYPTED_PART: &[u8] = b"<manifest:encryption-data";
+/// The key by which the trailer of a PDF document says how it is encrypted.
+const ENCRYPTED_PDF: &[u8] = b"/Encrypt";
+/// What the last sector of a disk image of macOS begins with: its name, version and length.
+const APPLE_IMAGE: &[u8] = b"koly\0\0\0\x04\0\0\x02\0";
+
+/// Whether one of the signatures that count everywhere may begin with these bytes, be it one of what is unpacked.
+pub(super) fn may_begin(bytes: &[u8]) -> bool {
+    matches!(
+        bytes,
+        [b'R', b'a', b'r', ..]
+            | [b'u', b's', b't', b'a', ..]
+            | [b's', b't', b'r', b'e', ..]
+            | [b'k', b'o', b'l', ..]
+            | [b'\n', b'C' | b'c' | b'b' | b'(', ..]
+            | [b'/', b'E' | b'P', ..]
+            | [b'P', b'K', ..]
+            | [b'7', b'z', ..]
+            | [b'B', b'Z', ..]
+            | [b'M', b'S', ..]
+            | [b'<', b'm', ..]
+            | [0x1f, 0x8b, ..]
+            | [0xfd, b'7', ..]
+            | [0xd0, 0xcf, ..]
+            | [b'E' | 0x14, 0, ..]
+            | [9, 8, ..]
+            | [0xec, 0xa5, ..]
+    )
+}
+
+/// How a file is packed that begins so.
+pub(super) fn at_start(head: &[u8]) -> Option<Packing> {
+    match head {
+        [0x28, 0xb5, 0x2f, 0xfd, ..] | [0x50..=0x5f, 0x2a, 0x4d, 0x18, ..] => Some(Packing::Zstandard),
+        // Properties, a size of the dictionary, and the length of the content, if that is known.
+        [0x5d, 0, _, _, 0..0x10, _, _, _, _, _, 0, 0, 0, ..]
+        | [0x5d, 0, _, _, 0..0x10, _, _, _, _, _, 0xff, 0xff, 0xff, ..] => Some(Packing::Lzma),
+        // LZ4, compress, lzip, Windows' images, and ACE.
+        [4, 0x22, 0x4d, 0x18, ..]
+        | [0x1f, 0x9d, 0x89..=0x90, ..]
+        | [b'L', b'Z', b'I', b'P', 1, ..]
+        | [b'M', b'S', b'W', b'I', b'M', 0, ..]
+        | [_, _, _, _, 0, _, _, b'*', b'*', b'A', b'C', b'E', b'*', b'*', ..] => Some(Packing::Rare),
+        [0x1f, 0x8b, 8, ..] if deflate::gzip_header_bytes(head).is_none() => Some(Packing::Rare),
+        // An ar archive, as Debian's packages are. Libraries of programs begin with a table of their symbols.
+        [b'!', b'<', b'a', b'r', b'c', b'h', b'>', b'\n', name @ ..] => {
+            let is_library = [&b"/ "[..], b"__.SYMDEF", b"#1/"].iter().any(|table| name.starts_with(table));
+            (!is_library && !name.is_empty()).then_some(Packing::Rare)
+        }
+        // ARJ, LHA, ALZ, EGG, xar, and what Windows' compress.exe makes.
+        [0x60, 0xea, _, 0..=10, _, _, _, _, _, _, 2, ..]
+        | [_, _, b'-', b'l', b'h' | b'z', _, b'-', _, _, _, _, _, _, _, _, _, _, _, _, _, 0..=3, ..]
+        | [b'A', b'L', b'Z', 1, ..]
+        | [b'E', b'G', b'G', b'A', 0, 1, ..]
+        | [b'x', b'a', b'r', b'!', 0, ..]
+        | [b'S', b'Z', b'D', b'D', 0x88, ..] => Some(Packing::Opaque),
+        _ => None,
+    }
+}
+
+/// What these bytes tell wherever they are. `is_office`: a compound file has begun before them.
+pub(super) fn anywhere(head: &[u8], is_office: bool) -> Option<Packing> {
+    if is_rar(head) {
+        Some(Packing::Rar)
+    } else if head.starts_with(ENCRYPTED_PART) || (is_office && tells_of_password(head)) {
+        Some(Packing::Office)
+    } else if matches!(head.strip_prefix(ENCRYPTED_PDF), Some([b' ' | b'\r' | b'\n' | b'<', ..])) {
+        Some(Packing::Password)
+    } else if pdf::hides_attachment(head) {
+        Some(Packing::PdfAttachment)
+    } else {
+        head.starts_with(APPLE_IMAGE).then_some(Packing::Opaque)
+    }
+}
+
+pub(super) fn is_rar(head: &[u8]) -> bool {
+    matches!(head, [b'R', b'a', b'r', b'!', 0x1a, 7, 0 | 1, ..])
+}
+
+pub(super) fn is_binhex(line: &[u8]) -> bool {
+    line.starts_with(b"(This file must be converted with BinHex")
+}
+
+/// Whether this part of a compound file says that the document has a password.
+fn tells_of_password(head: &[u8]) -> bool {
+    let is_text =
+        head.starts_with(b"\xec\xa5") && matches!(head.get(11..), Some([flags, 0xbf | 0xc1, 0, ..]) if flags & 1 == 1);
+    let is_workbook =
+        head.starts_with(WORKBOOK) && matches!(head.get(20..), Some([0x2f, 0, ..] | [0x86, 0, 0, 0, 0x2f, 0, ..]));
+    is_text || is_workbook || head.starts_with(ENCRYPTED_PRESENTATION) || head.starts_with(ENCRYPTED_PACKAGE)
+}

@@ -1,0 +1,311 @@
+//! Goes through the file itself, or through what a part of it unpacks to, and follows what begins there.
+//!
+//! Long signatures are looked for everywhere, so it does not matter what holds them uncompressed: a tar archive, an
+//! image of a disk, a program that unpacks itself. Short ones would be in every large file by chance, and count only
+//! where a file or a member of an archive begins.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use super::bzip2::{self, Bzip2};
+use super::cabinet::{self, Table};
+use super::deflate::{self, Deflate};
+use super::mail::{self, Uuencoded};
+use super::part::{Folder, Part, Unpacker};
+use super::seven_zip::{self, Tail};
+use super::signatures::{self, COMPOUND_FILE};
+use super::xz::{self, Xz};
+use super::{DEEPEST, Found, PIECE, Place};
+use crate::packing::Packing;
+
+/// Bytes by which what begins at a place is known; gzip's header has the name of the file.
+const LOOKAHEAD: usize = 1_024;
+/// Bytes from tar's signature to the content of the member.
+const REST_OF_TAR_HEADER: u64 = 255;
+/// Bytes of memory that are counted for the table of contents of an archive while it is read.
+const TABLE_BYTES: u64 = 4 << 20;
+
+/// What begins at a place.
+#[derive(Clone, Copy)]
+enum Start {
+    File,
+    Deflate,
+}
+
+/// Who has the bytes that come, instead of the search for signatures. Tables know where their archive begins.
+enum Within {
+    Part(Box<Part>),
+    SevenZip(u64, Tail),
+    Cabinet(u64, Table),
+}
+
+/// See the module.
+pub(super) struct Stream {
+    place: Place,
+    /// Bytes that wait for those behind them, and where the first of them is.
+    pending: Vec<u8>,
+    offset: u64,
+    /// What headers have announced. They reach 128 KiB ahead at most.
+    starts: BTreeMap<u64, Start>,
+    /// Those of one archive that are still to come, and where that begins.
+    folders: VecDeque<Folder>,
+    archive: u64,
+    is_office: bool,
+    within: Option<Within>,
+    /// Text that is decoded beside the search, as it may be no e-mail at all: by MIME, and by uuencode.
+    mime: Option<Box<Part>>,
+    uuencoded: Option<Box<Part>>,
+}
+
+impl Stream {
+    pub(super) fn new(place: Place) -> Self {
+        Self {
+            place,
+            pending: Vec::new(),
+            offset: 0,
+            starts: BTreeMap::from([(0, Start::File)]),
+            folders: VecDeque::new(),
+            archive: 0,
+            is_office: false,
+            within: None,
+            mime: None,
+            uuencoded: None,
+        }
+    }
+
+    pub(super) fn take(&mut self, bytes: &[u8], found: &mut Found) {
+        self.pending.extend_from_slice(bytes);
+        self.look(LOOKAHEAD, found);
+    }
+
+    /// A file may begin with the next byte that is taken.
+    pub(super) fn expect_file(&mut self) {
+        self.announce(self.pending.len() as u64, Start::File);
+    }
+
+    pub(super) fn finish(mut self, found: &mut Found) {
+        self.look(0, found);
+        // What has not ended by now is cut, or one volume of several.
+        match self.within {
+            Some(Within::Part(part)) => {
+                part.break_off(found);
+                part.finish(found);
+            }
+            Some(Within::SevenZip(..)) => found.packings.add(Packing::SevenZip),
+            Some(Within::Cabinet(..)) => found.packings.add(Packing::Damaged),
+            None => {}
+        }
+        if !self.folders.is_empty() {
+            found.packings.add(Packing::Damaged);
+        }
+        [self.mime, self.uuencoded].into_iter().flatten().for_each(|text| text.finish(found));
+    }
+
+    /// Goes through what is pending, but for its last `spared` bytes.
+    fn look(&mut self, spared: usize, found: &mut Found) {
+        let mut pending = std::mem::take(&mut self.pending);
+        let (mut at, end) = (0, pending.len().saturating_sub(spared));
+        while at < end {
+            let bytes = &pending[at..];
+            let passed = match self.within.take() {
+                Some(within) => self.go_on(within, bytes, end - at, found),
+                None => self.step(bytes, end - at, found),
+            };
+            for slot in [&mut self.mime, &mut self.uuencoded] {
+                if let Some(text) = slot.take_if(|text| !text.take(bytes, passed, found).1) {
+                    text.finish(found);
+                }
+            }
+            at += passed;
+            self.offset += passed as u64;
+        }
+        pending.drain(..at);
+        self.pending = pending;
+    }
+
+    /// Returns how many of the bytes belong to what has begun before, `most` at most.
+    fn go_on(&mut self, within: Within, bytes: &[u8], most: usize, found: &mut Found) -> usize {
+        let taken = match within {
+            Within::Part(mut part) => {
+                let (taken, goes_on) = part.take(bytes, most, found);
+                if goes_on {
+                    self.within = Some(Within::Part(part));
+                } else {
+                    part.finish(found);
+                }
+                taken
+            }
+            Within::SevenZip(archive, mut tail) => {
+                let taken = tail.take(&bytes[..most]);
+                if tail.is_whole() {
+                    found.release(TABLE_BYTES);
+                    self.learn(archive, &tail, found);
+                } else {
+                    self.within = Some(Within::SevenZip(archive, tail));
+                }
+                taken
+            }
+            Within::Cabinet(archive, mut table) => {
+                let taken = table.take(&bytes[..most]);
+                if table.is_whole() {
+                    found.release(TABLE_BYTES);
+                    match table.folders() {
+                        Some(folders) => self.expect_folders(archive, folders, found),
+                        None => found.packings.add(Packing::Cabinet),
+                    }
+                } else {
+                    self.within = Some(Within::Cabinet(archive, table));
+                }
+                taken
+            }
+        };
+        // Programs for RAR search a file for their signature, whatever else the bytes around it seem to be.
+        if (0..taken).any(|at| signatures::is_rar(&bytes[at..])) {
+            found.packings.add(Packing::Rar);
+        }
+        taken
+    }
+
+    /// Notes for the next reading what the header of a 7z archive says.
+    fn learn(&self, archive: u64, tail: &Tail, found: &mut Found) {
+        if !found.spend(seven_zip::HEADER_BYTES) {
+            return;
+        }
+        let Some(folders) = tail.folders() else { return found.packings.add(Packing::SevenZip) };
+        if found.hold(folders.iter().map(Folder::memory).sum()) {
+            found.seven_zips.insert((self.place.clone(), archive), folders);
+            found.must_read_again = true;
+        }
+    }
+
+    fn expect_folders(&mut self, archive: u64, folders: Vec<Folder>, found: &mut Found) {
+        if !self.folders.is_empty() {
+            // This archive lies between the folders of another one.
+            found.packings.add(Packing::Damaged);
+        }
+        (self.archive, self.folders) = (archive, folders.into());
+    }
+
+    /// Looks at what begins here; returns how many bytes it is to the next place of interest, `most` at most.
+    fn step(&mut self, bytes: &[u8], most: usize, found: &mut Found) -> usize {
+        let head = &bytes[..bytes.len().min(LOOKAHEAD)];
+        self.begin_folder(found);
+        while let Some(first) = self.starts.first_entry().filter(|first| *first.key() <= self.offset) {
+            match first.remove_entry() {
+                // What has announced it was no header, as a compressed part went over it.
+                (offset, _) if offset < self.offset || self.within.is_some() => {}
+                (_, Start::File) => {
+                    signatures::at_start(head).into_iter().for_each(|packing| found.packings.add(packing));
+                    self.look_at_line(head, found);
+                }
+                (_, Start::Deflate) => self.begin(Box::new(Deflate::bare()), Vec::new(), found),
+            }
+        }
+        if self.within.is_none() {
+            self.look_for_signature(head, found);
+        }
+        if self.within.is_some() {
+            return 0;
+        }
+        let folder = self.folders.front().map(|folder| self.archive.saturating_add(folder.offset));
+        let next = self.starts.keys().next().copied().into_iter().chain(folder).min().unwrap_or(u64::MAX);
+        let most = next.saturating_sub(self.offset).clamp(1, most as u64) as usize;
+        (1..most).find(|at| signatures::may_begin(&bytes[*at..])).unwrap_or(most)
+    }
+
+    fn begin_folder(&mut self, found: &mut Found) {
+        let here = self.offset - self.archive;
+        let Some(folder) = self.folders.pop_front_if(|folder| folder.offset <= here) else { return };
+        match folder.method.unpacker() {
+            Some(unpacker) if folder.offset == here => self.begin(unpacker, folder.sizes, found),
+            _ => found.packings.add(Packing::Damaged),
+        }
+    }
+
+    fn begin(&mut self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut Found) {
+        self.within = self.part(unpacker, sizes, found).map(Within::Part);
+    }
+
+    /// A part that begins here, if one more may be looked into.
+    fn part(&self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut Found) -> Option<Box<Part>> {
+        let is_allowed = found.spend(PIECE as u64) && found.allow(self.place.len() < DEEPEST);
+        is_allowed.then(|| Part::new(unpacker, [&self.place[..], &[(self.offset, 0)]].concat(), sizes))
+    }
+
+    fn announce(&mut self, ahead: u64, start: Start) {
+        let known = self.starts.entry(self.offset + ahead).or_insert(start);
+        if matches!(start, Start::Deflate) {
+            *known = start;
+        }
+    }
+
+    fn look_for_signature(&mut self, head: &[u8], found: &mut Found) {
+        match head {
+            [b'u', b's', b't', b'a', b'r', 0 | b' ', ..] => self.announce(REST_OF_TAR_HEADER, Start::File),
+            [b'P', b'K', 3, 4, ..] if head.len() >= 30 => self.look_at_zip_member(head, found),
+            [b's', b't', b'r', b'e', b'a', b'm', b'\r', b'\n', rest @ ..] => self.look_at_pdf_stream(8, rest),
+            [b's', b't', b'r', b'e', b'a', b'm', b'\r' | b'\n', rest @ ..] => self.look_at_pdf_stream(7, rest),
+            [b'\n', line @ ..] => self.look_at_line(line, found),
+            _ if deflate::gzip_header_bytes(head).is_some() => self.begin(Box::new(Deflate::gzip()), Vec::new(), found),
+            _ if bzip2::begins(head) => self.begin(Box::new(Bzip2::default()), Vec::new(), found),
+            _ if xz::begins(head) => self.begin(Box::new(Xz::default()), Vec::new(), found),
+            _ if cabinet::begins(head) => {
+                self.within = found.hold(TABLE_BYTES).then(|| Within::Cabinet(self.offset, Table::new(head)));
+            }
+            _ if head.starts_with(seven_zip::SIGNATURE) => self.look_at_seven_zip(head, found),
+            _ if head.starts_with(COMPOUND_FILE) => self.is_office = true,
+            _ => signatures::anywhere(head, self.is_office).into_iter().for_each(|packing| found.packings.add(packing)),
+        }
+    }
+
+    fn look_at_seven_zip(&mut self, head: &[u8], found: &mut Found) {
+        let Some(tail) = Tail::of(head) else { return };
+        match found.seven_zips.get(&(self.place.clone(), self.offset)).cloned() {
+            Some(folders) => self.expect_folders(self.offset, folders, found),
+            None => self.within = found.hold(TABLE_BYTES).then_some(Within::SevenZip(self.offset, tail)),
+        }
+    }
+
+    fn look_at_zip_member(&mut self, header: &[u8], found: &mut Found) {
+        let number = |at: usize| u64::from(u16::from_le_bytes([header[at], header[at + 1]]));
+        let (is_encrypted, to_content) = (number(6) & 1 == 1, 30 + number(26) + number(28));
+        match number(8) {
+            // Scanners tell of these. No header asks for a later version of the format than 6.3.
+            0..=99 if is_encrypted && header[4] <= 63 => found.packings.add(Packing::Password),
+            _ if is_encrypted => {}
+            0 => self.announce(to_content, Start::File),
+            8 => self.announce(to_content, Start::Deflate),
+            14 => found.packings.add(Packing::ZipByLzma),
+            1..=6 | 9 | 10 | 16 | 18..=20 | 92..=99 => found.packings.add(Packing::Zip),
+            // bzip2, which has a signature of its own; or no method at all, and so no header.
+            _ => {}
+        }
+    }
+
+    /// A PDF document need not say which of its streams are attachments, so all are unpacked.
+    fn look_at_pdf_stream(&mut self, ahead: u64, content: &[u8]) {
+        if deflate::begins_zlib(content) {
+            self.announce(ahead + 2, Start::Deflate);
+        } else {
+            self.announce(ahead, Start::File);
+        }
+    }
+
+    /// Encoded text lasts until the next begins: what it decodes to behind its true end does no harm.
+    fn look_at_line(&mut self, line: &[u8], found: &mut Found) {
+        let ended = if let Some(body) = mail::body_behind(line) {
+            let part = self.part(Box::new(body), Vec::new(), found);
+            std::mem::replace(&mut self.mime, part)
+        } else if mail::begins_uuencoded(line) {
+            let part = self.part(Box::new(Uuencoded::default()), Vec::new(), found);
+            std::mem::replace(&mut self.uuencoded, part)
+        } else {
+            if signatures::is_binhex(line) {
+                found.packings.add(Packing::Opaque);
+            }
+            None
+        };
+        if let Some(text) = ended {
+            text.finish(found);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! What lies within containers that their usual programs have made: see `tests/samples/make.py`.
+
+use super::*;
+
+/// The files of a folder by their names. They are kept with all bits turned, as some hold the harmless file.
+fn made(folder: &str) -> BTreeMap<String, Vec<u8>> {
+    let entries = std::fs::read_dir(format!("{}/tests/samples/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let read = |entry: std::fs::DirEntry| {
+        let file = std::fs::read(entry.path()).unwrap().iter().map(|byte| !byte).collect();
+        (entry.path().file_stem().unwrap().to_str().unwrap().to_owned(), file)
+    };
+    let files: BTreeMap<_, _> = entries.map(|entry| read(entry.unwrap())).collect();
+    assert!(!files.is_empty());
+    files
+}
+
+#[test]
+fn no_container_hides_how_its_members_are_packed() {
+    let hidden = [Packing::Rar, Packing::ZipByLzma, Packing::Office, Packing::Zstandard];
+    for (name, file) in made("hiding") {
+        assert_eq!(found(&file), hidden, "{name}");
+        assert_eq!(found_in_pieces(&deflated(&tar(&[b"first", &file, &file])), 999), hidden, "{name} in tar in ZIP");
+    }
+}
+
+#[test]
+fn the_same_containers_with_ordinary_members_have_none() {
+    let files = made("ordinary");
+    for (name, file) in &files {
+        assert_eq!(found(file), [], "{name}");
+    }
+    let all = tar(&Vec::from_iter(files.values().map(Vec::as_slice)));
+    assert_eq!(found_in_pieces(&all, 999), []);
+    let manual =
+        b"A block begins with BZh91AY&SY, a cabinet with MSCF.\nContent-Transfer-Encoding: base64\n\nAnd so on.";
+    assert_eq!(found(manual), []);
+}
+
+#[test]
+fn containers_that_are_not_unpacked_are_told() {
+    let files = made("closed");
+    for (name, packing) in [
+        ("ar", Packing::Rare),
+        ("arj", Packing::Opaque),
+        ("arm64.xz", Packing::Damaged),
+        ("attached.pdf", Packing::PdfAttachment),
+        ("deflate64.zip", Packing::Zip),
+        ("five-deep.7z", Packing::TooMuch),
+        ("streams.tar.bz2", Packing::Bzip2Streams),
+        ("two-filters.xz", Packing::Damaged),
+        ("xar", Packing::Opaque),
+    ] {
+        assert_eq!(found(&files[name]), [packing], "{name}");
+    }
+    // The method of its first folder becomes LZX.
+    let mut cabinet = made("ordinary").remove("mszip.cab").unwrap();
+    cabinet[42] = 3;
+    assert_eq!(found(&cabinet), [Packing::Cabinet]);
+}
+
+#[test]
+fn half_of_an_archive_is_not_taken_for_all() {
+    let files = made("ordinary");
+    for name in ["tar.xz", "blocks.tar.xz", "mszip.cab", "stored.cab"] {
+        assert_eq!(found(&files[name][..files[name].len() / 2]), [Packing::Damaged], "{name}");
+    }
+    let streams = &made("closed")["streams.tar.bz2"];
+    assert_eq!(found(&streams[..streams.len() - 20]), [Packing::Bzip2Streams, Packing::Damaged]);
+}
+
+#[test]
+fn memory_is_counted_and_given_back() {
+    let files = made("ordinary");
+    for name in ["tar.xz", "tar.bz2", "mszip.cab", "base64.eml", "pdf"] {
+        let (mut stream, mut found) = (Stream::new(Place::new()), Found::default());
+        stream.take(&files[name], &mut found);
+        stream.finish(&mut found);
+        assert_eq!(found.held_bytes, 0, "{name}");
+        let mut inside = Inside::new();
+        inside.found.held_bytes = MOST_HELD - 1_000;
+        inside.take(&files[name]);
+        assert!(inside.finish().0.has(Packing::TooMuch), "{name}");
+    }
+}
+
+#[test]
+fn no_damaged_container_panics_or_hides_what_follows() {
+    let rar = Packing::Rar.sample().unwrap();
+    for (name, file) in made("ordinary") {
+        // Headers are at both ends.
+        let places = (0..64).chain(file.len() - 64..file.len()).step_by(3);
+        for (at, change) in places.zip([1, 0x80, 0xff, 4].into_iter().cycle()) {
+            let mut damaged = [&file[..], &rar].concat();
+            damaged[at] ^= change;
+            assert!(found_in_pieces(&damaged, usize::MAX).contains(&Packing::Rar), "{name}: byte {at} by {change}");
+        }
+    }
+}
