@@ -14,6 +14,8 @@ mod clamd;
 mod content;
 mod date;
 mod error;
+#[doc(hidden)]
+pub mod fuzzing;
 mod icap;
 mod inside;
 mod inspected;

@@ -10,8 +10,13 @@ const INPUTS: u64 = 30_000;
 const SEED: u64 = 1;
 
 /// Targets whose readers do much work for one input, and how many inputs they get.
-const COSTLY: [(&str, u64); 4] =
-    [("token/jwt", 4_000), ("storage/log-segment", 2_000), ("history/files", 300), ("rows/slots", 4_000)];
+const COSTLY: [(&str, u64); 5] = [
+    ("token/jwt", 4_000),
+    ("storage/log-segment", 2_000),
+    ("history/files", 300),
+    ("rows/slots", 4_000),
+    ("files/containers", 2_000),
+];
 
 #[test]
 fn every_law_holds() {

@@ -56,6 +56,7 @@ const FLOORS: [(&str, &[&str]); 24] = [
 ];
 
 const TESTS: &[&str] = &[
+    "antivirus",
     "checker",
     "client",
     "dlp",

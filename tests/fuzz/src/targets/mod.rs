@@ -5,6 +5,7 @@ mod cluster;
 mod config;
 mod damage;
 mod domain;
+mod files;
 mod history;
 mod json;
 mod router;
@@ -30,6 +31,7 @@ pub fn all() -> Vec<Target> {
         &damage::TARGETS,
         &config::TARGETS,
         &history::TARGETS,
+        &files::TARGETS,
     ]
     .concat()
 }

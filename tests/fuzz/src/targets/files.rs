@@ -1,0 +1,26 @@
+//! Files that people send, as Hansard looks into them on their way to a scanner.
+
+use std::fs;
+
+use hansard_antivirus::fuzzing::is_plainly_packed;
+
+use crate::target::{Seen, Target, Verdict};
+
+pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples, containers)
+    // A header of a few bytes may ask for a dictionary, up to the 80 MiB that docs/files.md states.
+    .allowed(81 << 20, 64)];
+
+/// Archives, e-mails and documents that their usual programs have made. They are stored with all bits turned.
+fn samples() -> Vec<Vec<u8>> {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../antivirus/tests/samples/ordinary");
+    let entries = fs::read_dir(folder).expect("the samples of the crate antivirus");
+    let mut paths: Vec<_> = entries.map(|entry| entry.expect("a sample").path()).collect();
+    paths.sort();
+    paths.iter().map(|path| fs::read(path).expect("a sample").iter().map(|byte| !byte).collect()).collect()
+}
+
+/// No file makes the reader panic, or take more than its bounds, wherever it is cut into pieces.
+fn containers(input: &[u8]) -> Verdict {
+    let piece_bytes = [100, 1_500, usize::MAX][input.len() % 3];
+    Ok(if is_plainly_packed(input, piece_bytes) { Seen::Taken } else { Seen::Refused })
+}
