@@ -4,9 +4,9 @@
 use std::backtrace::Backtrace;
 use std::panic;
 
-/// Libraries that panic at what a peer sends them, or at damaged files of a search index. Whoever calls them catches it, and nothing that has to be
-/// kept is amid a change then.
-const CAUGHT: [&str; 5] = ["ldap3", "lber", "tantivy", "ownedbytes", "bitpacking"];
+/// Libraries that may panic at what a peer sends them, at damaged files of a search index, or at an archive that somebody has sent. Whoever calls
+/// them catches it, and nothing that has to be kept is amid a change then.
+const CAUGHT: [&str; 7] = ["ldap3", "lber", "tantivy", "ownedbytes", "bitpacking", "lzma", "bzip2"];
 
 /// Whether a source is of such a library: its folder has the library's name, and as a rule its version.
 fn is_caught(source: &str) -> bool {
@@ -45,6 +45,7 @@ mod tests {
         assert!(is_caught(&format!("{crates}/ldap3-0.12.1/src/controls_impl/paged_results.rs")));
         assert!(is_caught("vendor/lber/src/parse.rs"));
         assert!(is_caught(&format!("{crates}/tantivy-columnar-0.27.0/src/columnar/reader/mod.rs")));
+        assert!(is_caught(&format!("{crates}/lzma-rust2-0.26.0/src/lz/lz_decoder.rs")));
         for ours in ["ldap/src/link.rs", "/home/lber/src/hansard/router/src/run.rs", "src/main.rs"] {
             assert!(!is_caught(ours), "{ours}");
         }
