@@ -104,7 +104,10 @@ fn observe(group: &Group, applied_term: u64, patience: Duration) -> Leadership {
         let leads = server.state == ServerState::Leader && server.vote.committed;
         let mut voters = server.membership_config.voter_ids();
         let alone = voters.next() == Some(server.id) && voters.next().is_none();
-        (server.vote.leader_id.term, server.current_leader, leads, alone)
+        // The vote is the durable one, and the leader that of the vote in memory, which is of a later term if it could not be written.
+        let elected = server.vote.committed.then_some(server.vote.leader_id.voted_for);
+        let leader = server.current_leader.filter(|leader| Some(*leader) == elected);
+        (server.vote.leader_id.term, leader, leads, alone)
     };
     let confirmed = alone || {
         let data = group.data_metrics();
