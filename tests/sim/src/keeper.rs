@@ -1,6 +1,9 @@
 //! Keeps machines running, as an orchestrator does: starts processes that ended, and replaces those that are lost.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use hansard_domain::{
     level::FIRST,
@@ -40,6 +43,8 @@ pub(crate) struct Keeper {
     /// Whose id each data directory had: an id is never used again.
     ids: BTreeMap<u64, (usize, u64)>,
     votes: Votes,
+    /// Decommissioned machines of which all running nodes know that. One that has just started may not, until `meta` has a leader.
+    known_retired: BTreeSet<usize>,
     /// When everything was healed.
     healed: Option<Duration>,
     /// When machines were started last.
@@ -59,6 +64,7 @@ impl Keeper {
             down: BTreeMap::new(),
             ids: BTreeMap::new(),
             votes: Votes::new(findings),
+            known_retired: BTreeSet::new(),
             healed: None,
             started: BTreeMap::new(),
             looked: Duration::ZERO,
@@ -135,6 +141,7 @@ impl Keeper {
         for node in due {
             self.down.remove(&node);
             self.started.insert(node, now);
+            self.known_retired.retain(|retired| *retired == node);
             note(&format!("node{node} starts"));
             sim.bounce(node_name(node));
         }
@@ -205,6 +212,14 @@ impl Keeper {
         view.zip(id).is_some_and(|(view, id)| is(&view, id, NodeState::Decommissioned))
     }
 
+    /// Whether each other running node has applied that a machine's node is decommissioned.
+    fn all_know_retired(&self, node: usize) -> bool {
+        let id = self.machines[node].state().id;
+        self.stores().iter().filter(|(other, _)| *other != node).all(|other| {
+            evidence::view([other]).zip(id).is_some_and(|(view, id)| is(&view, id, NodeState::Decommissioned))
+        })
+    }
+
     /// Whether a machine whose data is not to be used runs longer than it may take, with nothing in its way, to find
     /// that out.
     fn is_overdue(&self, node: usize, now: Duration) -> bool {
@@ -236,7 +251,9 @@ impl Keeper {
 
     fn look(&mut self, sim: &mut Sim<'_>, now: Duration) {
         self.see_ids();
-        self.machines.iter().for_each(|machine| self.votes.see(machine));
+        for machine in &self.machines {
+            self.votes.see(machine, self.known_retired.contains(&machine.index));
+        }
         self.view = evidence::view(&self.stores()).or_else(|| self.view.take());
         let Some(view) = &self.view else { return };
         let retired = |machine: &&Machine| {
@@ -251,6 +268,11 @@ impl Keeper {
                 "node{node} is decommissioned; it comes back with {} disk",
                 if old { "its old" } else { "an empty" }
             ));
+            if self.all_know_retired(node) {
+                self.known_retired.insert(node);
+            } else {
+                self.known_retired.remove(&node);
+            }
             let back = now + self.pause();
             if !self.down.contains_key(&node) {
                 self.end(sim, node, false, back);

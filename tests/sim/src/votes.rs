@@ -1,12 +1,16 @@
 //! What nodes have promised to their shards: a vote never goes back, from one life of a node to the next, nor if its
-//! replica was removed in between. A disk that is not to be used any more gives no vote.
+//! replica was removed in between. An older copy of a disk gives no vote, nor does a decommissioned node once all know
+//! of that. Until then it is a member that was removed and keeps its promises, which consensus allows for.
 
 use std::collections::BTreeMap;
 
 use hansard_domain::ShardId;
 use hansard_storage::Vote;
 
-use crate::{findings::Findings, machine::Machine};
+use crate::{
+    findings::Findings,
+    machine::{Machine, Outdated},
+};
 
 /// What was seen last of each node's promise to each shard.
 pub(crate) struct Votes {
@@ -45,11 +49,12 @@ impl Votes {
         Self { findings, seen: BTreeMap::new() }
     }
 
-    /// Looks at a machine.
-    pub(crate) fn see(&mut self, machine: &Machine) {
+    /// Looks at a machine. `is_known_retired`: if it is decommissioned, all running nodes know.
+    pub(crate) fn see(&mut self, machine: &Machine, is_known_retired: bool) {
         // What is on its way to the disk was not promised to anybody yet.
         let Some(store) = machine.store().filter(|store| store.stats().view().queue_depth == 0) else { return };
-        let (node, outdated) = (store.identity().node, machine.state().outdated.is_some());
+        let node = store.identity().node;
+        let outdated = machine.state().outdated.is_some_and(|why| why == Outdated::Copied || is_known_retired);
         for shard in store.shards() {
             let Ok(held) = store.shard(shard) else { continue };
             let now = Promise { vote: held.log().vote(), outdated };
