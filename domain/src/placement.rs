@@ -179,7 +179,8 @@ fn crowd(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) -> 
 
 /// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; or from one that
 /// leads at least two more than another voter of the shard. `leaders` are those known now; only `reachable` nodes get anything. Whom an
-/// operator has relieved of a shard gets it back only if nobody else could lead it.
+/// operator has relieved of a shard gets it back only if nobody else could lead it, and so it is with all shards while the node that was
+/// to take over is away. Where leaderships can't be shared evenly, a relieved node has the smaller share.
 pub fn next_handover(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,
@@ -193,6 +194,9 @@ pub fn next_handover(
         let taken = place.orders.lead.as_ref().filter(|shift| shift.to == *leader && reachable(shift.from));
         *led.entry(origin(view, taken, *leader)).or_default() += 1;
     }
+    let reliefs: Vec<Shift> = view.places().filter_map(relief).collect();
+    let is_relieved = |id: NodeId| reliefs.iter().any(|shift| shift.from == id);
+    let lacks_relief = |id: NodeId| reliefs.iter().any(|shift| shift.from == id && !can_lead(shift.to));
     let mut best: Option<(usize, ShardId, NodeId)> = None;
     for place in view.places() {
         let Some(leader) = leaders.get(&place.shard) else {
@@ -202,26 +206,32 @@ pub fn next_handover(
         if ordered.is_some_and(|shift| shift.to == *leader) {
             continue;
         }
-        let relieved = place.orders.lead.filter(|shift| shift.from != shift.to).map(|shift| shift.from);
+        let reluctance = |id: NodeId| (relief(place).is_some_and(|shift| shift.from == id), lacks_relief(id));
         let others = place.voters.iter().copied().filter(|id| id != leader && can_lead(*id));
-        let wanted = |id: &NodeId| (Some(*id) == relieved, count(&led, *id), *id);
+        let wanted = |id: &NodeId| (reluctance(*id), count(&led, *id), is_relieved(*id), *id);
         let Some(to) = ordered.map(|shift| shift.to).or_else(|| others.min_by_key(wanted)) else {
             continue;
         };
         let gain = if !is_active(view, *leader) {
             usize::MAX
-        } else if ordered.is_some() || relieved == Some(*leader) {
+        } else if ordered.is_some() || reluctance(*leader) > reluctance(to) {
             usize::MAX - 1
-        } else if relieved == Some(to) {
+        } else if reluctance(*leader) < reluctance(to) {
             0
         } else {
-            count(&led, *leader).saturating_sub(count(&led, to))
+            let smaller_share = usize::from(is_relieved(*leader) && !is_relieved(to));
+            (count(&led, *leader) + smaller_share).saturating_sub(count(&led, to))
         };
         if gain >= 2 && best.is_none_or(|(most, ..)| gain > most) {
             best = Some((gain, place.shard, to));
         }
     }
     best.map(|(_, shard, to)| (shard, to))
+}
+
+/// The order by which an operator has taken the shard's leadership from one node, and given it to another.
+fn relief(place: &ShardPlace) -> Option<Shift> {
+    place.orders.lead.filter(|shift| shift.from != shift.to)
 }
 
 fn is_active(view: &MetaView, id: NodeId) -> bool {

@@ -218,6 +218,31 @@ fn leaderships_that_an_operator_has_taken_from_a_node_stay_where_they_are() {
 }
 
 #[test]
+fn a_relieved_node_keeps_nothing_that_it_has_won_while_another_was_away() {
+    let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
+    let shards: Vec<ShardId> = view.places().map(|place| place.shard).collect();
+    for place in view.meta.iter_mut().chain(&mut view.shards).take(4) {
+        place.orders.lead = Some(Shift { from: 1, to: 2 });
+    }
+    let settle = |leaders: &mut BTreeMap<ShardId, NodeId>, up: &dyn Fn(NodeId) -> bool| {
+        for _ in 0..100 {
+            let Some((shard, to)) = next_handover(&view, leaders, up) else { return };
+            leaders.insert(shard, to);
+        }
+        panic!("never settles");
+    };
+    // The second has died, and elections have given the first any number of shards.
+    for won in 0..=shards.len() {
+        let elected = shards.iter().rev().enumerate().map(|(at, shard)| (*shard, if at < won { 1 } else { 3 }));
+        let (mut while_away, mut when_back): (BTreeMap<_, _>, BTreeMap<_, _>) =
+            (elected.clone().collect(), elected.collect());
+        settle(&mut while_away, &|id| id != 2);
+        settle(&mut when_back, &|_| true);
+        assert!(while_away.values().chain(when_back.values()).all(|leader| *leader != 1), "of {won}");
+    }
+}
+
+#[test]
 fn replicas_that_an_operator_has_moved_stay_until_their_node_goes() {
     let nodes = [(1, "boston", Active), (2, "denver", Active), (3, "bangalore", Active), (4, "bangalore", Active)];
     let mut view = view(&nodes, 8);
