@@ -24,7 +24,7 @@ use crate::{
     target::{Target, with_target},
 };
 
-/// A page ends early when its contents have so many bytes; see the limits in docs/protocol.md.
+/// A page ends early when its contents have so many bytes; see docs/protocol-reference.md.
 const PAGE_BYTES: usize = 1 << 20;
 
 /// What all readers share.
