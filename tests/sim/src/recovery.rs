@@ -14,6 +14,8 @@ use crate::{
 
 /// What is promised.
 const PROMISED: Duration = Duration::from_secs(30);
+/// A node whose disk was full leads nothing new for so long. Where two others have wrong clocks, a shard may have nobody else.
+const AFTER_FULL_DISK: Duration = Duration::from_secs(60);
 /// How long it may take an operator who looks every second to replace lost nodes.
 const REPLACED: Duration = Duration::from_secs(120);
 
@@ -21,6 +23,8 @@ const REPLACED: Duration = Duration::from_secs(120);
 #[derive(Debug)]
 pub(crate) struct Recovery {
     healed: Duration,
+    /// How soon everybody must be answered.
+    served_within: Duration,
     /// What the replicas must have that are not lost: the newest entry of their shard, when all of them were up again.
     wanted: Option<BTreeMap<(ShardId, u64), u64>>,
     /// When everybody had been told the outcome of something that was begun after the heal.
@@ -32,9 +36,11 @@ pub(crate) struct Recovery {
 }
 
 impl Recovery {
-    /// Everything is healed now.
-    pub(crate) fn begin(healed: Duration) -> Self {
-        Self { healed, wanted: None, served: None, caught_up: None, replaced: None }
+    /// Everything is healed now, but for clocks that have jumped. `faults`: how many there were of each kind.
+    pub(crate) fn begin(healed: Duration, faults: &BTreeMap<&'static str, usize>) -> Self {
+        let may_lack_leaders = faults.contains_key("full disk") && faults.get("clock jumped") >= Some(&2);
+        let served_within = if may_lack_leaders { PROMISED + AFTER_FULL_DISK } else { PROMISED };
+        Self { healed, served_within, wanted: None, served: None, caught_up: None, replaced: None }
     }
 
     /// Looks how far it is.
@@ -54,7 +60,7 @@ impl Recovery {
     /// What took longer than is promised, or did not come.
     pub(crate) fn late(&self) -> Vec<String> {
         let promises = [
-            ("everybody is answered", self.served, PROMISED),
+            ("everybody is answered", self.served, self.served_within),
             ("replicas have caught up", self.caught_up, PROMISED),
             ("lost nodes are replaced", self.replaced, REPLACED),
         ];

@@ -156,7 +156,7 @@ impl Run<'_> {
         }
         let now = self.sim.elapsed();
         faults.heal(&mut self.sim, &mut self.keeper, now);
-        self.recovery = Some(Recovery::begin(now));
+        self.recovery = Some(Recovery::begin(now, &faults.kinds));
         *kinds = std::mem::take(&mut faults.kinds);
         self.history.with(|inner| inner.leapt_us = faults.leapt_us);
         self.until("all outcomes are known", LIVENESS, |run| {
