@@ -2,7 +2,8 @@
 //!
 //! What a leader stamps dates every later entry of its shard, so one whose clock is far from the majority's stamps nothing. Nodes
 //! tell each other their time when they greet. It is kept beside this machine's uptime, which nobody can set: so a clock that is
-//! set, here, is judged by what the others said before. Where no majority agrees, nobody can tell whose clock is wrong, and all go on.
+//! set, here, is judged by what the others said before. Where no majority agrees, a clock is wrong that is far from what one agreed on last,
+//! as long as another node still says that. Else nobody can tell whose is, and all go on.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -40,9 +41,9 @@ pub struct Clocks {
     /// This machine's uptime when the process began, microseconds.
     begun_us: i64,
     others: Mutex<BTreeMap<NodeId, Told>>,
-    /// When this clock was found to be plainly wrong: what time the others said it was, less this machine's uptime, microseconds. It counts as
-    /// long as one of them says so, as the rest may be silent by now.
-    told_off: Mutex<Option<i64>>,
+    /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts as long as one of them
+    /// says so, as the rest may be silent by now.
+    last_agreed: Mutex<Option<i64>>,
     /// What time it is for what ends for good; none before that was judged for the first time.
     trusted: Mutex<Option<Trusted>>,
 }
@@ -78,7 +79,7 @@ impl Clocks {
     /// Nobody has said what time it is yet.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         let begun_us = clock.uptime_us();
-        Self { clock, begun_us, others: Mutex::default(), told_off: Mutex::default(), trusted: Mutex::default() }
+        Self { clock, begun_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
     }
 
     /// This machine's clock.
@@ -103,14 +104,19 @@ impl Clocks {
 
     /// What is found of this clock, now or before. `epoch_us`: what it says, less this machine's uptime.
     fn judged(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
-        let mut told_off = self.told_off.lock();
-        let still = told_off.and_then(|said_us| {
+        let mut last_agreed = self.last_agreed.lock();
+        let is_contradicted = contradicted(others).is_some();
+        let still = last_agreed.and_then(|said_us| {
             let ahead_us = epoch_us.saturating_sub(said_us);
             let says_so = others.iter().any(|other| agree(*other, ahead_us));
-            (says_so && is_plain(ahead_us) && contradicted(others).is_some()).then_some(WrongClock { ahead_us })
+            (says_so && is_plain(ahead_us) && is_contradicted).then_some(WrongClock { ahead_us })
         });
         let wrong = judge(others).or(still);
-        *told_off = wrong.map(|wrong| epoch_us.saturating_sub(wrong.ahead_us));
+        match wrong {
+            Some(wrong) => *last_agreed = Some(epoch_us.saturating_sub(wrong.ahead_us)),
+            None if !others.is_empty() && !is_contradicted => *last_agreed = Some(epoch_us),
+            None => {}
+        }
         wrong
     }
 
@@ -314,8 +320,21 @@ mod tests {
         assert!(clocks.wrong().is_some(), "3 is silent, and nobody else bears it out");
         clock.set(clock.now_us() - 3_600 * SECOND);
         assert_eq!(clocks.wrong(), None, "it was set right");
-        clock.set(clock.now_us() + 3_600 * SECOND);
-        assert_eq!(clocks.wrong(), None, "of two nobody can tell");
+    }
+
+    #[test]
+    fn a_clock_that_leaps_away_from_another_one_is_wrong_without_a_majority() {
+        let (clock, clocks) = clocks();
+        clock.advance(HESITATES.as_micros() as i64);
+        clocks.answered(2, clock.now_us(), clock.uptime_us());
+        clocks.answered(3, clock.now_us() + 31 * 3_600 * SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None);
+        clock.set(clock.now_us() + 42 * 3_600 * SECOND);
+        assert_eq!(clocks.wrong(), Some(WrongClock { ahead_us: 42 * 3_600 * SECOND }), "no two agree any more");
+        clocks.answered(2, clock.now_us(), clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "the other one has leapt with it");
+        clocks.answered(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "it is the other one that has leapt");
     }
 
     #[test]
