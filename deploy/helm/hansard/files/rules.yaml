@@ -172,13 +172,16 @@ spec:
               Until they are mended, or believed after a day, no text is erased by its age and no act takes effect by itself that was not due
               before. Compare them with a clock of your own.
         - alert: HansardLogQueueLong
-          expr: (hansard_node_log_queue_depth > 1000) * on (cluster, instance) group_left (name, site) hansard_build_info
+          # Each shard has only a few entries under way, so the queue stays short even before a disk that hangs; and a sync that never ends is in no histogram.
+          expr: >-
+            (hansard_node_log_queue_depth > 100 or hansard_node_log_queue_depth > 0 and increase(hansard_node_fsyncs_total[5m]) == 0)
+            * on (cluster, instance) group_left (name, site) hansard_build_info
           for: 5m
           labels: {severity: ticket}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardLogQueueLong.md
             summary: The log writer of {{ $labels.name }} in {{ $labels.site }} can't keep up.
-            description: The disk's fsync is slow, or the node has more load than it can take. Acks are late.
+            description: The disk's fsync is slow or hangs, or the node has more load than it can take. Acks are late.
         - alert: HansardRestarts
           # A process that ends again and again is away most of the time, and its other figures with it.
           expr: changes(process_start_time_seconds[30m]) > 2 and on (cluster, instance) max_over_time(hansard_build_info[30m])
@@ -214,7 +217,8 @@ spec:
             summary: "{{ $labels.name }} in {{ $labels.site }} has {{ $value | humanizePercentage }} of the descriptors open that it may have."
             description: Without any it takes no connections, and fails its probes. Raise the hard limit of its machine, or add routers.
         - alert: HansardReleasesMixed
-          expr: count(count by (version) (hansard_build_info)) > 1
+          # Nodes and routers of 0.1 don't tell their release, and count as one more.
+          expr: count(count by (version) (hansard_build_info or on (cluster, instance) (hansard_node_leaders or hansard_router_links))) > 1
           for: 2d
           labels: {severity: ticket}
           annotations:
@@ -229,16 +233,29 @@ spec:
             summary: The worker {{ $labels.worker }} has not gone on with the record for {{ $value | humanizeDuration }}.
             description: Nothing waits for it, and nothing is lost. Look whether its process runs, and what it says.
         # `hansard worker backup` has a cursor from its start on, of which leaders tell; one who leads `meta` alone has none.
+        # Whoever backs up otherwise, or not at all, switches this alert and the next off by recording `hansard:backups_unwatched`: see its page.
         - alert: HansardNoBackups
           expr: >-
             absent(hansard_node_worker_still_seconds{worker=~"backup.*"}) and on () sum(hansard_node_leaders) > 1
-            unless on () kube_cronjob_created{cronjob="hansard-backup"}
+            unless on () (kube_cronjob_created{cronjob="hansard-backup"} or hansard:backups_unwatched)
           for: 6h
           labels: {severity: ticket}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackups.md
             summary: Nobody takes backups of this cluster, as far as anything tells.
             description: A disaster would take all that was said.
+        # Shards were led here for more than 144 times ten minutes. With `for: 1d` each election or restart would have the day begin anew.
+        - alert: HansardNoBackupsForADay
+          expr: >-
+            count_over_time((sum(hansard_node_leaders) > 1)[2d:10m]) > 144
+            unless on () (last_over_time(hansard_node_worker_still_seconds{worker=~"backup.*"}[1d])
+            or last_over_time(kube_cronjob_created{cronjob="hansard-backup"}[1d]) or hansard:backups_unwatched)
+          for: 10m
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackupsForADay.md
+            summary: For a day nobody has taken a backup of this cluster, as far as anything tells.
+            description: A disaster would take all that was said. No schedule of backups reaches the nodes, or there is none.
         # Drills and services of the Debian package, by node_exporter with --collector.systemd.
         - alert: HansardUnitFailed
           expr: node_systemd_unit_state{name=~"hansard-.+",state="failed"} == 1
@@ -251,8 +268,8 @@ spec:
         # The two CronJobs of components/backup, by the figures of kube-state-metrics. One that has never succeeded counts from its creation.
         - alert: HansardBackupMissing
           expr: >-
-            time() - (max by (namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup"})
-            or max by (namespace) (kube_cronjob_created{cronjob="hansard-backup"})) > 3600
+            time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup"})
+            or max by (cluster, namespace) (kube_cronjob_created{cronjob="hansard-backup"})) > 3600
           labels: {severity: ticket}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardBackupMissing.md
@@ -262,8 +279,8 @@ spec:
         - alert: HansardBackupsStopped
           expr: >-
             max by (worker) (hansard_node_worker_still_seconds{worker=~"backup.*"}) > 6 * 3600
-            or time() - (max by (namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup"})
-            or max by (namespace) (kube_cronjob_created{cronjob="hansard-backup"})) > 6 * 3600
+            or time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup"})
+            or max by (cluster, namespace) (kube_cronjob_created{cronjob="hansard-backup"})) > 6 * 3600
           labels: {severity: page}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardBackupsStopped.md
@@ -271,8 +288,8 @@ spec:
             description: A disaster would take it. The log of what takes the backups says why it fails.
         - alert: HansardBackupDrillMissing
           expr: >-
-            time() - (max by (namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup-drill"})
-            or max by (namespace) (kube_cronjob_created{cronjob="hansard-backup-drill"})) > 8 * 86400
+            time() - (max by (cluster, namespace) (kube_cronjob_status_last_successful_time{cronjob="hansard-backup-drill"})
+            or max by (cluster, namespace) (kube_cronjob_created{cronjob="hansard-backup-drill"})) > 8 * 86400
           labels: {severity: ticket}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardBackupDrillMissing.md

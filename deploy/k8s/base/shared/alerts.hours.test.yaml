@@ -125,6 +125,67 @@ tests:
       - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="hansard"}', values: '0x100'}
     promql_expr_test:
       - {expr: 'ALERTS{alertname="HansardNoBackups"}', eval_time: 8h, exp_samples: []}
+  # Two offices take backups in namespaces of one name, and Denver's stop. A disk hangs there, and a router of 0.1 is left over.
+  - interval: 1m
+    input_series:
+      - {series: 'kube_cronjob_status_last_successful_time{cluster="b",cronjob="hansard-backup",namespace="hansard"}', values: '0+60x90'}
+      - {series: 'kube_cronjob_status_last_successful_time{cluster="d",cronjob="hansard-backup",namespace="hansard"}', values: '0x90'}
+      - {series: 'hansard_build_info{cluster="b",instance="n",version="0.2.0"}', values: '1x90'}
+      - {series: 'hansard_build_info{cluster="d",instance="n",version="0.2.0"}', values: '1x90'}
+      - {series: 'hansard_node_log_queue_depth{cluster="b",instance="n"}', values: '30x90'}
+      - {series: 'hansard_node_fsyncs_total{cluster="b",instance="n"}', values: '0+600x90'}
+      - {series: 'hansard_node_log_queue_depth{cluster="d",instance="n"}', values: '0x60 30x30'}
+      - {series: 'hansard_node_fsyncs_total{cluster="d",instance="n"}', values: '7x90'}
+      - {series: 'hansard_router_links{cluster="d",instance="r"}', values: '_x60 2x30'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname=~"Hansard(LogQueueLong|BackupMissing|ReleasesMixed)"}[1h])', eval_time: 55m, exp_samples: []}
+      - expr: count by (alertname, cluster) (ALERTS{alertname=~"Hansard(LogQueueLong|BackupMissing|ReleasesMixed)"})
+        eval_time: 80m
+        exp_samples:
+          - {labels: '{alertname="HansardLogQueueLong",cluster="d"}', value: 1}
+          - {labels: '{alertname="HansardBackupMissing",cluster="d"}', value: 1}
+          - {labels: '{alertname="HansardReleasesMixed"}', value: 1}
+  # No schedule has ever reached the nodes. The only node is away for an hour in the night, which does not have the day begin anew.
+  # In the 30th hour backups work.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_leaders{instance="n0"}', values: '13x200 stale _x11 13x180'}
+      - {series: 'hansard_node_worker_still_seconds{worker="search",shard="aa"}', values: '0x390'}
+      - {series: 'hansard_node_worker_still_seconds{worker="backup",shard="aa"}', values: '_x360 0x30'}
+    alert_rule_test:
+      - {eval_time: 24h, alertname: HansardNoBackupsForADay, exp_alerts: []}
+      - eval_time: 26h
+        alertname: HansardNoBackupsForADay
+        exp_alerts:
+          - exp_labels: {severity: page}
+            exp_annotations:
+              runbook_url: https://docs.example.com/hansard/runbook/HansardNoBackupsForADay.md
+              summary: For a day nobody has taken a backup of this cluster, as far as anything tells.
+              description: A disaster would take all that was said. No schedule of backups reaches the nodes, or there is none.
+      - {eval_time: 30h, alertname: HansardNoBackupsForADay, exp_alerts: []}
+  # The only schedule is forgotten after three hours, and none takes its place.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_leaders{instance="n0"}', values: '13x340'}
+      - {series: 'hansard_node_worker_still_seconds{worker="backup",shard="aa"}', values: '0x36 stale'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="HansardNoBackupsForADay"}[2d])', eval_time: 26h, exp_samples: []}
+      - expr: ALERTS{alertname="HansardNoBackupsForADay"}
+        eval_time: 28h
+        exp_samples: [{labels: 'ALERTS{alertname="HansardNoBackupsForADay",alertstate="firing",severity="page"}', value: 1}]
+  # A company that has switched both off; and one whose CronJob takes the backups.
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_leaders{instance="n0"}', values: '13x320'}
+      - {series: 'hansard:backups_unwatched', values: '1x320'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname=~"HansardNoBackups.*"}[2d])', eval_time: 26h, exp_samples: []}
+  - interval: 5m
+    input_series:
+      - {series: 'hansard_node_leaders{instance="n0"}', values: '13x320'}
+      - {series: 'kube_cronjob_created{cronjob="hansard-backup",namespace="hansard"}', values: '0x320'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname=~"HansardNoBackups.*"}[2d])', eval_time: 26h, exp_samples: []}
   # The identity provider is away from the third hour on.
   - interval: 5m
     input_series:
