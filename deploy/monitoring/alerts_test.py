@@ -5,27 +5,25 @@
 
 One Prometheus sees all four offices, another one Denver alone. Their rules are those that are shipped, with seconds
 for minutes and hours. At each step exactly the expected alerts must fire. It needs root, for a disk that gets small.
+The faults of the other alerts are caused by alerts_nightly_test.py.
 """
 
 from __future__ import annotations
 
 import contextlib
 import functools
-import glob
 import itertools
 import os
 import pathlib
-import re
 import socket
 import subprocess
 import sys
 import tempfile
-import threading
-import time
 
-from neighbours import MailServer, configure_clamd
-from offices import NODES, ROUTERS, Offices, Process, address
-from prometheus import RULES, Prometheus, wait
+from neighbours import MailServer
+from offices import NODES, ROUTERS, Offices, address, clock_ahead
+from prometheus import Prometheus, wait
+from watch import NIGHTLY, Watch, all_alerts, quick_rules, refused
 
 # Bounds that a test can't wait for, and what stands in their place.
 LOWER_BOUNDS = {
@@ -43,47 +41,9 @@ LOWER_BOUNDS = {
     "DirectoryNotRead": ("> 5", "> 0"),
 }
 WRONG_KEYS = ("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
-# What tells of the machine, which other tests use, too.
-OF_THE_MACHINE = {"FsyncSlow", "DiskFillsUp"}
-# Those that only the rules' own tests show firing (alerts.test.yaml), and why. Here they must be silent.
-NOT_CAUSED = {
-    "of other exporters": {"UnitFailed", "BackupMissing", "BackupDrillMissing"},
-    "of a bug, or of a machine that is too slow": {"FeedHoles", "ReplicaStuck", "ApplyBehind", "LogQueueLong"},
-    "of a quorum that takes messages and does not sign": {"CheckpointsBehind"},
-    "of another release": {"ReleasesMixed"},
-    "of days, or of a company's directory": {"SignaturesOld", "ClocksNotBelieved", "LeaversHeld"},
-}
 
 
-def quick_rules() -> str:
-    """The shipped rules, for a test that has minutes."""
-    head, *rules = RULES.read_text(encoding="utf-8").split("- alert: Hansard")
-    for number, rule in enumerate(rules):
-        name = rule.split()[0]
-        if name in LOWER_BOUNDS:
-            assert LOWER_BOUNDS[name][0] in rule, f"{name} has another bound by now"
-            rule = rule.replace(*LOWER_BOUNDS[name])
-        window = {"Restarts": "[30m]", "ShardLeaderChanges": "[25s]"}.get(name, "[10s]")
-        rule = re.sub(r"\[\d+[mh]\]", window, rule).replace("[7d:1h]", "[10m:1s]")
-        rules[number] = re.sub(r"for: \d+[smhd]", "for: 1s", rule)
-    return "- alert: Hansard".join([head, *rules])
-
-
-def clock_ahead(seconds: int) -> list[str]:
-    """What starts a program whose clock is wrong."""
-    library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
-    return ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{seconds}", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
-
-
-def refused(action, *arguments, **named) -> bool:
-    try:
-        action(*arguments, **named)
-    except OSError:
-        return True
-    return False
-
-
-class Month:
+class Month(Watch):
     """The company, its two Prometheuses, and what befalls them."""
 
     def __init__(self, running: contextlib.ExitStack, hansard: str, prometheus: str, scanners: str) -> None:
@@ -93,23 +53,18 @@ class Month:
         subprocess.run(["mount", "-t", "tmpfs", "-o", "size=8g", "tmpfs", folder / "london"], check=True)
         running.callback(subprocess.run, ["umount", folder / "london"], check=True)
         running.callback(offices.stop)
-        self.mail, self.seen, self.begun = MailServer(), set(), time.monotonic()
-        self.passed_over = set(OF_THE_MACHINE)
+        self.mail = MailServer()
         self.add_services(scanners)
-        self.prometheus = {}
+        watching, rules = {}, quick_rules({name: [bound] for name, bound in LOWER_BOUNDS.items()})
         for sees, names in {"all": self.process, "denver": ["denver", "denver-router"]}.items():
             targets = [found for name in names if (found := self.process[name].settings.get("metrics_listen"))]
-            self.prometheus[sees] = Prometheus(prometheus, folder / f"prometheus-{sees}", targets, quick_rules())
-            running.callback(self.prometheus[sees].stop)
-        self.is_over = threading.Event()
-        running.callback(self.is_over.set)
+            watching[sees] = Prometheus(prometheus, folder / f"prometheus-{sees}", targets, rules)
+            running.callback(watching[sees].stop)
+        super().__init__(running, watching)
 
     def add_services(self, scanners: str) -> None:
         offices, folder = self.offices, self.folder
-        clamd = ["env", f"LD_LIBRARY_PATH={scanners}/usr/lib/machine", f"{scanners}/usr/sbin/clamd", "-c"]
-        self.process["clamd"] = Process([*clamd, str(configure_clamd(folder))], folder / "clamd.log", {})
-        scan = {"scanner": f"{folder}/clamd.sock", "files": f"{folder}/files", "files_max_bytes": "1000000"}
-        offices.add_worker("scan", ["scan"], metrics_listen=address(), **scan)
+        offices.add_scanner(scanners)
         offices.add_worker("search", ["search", "--folder", f"{folder}/index"])
         mail = {"smtp_url": self.mail.url, "smtp_plaintext": "true", "mail_from": "chat@example.com"}
         often = {"away_minutes": "0", "look_seconds": "1", "public_url": "https://chat.example.com"}
@@ -122,46 +77,10 @@ class Month:
         """Waits until these alerts have fired and no other one is even pending: `everywhere` in both Prometheuses, `of_all`
         in the one that sees all offices. `maybe` may come with the fault. `texts`: what an alert's summary has."""
         wanted = {"denver": set(everywhere.split()), "all": {*everywhere.split(), *of_all.split()}}
-        passed_over = self.passed_over | set(maybe.split())
-        silent, others = {sees: set(names) for sees, names in wanted.items()}, []
-
-        def holds() -> bool:
-            others.clear()
-            for sees, prometheus in self.prometheus.items():
-                for alert in prometheus.alerts():
-                    name, summary = (
-                        alert["labels"]["alertname"].removeprefix("Hansard"),
-                        alert["annotations"]["summary"],
-                    )
-                    if name in wanted[sees] and texts.get(name, "") in summary:
-                        silent[sees] -= {name} if alert["state"] == "firing" else set()
-                    elif name not in passed_over:
-                        others.append(f"{sees}: {name}: {summary}")
-            return not (others or any(silent.values()))
-
-        wait(step, holds, lambda: "\n".join([f"silent: {silent}", *others]))
-        self.seen |= wanted["all"]
-        print(
-            f"{time.monotonic() - self.begun:4.0f} s  {step}: {' '.join(sorted(wanted['all'])) or 'silence'}",
-            flush=True,
-        )
-
-    def keep_doing(self, action, pause: float) -> threading.Event:
-        """Does it again and again, be it refused or not, until the event is set."""
-        is_done = threading.Event()
-
-        def repeat() -> None:
-            while not (is_done.wait(pause) or self.is_over.is_set()):
-                refused(action)
-
-        threading.Thread(target=repeat, daemon=True).start()
-        return is_done
+        self.await_alerts(step, wanted, maybe, texts)
 
     def start(self, *names: str) -> None:
-        for name in names:
-            self.process[name].start()
-        for name in set(names) & {*NODES, *ROUTERS}:
-            wait(f"{name} is ready", self.process[name].is_ready, self.process[name].log.read_text)
+        self.offices.start(*names)
 
     def status(self):
         return self.offices.call("ClusterService/GetClusterStatus")
@@ -371,9 +290,9 @@ def main(hansard: str, prometheus: str, scanners: str) -> None:
         month.lose_the_provider()
         month.sicken_nodes()
         month.lose_processes()
-    rules = set(re.findall(r"- alert: Hansard(\w+)", RULES.read_text(encoding="utf-8")))
-    if untried := rules.difference(month.seen, OF_THE_MACHINE, *NOT_CAUSED.values()):
-        sys.exit(f"alerts_test.py: cause the faults of {', '.join(sorted(untried))}")
+    rules = all_alerts()
+    if untried := rules - month.seen - NIGHTLY:
+        sys.exit(f"alerts_test.py: cause the faults of {', '.join(sorted(untried))}, here or in alerts_nightly_test.py")
     print(f"alerts: {len(month.seen)} of {len(rules)} were seen firing over real processes, and silent without a fault")
 
 

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import hashlib
 import http.server
+import io
 import json
 import pathlib
 import socketserver
+import tarfile
 import threading
+import time
 import typing
 
 # The EICAR test file, backwards, so that no scanner calls this source a virus.
@@ -76,3 +80,19 @@ def configure_clamd(folder: pathlib.Path) -> pathlib.Path:
         "FixStaleSocket yes\nForeground yes\nAlertExceedsMax yes\nAlertEncrypted yes\n"
     )
     return settings
+
+
+def publish_signatures(folder: pathlib.Path, version: int, age_seconds: int) -> None:
+    """Gives that clamd the daily signatures, by whose date it tells its age, in ClamAV's container that nobody has signed."""
+    built = int(time.time()) - age_seconds
+    date = time.strftime("%d %b %Y %H-%M +0000", time.gmtime(built))
+    header = f"ClamAV-VDB:{date}:{version}:1:1:X:X:test:{built}"
+    signatures = f"Daily-Test-Signature:0:0:{b'in no file at all'.hex()}\n".encode()
+    contents = f"{header}\ndaily.ndb:{len(signatures)}:{hashlib.sha256(signatures).hexdigest()}\n".encode()
+    with open(folder / "signatures/daily.cud", "wb") as container:
+        container.write(header.ljust(512).encode())
+        with tarfile.open(fileobj=container, mode="w|gz", format=tarfile.USTAR_FORMAT) as archive:
+            for name, content in {"daily.info": contents, "daily.ndb": signatures}.items():
+                member = tarfile.TarInfo(name)
+                member.size = len(content)
+                archive.addfile(member, io.BytesIO(content))

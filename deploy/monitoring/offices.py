@@ -1,8 +1,9 @@
-"""A company's processes on one machine: five nodes in four offices, named as Kubernetes names pods, and two routers."""
+"""A company's processes on one machine: by default five nodes in four offices, named as Kubernetes names pods, and two routers."""
 
 from __future__ import annotations
 
 import dataclasses
+import glob
 import json
 import os
 import pathlib
@@ -10,8 +11,8 @@ import subprocess
 import typing
 import urllib.request
 
-from neighbours import Provider
-from prometheus import Json, free_port
+from neighbours import Provider, configure_clamd
+from prometheus import Json, free_port, wait
 
 # What tests call each node, its office, and what it calls itself. The first three found the cluster.
 NODES = {
@@ -26,6 +27,12 @@ ROUTERS = {"boston-router": "boston", "denver-router": "denver"}
 
 def address() -> str:
     return f"127.0.0.1:{free_port()}"
+
+
+def clock_ahead(seconds: int) -> list[str]:
+    """What starts a program whose clock is wrong."""
+    library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0]
+    return ["env", f"LD_PRELOAD={library}", f"FAKETIME=+{seconds}", "FAKETIME_DONT_FAKE_MONOTONIC=1"]
 
 
 @dataclasses.dataclass
@@ -57,22 +64,30 @@ class Process:
 class Offices:
     """Nothing is started yet."""
 
-    def __init__(self, program: str, folder: pathlib.Path) -> None:
+    def __init__(
+        self,
+        program: str,
+        folder: pathlib.Path,
+        nodes: typing.Collection[str] = tuple(NODES),
+        routers: typing.Collection[str] = tuple(ROUTERS),
+    ) -> None:
         self.program, self.folder = program, folder
         self.processes: dict[str, Process] = {}
         make_secrets = pathlib.Path(__file__).parents[1] / "k8s/make-secrets.sh"
         subprocess.run([make_secrets, folder, "localhost"], check=True, capture_output=True)
         self.provider = Provider(self.output("token", "keys", f"{folder}/signing.key"))
         self.tokens = {"ann": self.issue("ann", "--role", "operator"), "bob": self.issue("bob")}
-        listen = {node: address() for node in NODES}
-        self.seeds = ",".join(list(listen.values())[:3])
-        for number, (node, (site, name)) in enumerate(NODES.items()):
+        listen = {node: address() for node in nodes}
+        founders = list(nodes)[:3]
+        self.seeds = ",".join(listen[node] for node in founders)
+        for node in nodes:
+            site, name = NODES[node]
             (folder / node).mkdir()
             own = {"name": name, "site": site, "listen": listen[node], "data": f"{folder}/{node}/data"}
-            founding = {"seeds": self.seeds, "bootstrap_expect": "3" if number < 3 else "0"}
+            founding = {"seeds": self.seeds, "bootstrap_expect": str(len(founders) if node in founders else 0)}
             self.add(node, ["node"], metrics_listen=address(), **own, **founding, **self.certificate("node"))
-        for router, site in ROUTERS.items():
-            self.add_router(router, site)
+        for router in routers:
+            self.add_router(router, ROUTERS[router])
 
     def certificate(self, role: str) -> dict[str, str]:
         own = f"{self.folder}/{role}"
@@ -90,6 +105,24 @@ class Offices:
 
     def add_worker(self, called: str, arguments: list[str], **settings: str) -> Process:
         return self.add(called, ["worker", *arguments], nodes=self.seeds, **self.certificate("worker"), **settings)
+
+    def add_scanner(self, scanners: str) -> None:
+        """The processes `clamd`, of the folder that `scripts/tools.sh scanners` names, and `scan`, the worker that asks it."""
+        folder = self.folder
+        clamd = ["env", f"LD_LIBRARY_PATH={scanners}/usr/lib/machine", f"{scanners}/usr/sbin/clamd", "-c"]
+        self.processes["clamd"] = Process([*clamd, str(configure_clamd(folder))], folder / "clamd.log", {})
+        scan = {"scanner": f"{folder}/clamd.sock", "files": f"{folder}/files", "files_max_bytes": "1000000"}
+        self.add_worker("scan", ["scan"], metrics_listen=address(), **scan)
+
+    def start(self, *names: str) -> None:
+        """Starts them anew, and waits until the nodes and routers among them are ready."""
+        for name in names:
+            self.processes[name].start()
+        self.await_ready(*set(names) & {*NODES, *ROUTERS})
+
+    def await_ready(self, *names: str) -> None:
+        for name in names:
+            wait(f"{name} is ready", self.processes[name].is_ready, self.processes[name].log.read_text)
 
     def output(self, *arguments: str, env: dict[str, str] | None = None) -> str:
         done = subprocess.run([self.program, *arguments], env=env, capture_output=True, text=True, check=False)

@@ -1,0 +1,316 @@
+#!/usr/bin/env python3
+"""The alerts that alerts_test.py leaves out fire over real processes that have their fault, and are silent without it.
+
+    unshare --mount deploy/monitoring/alerts_nightly_test.py HANSARD OLDER PROMETHEUS SCANNERS SLAPD [STEP…]
+
+HANSARD has fail points, and OLDER is the program of another release. Each step has a small cluster of its own, and all
+run unless some are named. Only `disk` needs root and the mount namespace.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import dataclasses
+import pathlib
+import subprocess
+import sys
+import tempfile
+import threading
+
+from exporters import Exporters
+from lossy_link import LossyLink
+from neighbours import publish_signatures
+from offices import Offices, Process, address, clock_ahead
+from prometheus import Prometheus, wait
+from slapd import Slapd
+from watch import NIGHTLY, Watch, quick_rules, refused
+
+# Bounds that a test can't wait for, and what stands in their place.
+LOWER_BOUNDS = {
+    "ApplyBehind": [("> 10000", "> 20")],
+    "CheckpointsBehind": [("> 60", "> 5")],
+    "DiskFillsUp": [("+ 86400", "+ 600"), ("+ 7 * 86400", "+ 1200"), ("[1d]", "[1h]")],
+    "NoBackupsForADay": [("[2d:10m]) > 144", "[20s:1s]) > 10"), ("[1d]", "[1h]")],
+    "BackupMissing": [("> 3600", "> 10")],
+    "BackupsStopped": [("> 6 * 3600", "> 10")],
+    "BackupDrillMissing": [("> 8 * 86400", "> 10")],
+}
+# What the runbook tells a company to add that has no backups watched.
+BACKUPS_UNWATCHED = """
+  - name: own
+    rules:
+      - {record: "hansard:backups_unwatched", expr: vector(1)}
+"""
+ROUTER = "boston-router"
+DAY = 86_400
+
+
+@dataclasses.dataclass
+class Programs:
+    hansard: str
+    older: str
+    prometheus: str
+    scanners: str
+    slapd: str
+
+
+class Company(Watch):
+    """Nodes, a router and a Prometheus. A step changes their settings, and then has them `begin`."""
+
+    def __init__(self, running: contextlib.ExitStack, programs: Programs, nodes: list[str]) -> None:
+        super().__init__(running, {})
+        self.running, self.programs, self.nodes = running, programs, nodes
+        self.folder = pathlib.Path(running.enter_context(tempfile.TemporaryDirectory(prefix="hansard-alerts")))
+        self.offices = Offices(programs.hansard, self.folder, nodes, [ROUTER])
+        self.process = self.offices.processes
+        for node in nodes:
+            self.process[node].settings["shards"] = "2"
+
+    def begin(self, *exporters: str, own_rules: str = BACKUPS_UNWATCHED) -> None:
+        self.running.callback(self.end)
+        scraped = [process.settings.get("metrics_listen") for process in self.process.values()]
+        self.targets = [*filter(None, scraped), *exporters]
+        rules = quick_rules(LOWER_BOUNDS) + own_rules
+        self.prometheus["all"] = Prometheus(self.programs.prometheus, self.folder / "prometheus", self.targets, rules)
+        self.running.callback(self.prometheus["all"].stop)
+        self.offices.start(*self.nodes, ROUTER)
+
+    def end(self) -> None:
+        """What is done again and again ends first, so that it starts no process and writes no file later."""
+        self.is_over.set()
+        for thread in self.repeating:
+            thread.join()
+        self.offices.stop()
+
+    def query(self, query: str) -> list:
+        return self.prometheus["all"].query(query)
+
+    def expect(self, step: str, alerts: str, maybe: str = "", **texts: str) -> None:
+        self.await_alerts(step, {"all": set(alerts.split())}, maybe, texts)
+
+    def expect_silence(self, step: str) -> None:
+        """For some seconds in which all processes are scraped: one that is away for a moment is silent, too."""
+        others = f'ALERTS{{alertname!~"Hansard({"|".join(self.passed_over)})"}}'
+        scraped = f"count(min_over_time(up[3s]) == 1 and up offset 3s) == {len(self.targets)}"
+        quiet = f"{scraped} unless on () count_over_time({others}[3s])"
+        wait(step, lambda: self.query(quiet), lambda: str(self.query(f"{others} or up == 0")))
+        self.tell(step, "silence")
+
+    def keep_talking(self, room: str, pause: float) -> threading.Event:
+        return self.keep_doing(lambda: self.offices.say(room, "Is all well?"), pause)
+
+
+def replicas(company: Company) -> None:
+    """Boston leads, people talk all the while, and the followers fall ill."""
+    offices, folder = company.offices, company.folder
+    for node in company.nodes:
+        # A fail point holds the thread that passes it, and the rest of the node is to go on.
+        points = ["env", f"FAILPOINTS_CONTROL={folder}/{node}.points", "TOKIO_WORKER_THREADS=8"]
+        company.process[node].command[:0] = points
+
+    def tell_fail_points(node: str, what: str) -> None:
+        (folder / "points").write_text(what)
+        (folder / "points").rename(folder / f"{node}.points")
+
+    company.begin()
+    status = offices.call("ClusterService/GetClusterStatus")
+    boston = next(node["id"] for node in status["nodes"] if node["site"] == "boston")
+    for shard in status["shards"]:
+        wait("Boston leads", lambda shard=shard: not refused(offices.run, "cluster", "transfer", shard["name"], boston))
+    room = offices.create_room("talk")
+    company.keep_talking(room, 1)
+    chatter = company.keep_talking(room, 0.02)
+    # One account talks for all people.
+    company.passed_over = {"DiskFillsUp", "AccountFloods"}
+    company.expect_silence("all is well")
+
+    # No fail point lies within the time that is measured, so the system call itself is delayed.
+    threads = pathlib.Path(f"/proc/{company.process['denver'].child.pid}/task")
+    writer = next(path.parent.name for path in threads.glob("*/comm") if path.read_text() == "log-writer\n")
+    delay = ["strace", "-p", writer, "-e", "trace=fdatasync", "-e", "inject=fdatasync:delay_enter=200000"]
+    company.process["strace"] = Process(delay, folder / "strace.log", {})
+    company.process["strace"].start()
+    company.expect("a disk is slow", "FsyncSlow", FsyncSlow="in denver")
+    company.process["strace"].kill()
+    company.expect_silence("it is quick again")
+    company.passed_over.add("FsyncSlow")
+
+    tell_fail_points("denver", "log-sync=pause")
+    company.expect("a disk hangs", "LogQueueLong", maybe="ApplyBehind ReplicaStuck NotReady", LogQueueLong="in denver")
+    tell_fail_points("denver", "")
+    company.expect_silence("it is back")
+    tell_fail_points("denver", "applied=sleep(3000)")
+    company.expect("a node applies slowly", "ApplyBehind", maybe="NotReady", ApplyBehind="in denver")
+    tell_fail_points("denver", "applied=pause")
+    company.expect("and not at all", "ApplyBehind ReplicaStuck", maybe="NotReady", ReplicaStuck="in denver")
+    tell_fail_points("denver", "")
+    company.expect_silence("it goes on")
+    # Followers that apply nothing take only so many entries.
+    chatter.set()
+    for node in ("denver", "bangalore"):
+        tell_fail_points(node, "applied=pause")
+    company.expect("two of three take entries and sign none", "CheckpointsBehind", maybe="ApplyBehind NotReady")
+    offices.say(room, "Messages pass all the same.")
+    for node in ("denver", "bangalore"):
+        tell_fail_points(node, "")
+    company.expect_silence("they sign again")
+
+
+def feed(company: Company) -> None:
+    offices, node = company.offices, company.process["boston"]
+    link = LossyLink(node.settings["listen"], company.folder)
+    node.settings["advertise"] = link.address
+    company.process[ROUTER].settings["nodes"] = link.address
+    company.begin()
+    room = offices.create_room("news")
+    person = {"router": f"http://{company.process[ROUTER].settings['grpc_listen']}", "token": offices.tokens["ann"]}
+    follower = offices.add("follower", ["tail", room], **person)
+    follower.start()
+
+    def has_read(text: str) -> None:
+        wait(f"the follower has read {text}", lambda: text in follower.log.read_text(), follower.log.read_text)
+
+    offices.say(room, "the first")
+    has_read("the first")
+    company.expect_silence("a room is followed")
+    link.to_lose = (bytes.fromhex(room), b"the second")
+    offices.say(room, "the second")
+    wait("an entry is lost on its way", lambda: not link.to_lose)
+    offices.say(room, "the third")
+    company.expect("a feed skips an entry", "FeedHoles", FeedHoles=ROUTER)
+    # The alert promises that nobody misses anything.
+    has_read("the second")
+
+
+def neighbours(company: Company) -> None:
+    offices, folder = company.offices, company.folder
+    slapd, people = Slapd(company.programs.slapd, folder / "slapd"), [f"person{number}" for number in range(6)]
+    company.running.callback(slapd.process.kill)
+    slapd.start()
+    slapd.add(people)
+    company.process[ROUTER].settings |= slapd.settings() | {"ldap_look_seconds": "1", "ldap_most_leavers": "3"}
+    offices.add_scanner(company.programs.scanners)
+    publish_signatures(folder, 1, 2 * DAY)
+    company.begin()
+    offices.start("clamd", "scan")
+    known = f"hansard_router_ldap_people == {len(people)} and on () hansard_scan_signatures_age_seconds >= {2 * DAY}"
+    wait("the directory and the scanner are read", lambda: company.query(known), company.process["clamd"].log.read_text)
+    company.expect_silence("signatures are two days old, and all people are there")
+    slapd.delete(people[1:])
+    publish_signatures(folder, 2, 4 * DAY)
+    offices.start("clamd")
+    # The account that is stopped is the directory's own.
+    alerts = "SignaturesOld LeaversHeld AccountStopped"
+    company.expect("four days, and five are gone", alerts, SignaturesOld="4d", LeaversHeld="5 people")
+
+
+def backups(company: Company) -> None:
+    offices, folder, exporters = company.offices, company.folder, Exporters()
+    schedule = offices.add_worker("schedule", ["backup", "--store", f"{folder}/scheduled", "--every", "3s"])
+    company.begin(exporters.address, own_rules="")
+    schedule.start(nodes=address())
+    company.expect("a schedule of backups never reaches the nodes", "NoBackups NoBackupsForADay")
+    schedule.start()
+    company.expect_silence("it does")
+
+    worker = {"nodes": offices.seeds, **offices.certificate("worker")}
+    jobs = {}
+    for office in ("boston", "denver"):
+        store = ["--store", f"{folder}/backups/{office}"]
+        jobs["hansard-backup", office] = offices.add(f"backup-{office}", ["backup", "create", *store], **worker)
+        drill = ["backup", "verify", *store, "--scratch", str(folder)]
+        jobs["hansard-backup-drill", office] = offices.add(f"drill-{office}", drill)
+
+    def run_jobs() -> None:
+        for (name, office), process in jobs.items():
+            exporters.run_cronjob(name, office, process)
+        exporters.run_unit("hansard-backup-drill@denver.service", jobs["hansard-backup-drill", "denver"])
+
+    # Where Denver's backups should be, there is a file.
+    (folder / "backups").mkdir()
+    (folder / "backups/denver").touch()
+    company.keep_doing(run_jobs, 2)
+    company.expect(
+        "the backups of one office of two have never worked, nor have its drills",
+        "BackupMissing BackupsStopped BackupDrillMissing UnitFailed",
+        UnitFailed="hansard-backup-drill@denver.service",
+    )
+
+    def offices_named() -> list[str]:
+        return [alert["metric"].get("cluster") for alert in company.query('ALERTS{alertname=~"HansardBackup.*"}')]
+
+    wait("that office alone is named", lambda: offices_named() == ["denver"] * 3, lambda: str(offices_named()))
+    (folder / "backups/denver").unlink()
+    company.expect_silence("they do")
+
+
+def releases(company: Company) -> None:
+    """An upgrade in its order: nodes, then routers."""
+    node, router = company.process["boston"], company.process[ROUTER]
+    node.command[0] = router.command[0] = company.programs.older
+    # The first release had no files.
+    del router.settings["files"]
+    company.begin()
+    company.expect_silence("all run the older release")
+    node.command[0] = company.programs.hansard
+    company.offices.start("boston")
+    company.expect("the router is forgotten in an upgrade", "ReleasesMixed", ReleasesMixed="2 releases")
+    router.command[0] = company.programs.hansard
+    company.offices.start(ROUTER)
+    company.expect_silence("it is upgraded")
+
+
+def clocks(company: Company) -> None:
+    company.begin()
+    company.offices.say(company.offices.create_room("today"), "What time is it?")
+    company.expect_silence("the clock is right")
+    company.process["boston"].start(*clock_ahead(3 * DAY))
+    company.expect("it leaps by three days", "ClocksNotBelieved ClockOff")
+    company.offices.start("boston")
+    company.expect_silence("it is mended")
+
+
+def disk(company: Company) -> None:
+    place = company.folder / "boston"
+    subprocess.run(["mount", "-t", "tmpfs", "-o", "size=1500m", "tmpfs", place], check=True)
+    company.running.callback(subprocess.run, ["umount", place], check=True)
+    company.passed_over.clear()
+    company.begin()
+    company.keep_talking(company.offices.create_room("talk"), 0.2)
+    company.expect_silence("the disk has room for long")
+
+    def write_beside() -> None:
+        with open(place / "neighbour", "ab") as neighbour:
+            neighbour.write(bytes(1 << 20))
+
+    writing = company.keep_doing(write_beside, 0.25)
+    company.expect("somebody else fills it", "DiskFillsUp", DiskFillsUp="in boston")
+    writing.set()
+    company.expect_silence("and stops")
+
+
+STEPS = {step.__name__: step for step in (replicas, feed, neighbours, backups, releases, clocks, disk)}
+
+
+def main(programs: Programs, chosen: list[str]) -> None:
+    if unknown := set(chosen) - set(STEPS):
+        sys.exit(
+            f"alerts_nightly_test.py: there is no step {', '.join(sorted(unknown))}; name some of: {' '.join(STEPS)}"
+        )
+    seen = set()
+    for name in chosen or STEPS:
+        nodes = ["boston", "denver", "bangalore"] if name == "replicas" else ["boston"]
+        print(name, flush=True)
+        with contextlib.ExitStack() as running:
+            company = Company(running, programs, nodes)
+            STEPS[name](company)
+        seen |= company.seen
+    if not chosen and (untried := NIGHTLY - seen):
+        sys.exit(f"alerts_nightly_test.py: cause the faults of {', '.join(sorted(untried))}")
+    print(f"alerts: {len(seen & NIGHTLY)} more were seen firing over real processes, and silent without a fault")
+
+
+if __name__ == "__main__":
+    if len(sys.argv) < 6:
+        sys.exit(__doc__)
+    main(Programs(*sys.argv[1:6]), sys.argv[6:])

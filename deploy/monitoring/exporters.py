@@ -1,0 +1,59 @@
+"""A stand-in for two exporters that need what a test does not have: a systemd that runs the machine, and a Kubernetes.
+
+It runs the real commands as a unit or a CronJob would, and tells how they ended with the names and labels of
+- node_exporter's collector `systemd`: collector/systemd_linux.go in github.com/prometheus/node_exporter;
+- kube-state-metrics: docs/metrics/workload/cronjob-metrics.md in github.com/kubernetes/kube-state-metrics.
+"""
+
+from __future__ import annotations
+
+import http.server
+import time
+import typing
+
+from neighbours import serve
+from offices import Process
+
+UNIT_STATES = ("active", "activating", "deactivating", "inactive", "failed")
+
+
+def succeeds(process: Process) -> bool:
+    """Runs it to its end."""
+    process.start()
+    assert process.child
+    return process.child.wait() == 0
+
+
+class Exporters:
+    """Serves their figures at `address`."""
+
+    def __init__(self) -> None:
+        self.figures: dict[str, int] = {}
+        figures = self.figures
+
+        class Handler(http.server.BaseHTTPRequestHandler):
+            def do_GET(self) -> None:
+                body = "".join(f"{series} {value}\n" for series, value in sorted(figures.copy().items())).encode()
+                self.send_response(200)
+                self.send_header("Content-Type", "text/plain; version=0.0.4")
+                self.send_header("Content-Length", str(len(body)))
+                self.end_headers()
+                self.wfile.write(body)
+
+            def log_message(self, *_: typing.Any) -> None:
+                pass
+
+        self.address = f"127.0.0.1:{serve(http.server.ThreadingHTTPServer(('127.0.0.1', 0), Handler))}"
+
+    def run_unit(self, name: str, process: Process) -> None:
+        """A unit of the type `oneshot` has a series for each state, of which one is 1."""
+        now = "inactive" if succeeds(process) else "failed"
+        series = f'node_systemd_unit_state{{name="{name}",type="oneshot",state='
+        self.figures |= {f'{series}"{state}"}}': int(state == now) for state in UNIT_STATES}
+
+    def run_cronjob(self, name: str, cluster: str, process: Process) -> None:
+        """A CronJob that has never succeeded has no time of its last success. `cluster` is the label of docs/offices.md."""
+        labels = f'{{cluster="{cluster}",namespace="hansard",cronjob="{name}"}}'
+        self.figures.setdefault(f"kube_cronjob_created{labels}", int(time.time()))
+        if succeeds(process):
+            self.figures[f"kube_cronjob_status_last_successful_time{labels}"] = int(time.time())

@@ -1,0 +1,53 @@
+"""A company's directory for tests: Debian's slapd, with a folder and a port of its own."""
+
+from __future__ import annotations
+
+import glob
+import pathlib
+import subprocess
+
+from offices import Process, address
+from prometheus import wait
+from watch import refused
+
+BASE = "dc=example,dc=com"
+ADMIN, PASSWORD = f"cn=admin,{BASE}", "a password"
+
+
+class Slapd:
+    """`place` is the folder that `scripts/tools.sh slapd` names. Nothing is started yet."""
+
+    def __init__(self, place: str, folder: pathlib.Path) -> None:
+        folder.mkdir()
+        self.place, self.url = place, f"ldap://{address()}"
+        self.unpacked = ["env", f"LD_LIBRARY_PATH={glob.glob(f'{place}/usr/lib/*-linux-gnu')[0]}", "LDAPNOINIT=1"]
+        schemas = [f"include {place}/etc/ldap/schema/{name}.schema" for name in ("core", "cosine", "inetorgperson")]
+        modules = [f"modulepath {place}/usr/lib/ldap", "moduleload back_mdb", f"pidfile {folder}/pid"]
+        database = ["database mdb", f"directory {folder}", f"suffix {BASE}", f"rootdn {ADMIN}", f'rootpw "{PASSWORD}"']
+        (folder / "slapd.conf").write_text("\n".join([*schemas, *modules, *database, ""]))
+        # With a level of its log it stays in the foreground.
+        command = [f"{place}/usr/sbin/slapd", "-d", "0", "-h", self.url, "-f", f"{folder}/slapd.conf"]
+        self.process = Process([*self.unpacked, *command], folder / "log", {})
+
+    def start(self) -> None:
+        self.process.start()
+        company = f"dn: {BASE}\nobjectClass: dcObject\nobjectClass: organization\no: Example\ndc: example\n"
+        wait("slapd answers", lambda: not refused(self.change, company), self.process.log.read_text)
+
+    def settings(self) -> dict[str, str]:
+        """Those of a router that reads it."""
+        account = {"ldap_user": ADMIN, "ldap_password": PASSWORD}
+        return {"ldap_urls": self.url, "ldap_plaintext": "true", "ldap_base": BASE, **account}
+
+    def add(self, people: list[str]) -> None:
+        entry = "dn: uid={0},{1}\nobjectClass: inetOrgPerson\nuid: {0}\ncn: {0}\nsn: {0}\nmail: {0}@example.com\n"
+        self.change("\n".join(entry.format(person, BASE) for person in people))
+
+    def delete(self, people: list[str]) -> None:
+        self.change("\n".join(f"dn: uid={person},{BASE}\nchangetype: delete\n" for person in people))
+
+    def change(self, ldif: str) -> None:
+        command = [f"{self.place}/usr/bin/ldapmodify", "-a", "-x", "-H", self.url, "-D", ADMIN, "-w", PASSWORD]
+        done = subprocess.run([*self.unpacked, *command], input=ldif, capture_output=True, text=True, check=False)
+        if done.returncode:
+            raise ChildProcessError(f"ldapmodify: {done.stderr}")
