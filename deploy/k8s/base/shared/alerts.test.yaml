@@ -512,6 +512,18 @@ tests:
         exp_samples:
           - {labels: '{alertname="HansardSignInsRefused",severity="page"}', value: 1}
           - {labels: '{alertname="HansardIssuerWrong",severity="page"}', value: 1}
+  # One router of two has a wrong setting, and refuses a third of all who come.
+  - interval: 1m
+    input_series:
+      - {series: 'hansard_router_tokens_admitted_total{instance="r0"}', values: '0+120x12'}
+      - {series: 'hansard_router_tokens_rejected_total{instance="r0",reason="forged"}', values: '0+30x12'}
+      - {series: 'hansard_router_tokens_admitted_total{instance="r1"}', values: '0x12'}
+      - {series: 'hansard_router_tokens_rejected_total{instance="r1",reason="wrong_issuer"}', values: '0x6 0+60x6'}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertname="HansardSignInsRefused"}', eval_time: 6m, exp_samples: []}
+      - expr: ALERTS{alertname="HansardSignInsRefused"}
+        eval_time: 12m
+        exp_samples: [{labels: 'ALERTS{alertname="HansardSignInsRefused",alertstate="firing",severity="page"}', value: 1}]
   # The client's secret at the provider has ended: who is in stays in, and nobody comes in. People who mistype passwords are no reason to wake anybody.
   - interval: 1m
     input_series:
