@@ -397,16 +397,17 @@ spec:
             description: People see "unknown" and retry. Look at the shards' leaders, and at the links between routers and nodes.
         - alert: HansardSignInsRefused
           # Tokens that have ended, were revoked or are unknown to the cluster that gives them, and wrong passwords, are people's own affair.
+          # Each router is judged by itself, as one with a wrong setting shuts an office out.
           expr: >-
-            sum(rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m])) > 0.2
-            and on () sum(rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m]))
-            > 2 * (sum(rate(hansard_router_tokens_admitted_total[5m])) or vector(0))
+            sum(sum by (cluster, instance) (rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m]))
+            unless sum by (cluster, instance) (rate(hansard_router_tokens_rejected_total{reason!~"expired|revoked|unknown|malformed|other_purpose"}[5m]))
+            <= 2 * sum by (cluster, instance) (rate(hansard_router_tokens_admitted_total[5m]))) > 0.2
             or sum(rate(hansard_router_sign_ins_refused_total{reason=~"provider_failed|provider_away"}[15m])) > 0.005
           for: 2m
           labels: {severity: page}
           annotations:
             runbook_url: https://docs.example.com/hansard/runbook/HansardSignInsRefused.md
-            summary: Most people who come are refused, {{ $value | humanize }} a second.
+            summary: Most people who come to one or more routers are refused, {{ $value | humanize }} a second.
             description: A setting of the routers does not fit the identity provider, or the provider fails. Their logs say which, and what to set.
         - alert: HansardIssuerWrong
           expr: max(hansard_router_issuer_wrong) > 0
