@@ -29,6 +29,8 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent
 TABLE = ROOT / "tests" / "suites.toml"
 # When each part of the nightly suites last ran: part, commit, day, minutes, and how it ended.
 NIGHTLY = ROOT / "tests" / "nightly.tsv"
+# What suites expect in $programs.
+PROGRAMS = ["--bin=hansard", "--bin=hansard-chaos", "--bin=hansard-checker"]
 # Printed by cargo's tests, and by suites that have a sum of their own.
 CARGO_RESULT = re.compile(r"^test result: .*?(\d+) passed; (\d+) failed")
 SUM = re.compile(r"^(\d+) passed, (\d+) failed$")
@@ -114,11 +116,13 @@ def run_cargo(name: str, options: list[str], environment: dict[str, str]) -> lis
     return results
 
 
-def run_all(chosen: typing.Iterable[Suite]) -> list[Result]:
-    """Runs suites one after the other, and goes on after a failure."""
+def run_all(chosen: typing.Iterable[Suite], *, needs_programs: bool) -> list[Result]:
+    """Runs suites one after the other, and goes on after a failure. `needs_programs`: $programs is filled first."""
     target = os.environ.get("CARGO_TARGET_DIR") or str(ROOT / "target")
     environment = dict(os.environ) | {"programs": f"{target}/tests/release"}
     results = []
+    if needs_programs:
+        results.append(run("programs for tests", ["scripts/for_tests.sh", "build", *PROGRAMS], environment))
     for suite in chosen:
         if "cargo" in suite:
             results += run_cargo(suite["name"], suite["cargo"], environment)
@@ -153,7 +157,7 @@ def nightly(wanted: str) -> list[Result]:
     results = []
     for part in parts if wanted == "all" else [wanted or longest_ago]:
         began = time.monotonic()
-        ran = run_all(suite for suite in suites() if suite.get("nightly") == part)
+        ran = run_all((suite for suite in suites() if suite.get("nightly") == part), needs_programs=True)
         commit = subprocess.run(
             ["git", "rev-parse", "--short=7", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
         ).stdout.strip()
@@ -181,7 +185,7 @@ def main() -> None:
                 sys.exit(
                     "make faults: it needs root, for network namespaces, mounts and control groups; make test does without"
                 )
-            results = run_all(for_make(target))
+            results = run_all(for_make(target), needs_programs=target == "faults")
         case ["nightly", *part] if len(part) < 2:
             results = nightly(part[0] if part else "")
         case ["sum", file]:
