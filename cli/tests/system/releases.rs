@@ -107,17 +107,22 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
         talk.goes_on(20).await;
     }
     let status = mixed.status().await;
-    assert_eq!(status.level, 1);
+    let level = status.level;
     assert!(status.upgrade_waits_for.contains("hansard cluster upgrade"), "{}", status.upgrade_waits_for);
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
-    let early = operator.react(&room, seq, "🎉", false).await.expect_err("the level has no reactions");
+    let use_next_level = async || match level {
+        1 => operator.react(&room, seq, "🎉", false).await.map(drop),
+        2 => operator.rebalance_shard("0").await.map(drop),
+        _ => panic!("no release has level {level}"),
+    };
+    let early = use_next_level().await.expect_err("the level has not risen yet");
     assert_eq!(early.reason(), Some("LEVEL_TOO_LOW"));
 
     operator.upgrade_cluster().await.expect("all nodes can serve the next level");
     let status = mixed.status().await;
-    assert!(status.level > 1 && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
-    operator.react(&room, seq, "🎉", false).await.expect("the level has reactions");
+    assert!(status.level > level && status.level_since.is_some() && status.upgrade_waits_for.is_empty(), "{status:?}");
+    use_next_level().await.expect("the level has risen");
     talk.goes_on(20).await;
 
     mixed.end("node2").await;
