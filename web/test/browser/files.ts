@@ -10,6 +10,19 @@ const LARGE = 9 * 1024 * 1024;
 
 const hash = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
+/** Runs in a page, and ends once its store has done what it was given: a read waits for all writes before it. */
+const filesAreStored = (): Promise<void> =>
+  new Promise((resolve, reject) => {
+    const opening = indexedDB.open('hansard-files');
+    opening.onerror = () => reject(opening.error);
+    opening.onsuccess = () => {
+      opening.result.transaction('files').objectStore('files').count().onsuccess = () => {
+        opening.result.close();
+        resolve();
+      };
+    };
+  });
+
 export function files(world: () => { cluster: Cluster; people: People }): void {
   test('files go up over a dead line and a reload, and their message goes out by itself', async () => {
     const { cluster, people } = world();
@@ -30,6 +43,7 @@ export function files(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByText('Waits for the connection').first().waitFor();
     await write(alice, 'The plan, and how it looks');
     await alice.getByText('goes out by itself').waitFor();
+    await alice.evaluate(filesAreStored);
     await alice.reload();
     await alice.getByText('goes out by itself').waitFor();
     assert.equal(await field(alice).inputValue(), 'The plan, and how it looks');
