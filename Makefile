@@ -43,7 +43,7 @@ faults: deps-faults ## Test what needs root or takes long: fail points, chaos, 5
 	@$(ENV) && TURN=$(TURN) exec scripts/suites.py faults
 
 nightly: deps-faults deps-test ## Run the part of all long suites that has waited longest, and note it in tests/nightly.tsv; PART=name, or PART=all
-	@$(ENV) && exec scripts/suites.py nightly $(PART)
+	@$(ENV) && exec scripts/suites.py nightly '$(PART)'
 
 bench: dist ## Measure what docs/performance.md quotes, on a quiet machine: TURNS=3, SECONDS_EACH=10, LARGE=1, BESIDE='a command that runs another system'
 	@scripts/deps.sh bench
