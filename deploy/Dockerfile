@@ -1,6 +1,6 @@
 # syntax=docker/dockerfile:1
 # The one image: nodes and routers run the same binary. Build it from the root of the project:
-#   docker build -f deploy/Dockerfile -t hansard:0.2.0 .
+#   docker build -f deploy/Dockerfile -t hansard:0.3.0 .
 
 FROM rust:1.95-slim-bookworm AS build
 # Debian stable replaces versions when it fixes them; a pinned one would be gone, and the fix with it.

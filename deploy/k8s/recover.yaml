@@ -73,7 +73,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: recover
-          image: hansard:0.2.0
+          image: hansard:0.3.0
           imagePullPolicy: IfNotPresent
           # The two operators who decided on it: as it stands it is refused, since the record names them for ever. At first it says what will be
           # missing, and a word; with --accept=WORD it acts.

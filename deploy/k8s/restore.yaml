@@ -56,7 +56,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: restore
-          image: hansard:0.2.0
+          image: hansard:0.3.0
           imagePullPolicy: IfNotPresent
           # Where the backups are, and the two operators who decided on it. As it stands it is refused: the record names them for ever.
           args: [backup, restore, "--store=s3://hansard-backup?region=us-east-1", --by=NAME, --by=NAME]

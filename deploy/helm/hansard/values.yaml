@@ -2,7 +2,7 @@
 # A value that is not here is refused.
 
 # The image that you have pushed; better with its digest: registry.example.com/hansard@sha256:…
-image: hansard:0.2.0
+image: hansard:0.3.0
 # Where the registry asks who you are: [{name: my-registry}]
 imagePullSecrets: []
 

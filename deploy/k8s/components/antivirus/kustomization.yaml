@@ -12,4 +12,4 @@ patches:
       - {op: replace, path: /spec/template/spec/containers/0/args, value: [worker, files]}
 images:
   - name: hansard
-    newTag: 0.2.0
+    newTag: 0.3.0

@@ -16,4 +16,4 @@ patches:
             configMapKeyRef: {name: hansard-scan, key: HANSARD_FILES}
 images:
   - name: hansard
-    newTag: 0.2.0
+    newTag: 0.3.0

@@ -5,4 +5,4 @@ resources:
   - search.yaml
 images:
   - name: hansard
-    newTag: 0.2.0
+    newTag: 0.3.0
