@@ -156,23 +156,28 @@ async fn start_node(n: usize, addresses: &[String], dir: &Path, map: &Arc<Map>) 
     hansard_node::run(config, hansard_node::Seams { transport, clock, entropy, open: None }).await.expect("a node")
 }
 
-/// Hands the shard to a node, and waits until it leads.
-async fn lead(operator: &Client, node: u64) {
-    let deadline = Instant::now() + Duration::from_secs(60);
-    let mut asked = Instant::now() - Duration::from_secs(60);
+/// The shard's name, and who leads it.
+async fn shard_and_leader(operator: &Client) -> Option<(String, u64)> {
+    let status: GetClusterStatusResponse = operator.cluster_status().await.expect("a status");
+    let shard = status.shards.into_iter().find(|shard| shard.name != "meta" && shard.leader != 0)?;
+    Some((shard.name, shard.leader))
+}
+
+/// Orders that a node leads the shard, and waits until it does and the client's router knows it. The order is given even if the node
+/// leads already: an earlier order would take the shard away again.
+async fn lead(operator: &Client, room: &str, node: u64) {
+    let deadline = Instant::now() + within(Duration::from_secs(60));
     loop {
-        let status: GetClusterStatusResponse = operator.cluster_status().await.expect("a status");
-        let shard = status.shards.iter().find(|shard| shard.name != "meta");
-        match shard {
-            Some(shard) if shard.leader == node => return,
-            // A hand-over may be refused while the cluster settles.
-            Some(shard) if shard.leader != 0 && asked.elapsed() > Duration::from_secs(3) => {
-                asked = Instant::now();
-                let _ = operator.transfer_leader(&shard.name, node).await;
+        // A hand-over may be refused while the cluster settles, or be undone by one that the earlier order has set off.
+        if let Some((shard, _)) = shard_and_leader(operator).await
+            && operator.transfer_leader(&shard, node).await.is_ok()
+        {
+            operator.send(room, "the first one finds the leader").await.expect("committed");
+            if shard_and_leader(operator).await == Some((shard, node)) {
+                return;
             }
-            _ => {}
         }
-        assert!(Instant::now() < deadline, "{node} never leads: {status:?}");
+        assert!(Instant::now() < deadline, "{node} never leads: {:?}", operator.cluster_status().await);
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
 }
@@ -196,7 +201,7 @@ async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
     let clients = [world.client(0).await, world.client(1).await];
     let room = clients[0].create_room("far and near", "", Visibility::Private).await.expect("a room").id;
     for (n, leader) in SITES.into_iter().enumerate() {
-        lead(&clients[0], world.ids[n]).await;
+        lead(&clients[0], &room, world.ids[n]).await;
         for (client, office) in clients.iter().zip(SITES) {
             client.send(&room, "the first one finds the leader").await.expect("committed");
             let way = world.nearest_quorum(leader) + world.round_trip(office, leader);
@@ -228,7 +233,7 @@ async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
     let room = boston.create_room("far and near", "", Visibility::Private).await.expect("a room").id;
     let old = Duration::from_secs(60);
     for (n, leader) in SITES.into_iter().enumerate() {
-        lead(&boston, world.ids[n]).await;
+        lead(&boston, &room, world.ids[n]).await;
         let sent = boston.send(&room, "hello, all").await.expect("committed").seq;
         let from = Instant::now();
         let newest = boston.history(&room, 0, 0, 0).await.expect("a page");
@@ -282,15 +287,13 @@ async fn the_loss_of_a_leader_holds_nobody_up_for_more_than_three_seconds() {
     let client = world.client(0).await;
     let room = client.create_room("far and near", "", Visibility::Private).await.expect("a room").id;
     for n in [1, 2] {
-        lead(&client, world.ids[n]).await;
-        client.send(&room, "the first one finds the leader").await.expect("committed");
+        lead(&client, &room, world.ids[n]).await;
         let gone = world.kill(n);
         time_a_send(&world, &client, &room, &format!("the leader in {} is killed", SITES[n])).await;
         gone.await.expect("it has tidied up");
         world.revive(n).await;
     }
-    lead(&client, world.ids[1]).await;
-    client.send(&room, "the first one finds the leader").await.expect("committed");
+    lead(&client, &room, world.ids[1]).await;
     world.map.cut("denver");
     time_a_send(&world, &client, &room, "the leader's site, Denver, is cut off").await;
     for node in world.nodes {
