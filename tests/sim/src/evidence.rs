@@ -86,7 +86,7 @@ pub(crate) struct Record {
     pub(crate) times: Vec<i64>,
 }
 
-/// All that the invariants look at. Placement is that of the newest view; rooms and records are those of the first replica of each shard.
+/// All that the invariants look at. Placement is that of the newest view; rooms and records are those of the furthest replica of each shard.
 #[derive(Debug, Default)]
 pub(crate) struct Evidence {
     /// Replicas.
@@ -159,8 +159,10 @@ impl Evidence {
                 let replica = Replica { node: *node, head: head(id, store)?, rows };
                 evidence.replicas.entry(id).or_default().push(replica);
             }
-            let Some((_, first)) = placed.first() else { continue };
-            let rows = first.shard(id)?.rows();
+            // In a cluster that is stuck, a replica that is behind would make what was acked look lost.
+            let replicas = evidence.replicas.get(&id).into_iter().flatten().zip(&placed);
+            let Some((_, (_, furthest))) = replicas.max_by_key(|(replica, _)| replica.head.applied) else { continue };
+            let rows = furthest.shard(id)?.rows();
             evidence.records.insert(id, read_record(id, &rows)?);
             if id != ShardId::META {
                 evidence.read_rooms(&rows, people)?;
