@@ -34,6 +34,7 @@ pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &Calls) -> Re
         found,
         synced: found,
         only_ask: true,
+        ..Default::default()
     };
     let (claim, request) = (&claim, &request);
     let asked = addresses.into_iter().map(|address| async move {

@@ -3,6 +3,7 @@
 //! Each start of a node is a new life, which names those before it. Others note it, and how far the node's log was synced, before the
 //! node takes part in any group again; so whoever goes on from a life that was gone on with already is found out by whoever noted that.
 
+mod admission;
 mod before;
 mod claim;
 mod notes;

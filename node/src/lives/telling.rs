@@ -9,9 +9,11 @@ use std::{
 use futures_util::future::join_all;
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
+use tokio::time::Instant;
 use tonic::{Code, Status};
 
 use super::{
+    admission,
     before::ANSWER,
     claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
 };
@@ -36,42 +38,44 @@ pub(crate) async fn tell(node: Arc<Node>) {
     }
 }
 
+/// Who has had nothing against this node's life.
+#[derive(Default)]
+struct Witnesses {
+    nodes: BTreeSet<u64>,
+    /// Shards of whose voters one of them knows more than this node, and has found a majority among them.
+    admitted_shards: BTreeSet<ShardId>,
+}
+
 /// First all are asked, so that a node which is refused was noted by nobody. Then they note it, and as soon as a majority of a shard's
 /// voters has, and all have answered that are within reach, the replica is admitted.
 async fn go_on(node: &Node) -> Result<(), RunError> {
-    let asked = ask(node, others(node), true).await?;
-    let mut within_reach: Option<BTreeSet<u64>> = Some(asked.into_iter().collect());
+    let mut asked = Witnesses::default();
+    ask(node, others(node), true, &mut asked).await?;
+    let mut within_reach = Some(asked.nodes);
     let begun = node.notes.begin(u64::from_be_bytes(node.draw())).await;
     // A failure to write has ended the process, or is about to.
     begun.map_err(|error| RunError::Host(error.to_string()))?;
-    let (mut noted_by, mut all) = (BTreeSet::new(), false);
+    let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
     loop {
         let mut others = others(node);
-        // How far the log has grown can wait until all replicas are admitted.
-        others.retain(|other| all || !noted_by.contains(&other.id));
+        // Who has noted the life is told again once a round: of how far the log has grown, and of who else has noted it.
+        if all_told_at.elapsed() >= ROUND {
+            all_told_at = Instant::now();
+        } else {
+            others.retain(|other| !noted.nodes.contains(&other.id));
+        }
         if let Some(within_reach) = within_reach.take() {
             others.retain(|other| within_reach.contains(&other.id));
         }
-        noted_by.extend(ask(node, others, false).await?);
-        let counts = |id| id == node.local.id || noted_by.contains(&id);
-        all = node.host.admit(counts, |shard| is_current(node, shard, counts)).await;
-        if all && !noted_by.is_empty() {
+        ask(node, others, false, &mut noted).await?;
+        let counts = |id| id == node.local.id || noted.nodes.contains(&id);
+        let current = |shard| noted.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
+        let all = node.host.admit(counts, current).await;
+        if all && !noted.nodes.is_empty() {
             node.notes.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
         }
         tokio::time::sleep(if all { ROUND } else { HASTE }).await;
     }
-}
-
-/// Whether a shard's voters of now have noted this life: whoever leads it, elected by a majority without this node, or a majority of
-/// those that meta names.
-fn is_current(node: &Node, shard: ShardId, counts: impl Fn(u64) -> bool) -> bool {
-    let Some(view) = node.view() else { return false };
-    let leads = |id: &u64| node.known.leads(*id).iter().any(|(led, _)| *led == shard);
-    let led = view.nodes.keys().any(|id| *id != node.local.id && counts(*id) && leads(id));
-    let placed = view
-        .place(shard)
-        .is_some_and(|place| place.voters.iter().filter(|id| counts(**id)).count() > place.voters.len() / 2);
-    led || placed
 }
 
 /// All nodes that this one may share a shard with.
@@ -93,8 +97,8 @@ fn others(node: &Node) -> Vec<NodeInfo> {
     others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
 }
 
-/// Tells these nodes, or only asks them; who has nothing against this one.
-async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool) -> Result<Vec<u64>, RunError> {
+/// Tells these nodes, or only asks them. Who has nothing against this one joins the witnesses.
+async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool, witnesses: &mut Witnesses) -> Result<(), RunError> {
     let claim = node.notes.claim();
     let request = wire::NoteLifeRequest {
         node: Some(node.local.clone().into()),
@@ -103,29 +107,37 @@ async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool) -> Result<Vec<u
         found: claim.found,
         synced: claim.synced,
         only_ask,
+        waiting: if only_ask { Vec::new() } else { admission::waiting(node).await },
+        noted_by: witnesses.nodes.iter().copied().collect(),
     };
     let (claim, request) = (&claim, &request);
     let asked = others.into_iter().map(|other| async move {
         let mut client = node.calls.client(&other.address).ok()?;
         match tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()? {
             Ok(answer) => {
-                let wire::NoteLifeResponse { node: answerer, objection } = answer.into_inner();
+                let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
                 let answerer = NodeInfo::from(answerer?);
                 let refused = |objection| claim.refused(node.local.id, answerer.to_string(), to_objection(objection));
                 // Another node may have got its address.
-                objection.map(refused).map(Err).or_else(|| (answerer.id == other.id).then_some(Ok(other.id)))
+                let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
+                objection.map(refused).map(Err).or(agreed)
             }
             // It is of a release that notes nothing.
-            Err(status) if status.code() == Code::Unimplemented => Some(Ok(other.id)),
+            Err(status) if status.code() == Code::Unimplemented => Some(Ok((other.id, Vec::new()))),
             Err(_) => None,
         }
     });
-    join_all(asked).await.into_iter().flatten().collect()
+    for answer in join_all(asked).await.into_iter().flatten() {
+        let (witness, admitted_shards) = answer?;
+        witnesses.nodes.insert(witness);
+        witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(admission::shard_id));
+    }
+    Ok(())
 }
 
 /// Answers a node that tells of its life.
 pub(crate) async fn answer(node: &Node, request: wire::NoteLifeRequest) -> Result<wire::NoteLifeResponse, Status> {
-    let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, .. } = request;
+    let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
     let asker = asker.ok_or_else(|| Status::invalid_argument("the asker does not say who it is"))?;
     let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
     let objection = if node.has_retired(asker.id) {
@@ -137,5 +149,11 @@ pub(crate) async fn answer(node: &Node, request: wire::NoteLifeRequest) -> Resul
         let noted = node.notes.note(asker.id, &asker.address, &claim, only_ask, gone).await;
         noted.map_err(|error| Status::unavailable(error.to_string()))?
     };
-    Ok(wire::NoteLifeResponse { node: Some(node.local.clone().into()), objection: objection.map(from_objection) })
+    let has_noted = |id| id == asker.id || id == node.local.id || noted_by.contains(&id);
+    let admitted_shards = match objection.is_none() && !only_ask {
+        true => admission::admitted_by_later_voters(node, waiting, has_noted).await,
+        false => Vec::new(),
+    };
+    let (node, objection) = (Some(node.local.clone().into()), objection.map(from_objection));
+    Ok(wire::NoteLifeResponse { node, objection, admitted_shards })
 }

@@ -249,12 +249,12 @@ impl Replica {
     }
 
     /// Whether it may take part in its group.
-    pub(super) fn admission(&self) -> &Admission {
+    pub(crate) fn admission(&self) -> &Admission {
         &self.inner.admission
     }
 
     /// Whether a majority of the voters counts, of both halves while the membership is joint; none where no voters are known.
-    pub(super) async fn is_majority(&self, counts: impl Fn(u64) -> bool) -> Option<bool> {
+    pub(crate) async fn is_majority(&self, counts: impl Fn(u64) -> bool) -> Option<bool> {
         // The group itself is asked: what it shows of itself may be from before it had read its log.
         let group = &self.inner.group;
         let voters =
@@ -262,6 +262,12 @@ impl Replica {
         let Ok(halves) = group.with_raft_state(voters).await else { return Some(false) };
         let decides = |voters: &BTreeSet<u64>| voters.iter().filter(|id| counts(**id)).count() > voters.len() / 2;
         halves.iter().filter(|voters| !voters.is_empty()).map(decides).reduce(|one, other| one && other)
+    }
+
+    /// The index of the last change of voters in its log; 0 where there is none, or the group has stopped.
+    pub(crate) async fn membership_index(&self) -> u64 {
+        let changed_at = |state: &RaftState<Types>| state.membership_state.effective().log_id().map(|id| id.index);
+        self.inner.group.with_raft_state(changed_at).await.ok().flatten().unwrap_or(0)
     }
 
     /// How far it is behind, and its followers behind it.

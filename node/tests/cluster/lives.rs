@@ -6,7 +6,7 @@ use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, SystemTime},
+    time::{Duration, Instant, SystemTime},
 };
 
 use hansard_domain::PersonId;
@@ -103,6 +103,7 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
         found: copied.found,
         synced: copied.found,
         only_ask: true,
+        ..Default::default()
     };
     for at in 0..2 {
         let mut peer =
@@ -138,5 +139,31 @@ async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
     let refused = cluster.try_start(2).await.err().expect("it is refused");
     assert!(matches!(refused, RunError::Retired { node, .. } if node == id), "{refused}");
     assert_eq!(router.say(ALICE, room, "without it").await, 2);
+    cluster.shutdown().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_voter_that_missed_a_change_of_voters_makes_a_majority_with_the_new_one() {
+    let mut cluster = Cluster::start(3).await;
+    let mut router = Router::new(&cluster);
+    let room = router.create_room(ALICE).await;
+    let newcomer = cluster.add().await;
+    router.learn_of(cluster.address(newcomer));
+    let (away, lost, leaver) = (0, 1, 2);
+    // It is refused until the newcomer has made itself known.
+    let deadline = Instant::now() + Duration::from_secs(60);
+    while let Err(refused) = router.operate(Command::JoinNode(cluster.id(newcomer))).await {
+        assert!(Instant::now() < deadline, "{refused:?}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    cluster.nodes[away].take().unwrap().shutdown().await;
+    router.operate(Command::DecommissionNode(cluster.id(leaver))).await.unwrap();
+    let leaver = cluster.nodes[leaver].take().unwrap();
+    tokio::time::timeout(Duration::from_secs(120), leaver.misplaced()).await.expect("it has handed all over");
+    leaver.shutdown().await;
+    assert_eq!(router.say(ALICE, room, "while one is away").await, 2);
+    cluster.kill(lost).await;
+    cluster.restart(away).await;
+    assert_eq!(router.say(ALICE, room, "two of three are enough").await, 3);
     cluster.shutdown().await;
 }

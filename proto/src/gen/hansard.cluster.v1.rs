@@ -1143,6 +1143,12 @@ pub struct NoteLifeRequest {
     /// Nothing is to be noted yet.
     #[prost(bool, tag = "6")]
     pub only_ask: bool,
+    /// The asker's replicas that wait to be admitted.
+    #[prost(message, repeated, tag = "7")]
+    pub waiting: ::prost::alloc::vec::Vec<WaitingReplica>,
+    /// The nodes that have noted this life so far.
+    #[prost(uint64, repeated, tag = "8")]
+    pub noted_by: ::prost::alloc::vec::Vec<u64>,
 }
 impl ::prost::Name for NoteLifeRequest {
     const NAME: &'static str = "NoteLifeRequest";
@@ -1154,12 +1160,35 @@ impl ::prost::Name for NoteLifeRequest {
         "/hansard.cluster.v1.NoteLifeRequest".into()
     }
 }
+/// A replica that neither votes nor takes entries in before a majority of its shard's voters has noted its node's life.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct WaitingReplica {
+    /// The shard's id, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The index of the last change of voters in its log.
+    #[prost(uint64, tag = "2")]
+    pub membership_index: u64,
+}
+impl ::prost::Name for WaitingReplica {
+    const NAME: &'static str = "WaitingReplica";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.WaitingReplica".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.WaitingReplica".into()
+    }
+}
 /// See NoteLife.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteLifeResponse {
     /// Who answers.
     #[prost(message, optional, tag = "1")]
     pub node: ::core::option::Option<NodeInfo>,
+    /// Waiting shards of which the answerer knows later voters than the asker, and a majority of those has noted the life.
+    #[prost(bytes = "bytes", repeated, tag = "5")]
+    pub admitted_shards: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
     /// Why the asker must not go on; absent if nothing speaks against it.
     #[prost(oneof = "note_life_response::Objection", tags = "2, 3, 4")]
     pub objection: ::core::option::Option<note_life_response::Objection>,
