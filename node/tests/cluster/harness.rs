@@ -1,6 +1,12 @@
 //! Nodes that are started, killed and started again.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    },
+    time::Duration,
+};
 
 use hansard_node::{NodeConfig, NodeHandle, RunError, Seams, run};
 use hansard_runtime::{OsEntropy, SystemClock, net::TcpTransport};
@@ -22,10 +28,13 @@ pub(crate) fn seams() -> Seams {
     Seams { transport: Arc::new(TcpTransport), clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy), open: None }
 }
 
-/// An address that was free a moment ago.
+/// An address that stays free until its node listens there, and while that is down. Each is at a loopback host of its own: a port of
+/// 127.0.0.1 would be given to whoever asks for any meanwhile.
 pub(crate) fn free_address() -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().to_string()
+    static GIVEN: AtomicU32 = AtomicU32::new(0);
+    let (process, number) = (std::process::id(), GIVEN.fetch_add(1, Ordering::Relaxed));
+    let any_port = format!("127.{}.{}.{}:0", 1 + (process >> 8) % 250, process % 256, 1 + number % 250);
+    std::net::TcpListener::bind(any_port).unwrap().local_addr().unwrap().to_string()
 }
 
 pub(crate) fn config(at: usize, dir: &TempDir, listen: &str, seeds: &[String], expect: u32) -> NodeConfig {

@@ -3,7 +3,10 @@
 use std::{
     net::TcpListener,
     path::Path,
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    },
     time::{Duration, Instant},
 };
 
@@ -49,8 +52,13 @@ fn one_way() -> Arc<Map> {
     Map::new(&[("boston", "denver", ms(20)), ("boston", "bangalore", ms(110)), ("denver", "bangalore", ms(120))])
 }
 
+/// An address that stays free until its node listens there, and while that is down. Each is at a loopback host of its own: a port of
+/// 127.0.0.1 would be given to whoever asks for any meanwhile.
 fn free_address() -> String {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string()
+    static GIVEN: AtomicU32 = AtomicU32::new(0);
+    let (process, number) = (std::process::id(), GIVEN.fetch_add(1, Ordering::Relaxed));
+    let any_port = format!("127.{}.{}.{}:0", 1 + (process >> 8) % 250, process % 256, 1 + number % 250);
+    TcpListener::bind(any_port).unwrap().local_addr().unwrap().to_string()
 }
 
 impl World {
