@@ -102,13 +102,15 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
         router.operate(Command::TransferLeader(wanted)).await.unwrap();
     }
     let led_by = |status: &Status, id: u64| status.shards.iter().filter(|shard| shard.leader == id).count();
-    wait(&router, &address, "the heir leads all", |status| led_by(status, heir) == 4).await;
+    // The node that is asked may apply the last order later than the one that acknowledged it.
+    let is_ordered = |status: &Status| status.shards.iter().all(|shard| shard.ordered_leader == heir);
+    wait(&router, &address, "the heir leads all", |status| led_by(status, heir) == 4 && is_ordered(status)).await;
     // Longer than balance waits.
     for _ in 0..14 {
         tokio::time::sleep(Duration::from_millis(500)).await;
         let status = router.status(&address).await.expect("a status");
         assert!(led_by(&status, heir) == 4 && led_by(&status, sick) == 0, "{status:#?}");
-        assert!(status.shards.iter().all(|shard| shard.ordered_leader == heir), "{status:#?}");
+        assert!(is_ordered(&status), "{status:#?}");
     }
     for shard in &status.shards {
         router.operate(Command::RebalanceShard(shard.name.clone())).await.unwrap();

@@ -36,7 +36,9 @@ async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_t
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     for other in others {
         let known = router.status(&cluster.address(other)).await.expect("what it knows");
-        assert!(known.revision <= last.revision && known.nodes.len() == 3);
+        // Nodes announce their keys by themselves, so there may be a later revision than `last` by now.
+        let (_, later) = confirmed(&cluster, &router).await;
+        assert!(known.revision <= later.revision && known.nodes.len() == 3);
     }
     for other in others {
         cluster.kill(other).await;

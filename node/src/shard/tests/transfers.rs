@@ -55,6 +55,9 @@ async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio
     for id in 0..LONG {
         seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
     }
+    // A follower that is behind could not take the lead, and the fourth node would be sent the older snapshot that it takes.
+    let has_all = |node: &TestNode| node.shard().status().record.size == 1 + LONG;
+    cluster.until("has all messages on three nodes", || cluster.nodes[..3].iter().all(has_all)).await;
     let leader = cluster.leader().await;
     let (shard, wanted) = (cluster.nodes[leader].shard(), cluster.infos(&[0, 1, 2, 3]));
     let begun = tokio::time::Instant::now();
