@@ -16,8 +16,14 @@ pub(crate) async fn replayed(target: &Target<'_>) -> u64 {
     let revoked = target.cluster.issue(&["--subject", &format!("revoked-{}", request_id())]);
     let mut cut = session(target, Over::Grpc, &revoked).await.expect("not revoked yet");
     revoke(target, &revoked).await;
-    let expired = target.cluster.issue(&["--subject", "brief", "--ttl", "3s"]);
-    let mut brief = session(target, Over::Grpc, &expired).await.expect("not expired yet");
+    // On a busy machine one may expire before it is shown.
+    let (expired, mut brief) = loop {
+        let token = target.cluster.issue(&["--subject", "brief", "--ttl", "3s"]);
+        match session(target, Over::Grpc, &token).await {
+            Ok(brief) => break (token, brief),
+            Err(why) => assert!(why.contains("TOKEN_EXPIRED"), "{why}"),
+        }
+    };
     // By then the router knows.
     cut.conn.ended().await;
     brief.conn.ended().await;

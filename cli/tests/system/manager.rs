@@ -87,7 +87,11 @@ async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_mu
     let waits = backlog(&alice).await.expect("an operator");
     let held = waits.held.unwrap_or_default();
     assert!(held.messages == 1 && held.oldest.is_some(), "{waits:?}");
-    assert!(waits.workers.iter().any(|worker| worker.name == "files@node1"), "{waits:?}");
+    until("the keeper of files has begun", async || {
+        let workers = backlog(&alice).await.expect("an operator").workers;
+        workers.iter().any(|worker| worker.name == "files@node1")
+    })
+    .await;
 
     // A worker that has ended before the record's end is missed.
     let mut export = worker(&cluster, &["export", "--live", "--name", "copy"]);

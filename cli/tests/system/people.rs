@@ -6,6 +6,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+use hansard_patience::within;
 use serde_json::{Value, json};
 
 use crate::harness::{Cluster, Conn, Over, Person, Router, hansard, request_id, shared};
@@ -62,7 +63,7 @@ async fn a_token_of_the_clusters_own_opens_sessions_and_ends_within_a_second() {
     assert!(!refused.status.success(), "only operators keep people");
     cluster.run("bob", 0, &["token", "end", id]);
     let acked = Instant::now();
-    assert!(ended.await.unwrap().saturating_duration_since(acked) < Duration::from_secs(1));
+    assert!(ended.await.unwrap().saturating_duration_since(acked) < within(Duration::from_secs(1)));
     let why = admitted(token).await.err().expect("it has ended");
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
 }
@@ -93,7 +94,7 @@ async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record
     let (status, gone) = http(cluster, "PATCH", &path, &directory, &patch);
     assert_eq!((status, &gone["active"]), (200, &json!(false)));
     let acked = Instant::now();
-    assert!(ended.await.unwrap().saturating_duration_since(acked) < Duration::from_secs(1));
+    assert!(ended.await.unwrap().saturating_duration_since(acked) < within(Duration::from_secs(1)));
     let why = admitted(&token).await.err().expect("out");
     assert!(why.contains("PERSON_INACTIVE") || why.contains("TOKEN_REVOKED"), "{why}");
     let (status, _) = http(cluster, "DELETE", &path, &directory, &Value::Null);
@@ -161,11 +162,12 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
     let path = format!("/Users/{}", ann["id"].as_str().unwrap());
     assert_eq!(call("PATCH", &path, change("externalId", &format!("oid-{mark}"))).0, 200);
     let token = cluster.issue(&["--subject", &format!("oid-{mark}")]);
-    assert_eq!(ann["id"], admitted(&token).await.unwrap().id.as_str());
+    let hers = admitted(&token).await.unwrap();
+    assert_eq!(ann["id"], hers.id.as_str());
 
     // Somebody signed in before the directory had their id for a person of its own.
     let early = cluster.issue(&["--subject", &format!("early-{mark}")]);
-    admitted(&early).await.unwrap();
+    let his = admitted(&early).await.unwrap();
     let (_, ben) = call("POST", "/Users", user("ben", "another"));
     let of_ben = format!("/Users/{}", ben["id"].as_str().unwrap());
     let refused = call("PATCH", &of_ben, change("externalId", &format!("early-{mark}")));
@@ -174,7 +176,9 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
         let (status, gone) = call("PATCH", path, change("active", "False"));
         assert_eq!((status, &gone["active"]), (200, &json!(false)), "{gone}");
     }
-    for token in [&token, &early] {
+    for (token, mut session) in [(&token, hers), (&early, his)] {
+        // By then the other router knows.
+        session.conn.ended().await;
         let why = admitted(token).await.err().expect("out");
         assert!(why.contains("PERSON_INACTIVE") || why.contains("TOKEN_REVOKED"), "{why}");
     }

@@ -178,12 +178,13 @@ fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
 async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
     let mut bob = Person::connect(&cluster, Over::Grpc, 0, "bob").await;
-    let carl = Person::connect(&cluster, Over::Grpc, 0, "carl").await;
+    let mut carl = Person::connect(&cluster, Over::Grpc, 0, "carl").await;
     let early = cluster.try_run("alice", 0, &["people", "zone", "carl", "outside"]);
     assert!(String::from_utf8_lossy(&early.stderr).contains("no rule book"));
     put_up(&cluster, "[approval]\ndays = 30\n");
     cluster.run("alice", 0, &["people", "zone", "carl", "outside"]);
-    drop(carl);
+    // By then the router knows.
+    carl.conn.ended().await;
     let hello = async |router| Person::hello(Conn::open(Over::Grpc, router).await, cluster.token("carl"), &[]).await;
     let inside = hello(&cluster.ready.routers[0]).await.err().expect("not here");
     assert!(inside.contains("WRONG_ZONE"), "{inside}");

@@ -51,17 +51,21 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
         draft = draft.attaching(fay.upload(&name, &mut Cursor::new(held.to_owned())).await.expect("uploaded"));
     }
     let files = fay.send_draft(&room, &draft).await.expect("sent").seq;
+    // A file without a verdict is left out of an export.
+    let place = tempfile::tempdir().unwrap();
+    let (got, second) = (place.path().join("got").display().to_string(), files.to_string());
+    let get = ["file", "get", &room, &second, "--number", "2", "--to", &got];
+    eventually("the last file can be opened", || cluster.try_run(&writer, 0, &get).status.success()).await;
     cluster.run("alice", 0, &["audit", "case", "open", &case, "An offer"]);
     by_two(cluster, &["audit", "scope", "give", &auditor, "--case", &case, "--room", &room]);
     let look = ["--case", &case, "--reason", "production"];
     let run = |args: &[&str]| cluster.try_run(&auditor, 0, &[args, &look].concat());
     cluster.run(&auditor, 0, &["audit", "collection", "make", "The offer", "--case", &case]);
-    let (first, second) = (offer.to_string(), files.to_string());
+    let first = offer.to_string();
     let note = format!("mind {secret}");
     let added = run(&["audit", "collection", "add", "The offer", &room, &first, &second, "--note", &note]);
     assert!(added.status.success(), "{}", said(&added));
 
-    let place = tempfile::tempdir().unwrap();
     let (list, folder) = (place.path().join("kept.csv"), place.path().join("offer"));
     let (kept, to) = (list.display().to_string(), folder.display().to_string());
     let export = |rows: &str| {

@@ -370,13 +370,15 @@ async fn who_is_put_into_a_room_hears_of_it_at_any_router(over: Over) {
     let mut alice = Person::connect(cluster, over, 0, "alice").await;
     let mut bob = Person::connect(cluster, over, 1, &format!("bob-{}", request_id())).await;
     let deadline = tokio::time::Instant::now() + PATIENCE;
-    // It may be dropped, as all soft state: rooms are made until he hears of one.
+    // It may be dropped, as all soft state: rooms are made until he hears of one, maybe late.
+    let mut made = Vec::new();
     loop {
         assert!(tokio::time::Instant::now() < deadline, "a new room is heard of within a minute");
         let room = alice.create_room("new to him", Visibility::Private).await.id;
         alice.invite(&room, &bob.id, Role::Member).await;
+        made.push(room);
         if let Some(Down::ReadMark(mark)) = bob.conn.poll(TYPING_INTERVAL).await {
-            assert_eq!((mark.room, mark.seq), (room, 1));
+            assert!(made.contains(&mark.room) && mark.seq == 1, "{mark:?} of {made:?}");
             break;
         }
     }

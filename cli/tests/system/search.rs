@@ -16,7 +16,10 @@ use serde_json::Value;
 use crate::harness::{Cluster, Over, PATIENCE, Person, hansard, request_id, shared};
 
 async fn search(person: &mut Person, text: &str) -> Result<SearchMessagesResponse, Status> {
-    let request = SearchMessagesRequest { text: text.to_owned(), ..SearchMessagesRequest::default() };
+    // It is noon where the person is, so that no midnight comes between a message and a search for today's.
+    let minute = std::time::UNIX_EPOCH.elapsed().unwrap().as_secs() / 60 % (24 * 60);
+    let utc_offset_minutes = 12 * 60 - i32::try_from(minute).unwrap();
+    let request = SearchMessagesRequest { text: text.to_owned(), utc_offset_minutes, ..Default::default() };
     person.call("SearchService/SearchMessages", &request).await
 }
 
