@@ -149,7 +149,8 @@ async fn a_voter_that_missed_a_change_of_voters_makes_a_majority_with_the_new_on
     let room = router.create_room(ALICE).await;
     let newcomer = cluster.add().await;
     router.learn_of(cluster.address(newcomer));
-    let (away, lost, leaver) = (0, 1, 2);
+    // The newcomer is at the leaver's site, so it takes nobody else's replicas.
+    let (leaver, lost, away) = (0, 1, 2);
     // It is refused until the newcomer has made itself known.
     let deadline = Instant::now() + Duration::from_secs(60);
     while let Err(refused) = router.operate(Command::JoinNode(cluster.id(newcomer))).await {
