@@ -177,6 +177,9 @@ async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_
     let shown = said(&run(&["audit", "collection", "show", "The offer"]));
     assert!(shown.contains(&format!("{word} offer")) && shown.contains("price"), "{shown}");
 
+    // A file that has no verdict yet is left out.
+    let (token, place) = (cluster.token(&gus_name), format!("/v1/files/{room}/{plan}/1"));
+    eventually("the file can be opened", || http(cluster, "GET", &place, &token, &Value::Null).0 == 200).await;
     let folders = tempfile::tempdir().unwrap();
     let folder = folders.path().join("offer").display().to_string();
     let export = || {
@@ -272,7 +275,8 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     let verified = hansard().args(["audit", "verify"]).arg(&folder).output().unwrap();
     assert!(verified.status.success(), "{}", String::from_utf8_lossy(&verified.stderr));
 
-    let log = cluster.run("alice", 0, &["audit", "log"]);
+    // The auditors of other tests look meanwhile, and each look is a line.
+    let log = cluster.run("alice", 0, &["audit", "log", "--limit", "10000"]);
     let listed = log.lines().find(|line| line.contains(&format!("export of what {name} did, by the worker ")));
     assert!(listed.is_some_and(|line| line.contains("  export  ")), "{log}");
 

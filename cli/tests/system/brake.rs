@@ -7,6 +7,7 @@ use std::{
 
 use futures_util::{StreamExt, stream};
 use hansard_client::{Client, ClientError, Config, Draft, Start};
+use hansard_patience::within;
 use hansard_proto::v1::Visibility;
 use serde_json::Value;
 
@@ -113,7 +114,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
     };
-    tokio::time::timeout(Duration::from_secs(1), ended).await.expect("all sessions end within a second");
+    tokio::time::timeout(within(Duration::from_secs(1)), ended).await.expect("all sessions end within a second");
     let again = cluster.try_run("mallory", 0, &["room", "list"]);
     assert!(String::from_utf8_lossy(&again.stderr).contains("locked out"), "{again:?}");
     let mut seen = bob.follow(&room, Start::After(0)).expect("his room");

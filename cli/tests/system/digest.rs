@@ -11,7 +11,7 @@ use std::{
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Browser, Cluster, eight_days_ago, eventually, hansard, metric},
+    harness::{Browser, Cluster, Port, eight_days_ago, eventually, hansard, metric},
     people::{http, provisioner},
 };
 
@@ -81,8 +81,8 @@ async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
         });
         assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
     }
-    let free = || TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
-    let (mail, metrics) = (free(), free());
+    let ports = [Port::reserve(), Port::reserve()];
+    let [mail, metrics] = ports.each_ref().map(Port::address);
     let write = || {
         let mut command = hansard();
         command.args(["worker", "digest", "--config"]).arg(cluster.data().join("dev/worker.toml"));

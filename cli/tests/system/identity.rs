@@ -31,9 +31,17 @@ async fn refused(over: Over, token: String) -> String {
 
 async fn an_expired_token_ends_the_session(over: Over) {
     let cluster = shared();
-    let token = cluster.issue(&["--subject", "brief", "--ttl", "3s"]);
-    let conn = Conn::open(over, &cluster.ready.routers[0]).await;
-    let mut brief = Person::hello(conn, token, &[]).await.expect("valid for now");
+    // On a busy machine so short a token may be over before the router sees it.
+    let mut seconds = 3;
+    let mut brief = loop {
+        let token = cluster.issue(&["--subject", "brief", "--ttl", &format!("{seconds}s")]);
+        let conn = Conn::open(over, &cluster.ready.routers[0]).await;
+        match Person::hello(conn, token, &[]).await {
+            Ok(brief) => break brief,
+            Err(why) => assert!(why.contains("TOKEN_EXPIRED") && seconds < 24, "valid for now: {why}"),
+        }
+        seconds *= 2;
+    };
     let status = brief
         .frame(|frame| match frame {
             Down::Reconnect(r) => r.status.clone(),
@@ -213,8 +221,10 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
         std::fs::write(&fresh, cluster.issue(&["--subject", &subject, "--ttl", ttl])).unwrap();
         std::fs::rename(fresh, &file).unwrap();
     };
-    put("4s");
-    let until = Instant::now() + Duration::from_secs(4);
+    // The first token has to last until the room is made, the command follows it, and the second token is there.
+    let life = Duration::from_secs(3) + within(Duration::from_secs(1));
+    put(&format!("{}s", life.as_secs()));
+    let until = Instant::now() + life;
     let by_file = |args: &[&str]| {
         let mut command = crate::harness::hansard();
         command.args(args).env("HANSARD_ROUTER", &cluster.ready.routers[0].grpc).arg("--token-file").arg(&file);
@@ -236,6 +246,7 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
         seq += 1;
         assert!(by_file(&["send", &room, "still here?"]).output().unwrap().status.success());
         assert_eq!(next()["seq"], seq.to_string(), "each once");
+        std::thread::sleep(Duration::from_millis(200));
     }
     assert!(seq > 2);
 }

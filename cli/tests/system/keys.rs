@@ -8,7 +8,8 @@ use tokio::task::JoinSet;
 use tonic::transport::{Channel, Endpoint};
 
 use crate::harness::{
-    Answer, Authority, Conn, ExtraRouter, KeyServer, Over, PATIENCE, Person, Router, Signer, eventually, metric, shared,
+    Answer, Authority, Conn, ExtraRouter, KeyServer, Over, PATIENCE, Person, Port, Router, Signer, eventually, metric,
+    shared,
 };
 
 /// Whether a hello with this token is answered by a welcome; if not, why.
@@ -164,7 +165,8 @@ async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
 async fn a_key_server_may_be_down_at_the_start_and_come_later() {
     let dir = tempfile::tempdir().unwrap();
     let signer = Signer::new(dir.path(), "key");
-    let address = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
+    let port = Port::reserve();
+    let address = port.address().to_string();
     let extra = ExtraRouter::start(shared(), &["--jwks", &format!("http://{address}/keys")]);
     assert!(admitted(&extra.router, &signer.token("carol")).await.is_err());
     let server = KeyServer::start(&address, None, Answer::keys(&[&signer])).await;
@@ -195,6 +197,13 @@ async fn a_router_that_starts_while_the_provider_is_away_has_the_keys_that_other
     let before = ExtraRouter::start(shared(), &["--jwks", &server.url]);
     admitted(&before.router, &signer.token("carol")).await.expect("the provider is there");
     server.answers(Answer::Error);
+    // A router tells the nodes of its keys a moment after it has them, and one that starts asks them once.
+    let deadline = Instant::now() + PATIENCE;
+    loop {
+        let early = ExtraRouter::start(shared(), &["--jwks", &server.url]);
+        let Err(why) = admitted(&early.router, &signer.token("carol")).await else { break };
+        assert!(Instant::now() < deadline, "the nodes are never told of the keys: {why}");
+    }
     let after = ExtraRouter::start(shared(), &["--jwks", &server.url]);
     admitted(&after.router, &signer.token("carol")).await.expect("the cluster remembers the keys");
     assert!(metric(&after.router.metrics, "hansard_router_jwks_failures_total") > 0);

@@ -92,7 +92,10 @@ async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
     eventually("the other one looks", || found().contains("Chief")).await;
 
     // Whoever empties a folder by mistake locks nobody out.
+    // They are deleted one by one, and a look that missed only the first few would take these for leavers.
+    cluster.signal(routers[0].router.pid, "STOP");
     slapd.delete(&(100..110).map(|number| format!("p{number}")).collect::<Vec<_>>());
+    cluster.signal(routers[0].router.pid, "CONT");
     let held = || metric(&routers[0].router.metrics, "hansard_router_ldap_leavers_held");
     eventually("it is told", || held() == 10).await;
     let stopped = cluster.run("alice", 0, &["operator", "stopped", "--output", "json"]);

@@ -25,7 +25,7 @@ use tokio_rustls::{
     },
 };
 
-use super::hansard;
+use super::{hansard, request_id};
 
 /// A key that signs tokens.
 pub struct Signer {
@@ -124,7 +124,8 @@ impl KeyServer {
     pub async fn start(address: &str, authority: Option<&Authority>, answer: Answer) -> KeyServer {
         let listener = TcpListener::bind(address).await.unwrap();
         let scheme = if authority.is_some() { "https" } else { "http" };
-        let url = format!("{scheme}://{}/keys", listener.local_addr().unwrap());
+        // Nodes remember keys by their URL, and another test's server may have had this port.
+        let url = format!("{scheme}://{}/keys/{}", listener.local_addr().unwrap(), request_id());
         let (answer, asked) = (Arc::new(Mutex::new(answer)), Arc::new(AtomicUsize::new(0)));
         let serving =
             tokio::spawn(accept(listener, authority.map(Authority::acceptor), Arc::clone(&answer), Arc::clone(&asked)));

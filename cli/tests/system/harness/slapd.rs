@@ -3,13 +3,12 @@
 use std::{
     fmt::Write,
     io::Write as _,
-    net::TcpListener,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
     time::Instant,
 };
 
-use super::{Authority, PATIENCE};
+use super::{Authority, PATIENCE, Port};
 
 /// A running one. It ends when this is dropped.
 pub struct Slapd {
@@ -53,7 +52,8 @@ impl Slapd {
         };
         let (conf, people) = (path("slapd.conf"), path("people.ldif"));
         run("slapadd", &["-q", "-f", conf.to_str().unwrap(), "-l", people.to_str().unwrap()]);
-        let [url, tls_url] = ["ldap", "ldaps"].map(|scheme| format!("{scheme}://127.0.0.1:{}", free_port()));
+        let (port, tls_port) = (Port::reserve(), Port::reserve());
+        let (url, tls_url) = (format!("ldap://{}", port.address()), format!("ldaps://{}", tls_port.address()));
         let log = std::fs::File::create(path("log")).unwrap();
         let mut slapd = program_of(&place, "slapd");
         // With a level of its log it stays in the foreground.
@@ -171,8 +171,4 @@ fn program_of(place: &Path, name: &str) -> Command {
     let mut command = Command::new(place.join(folder).join(name));
     command.env("LD_LIBRARY_PATH", place.join("usr/lib/x86_64-linux-gnu")).env("LDAPNOINIT", "1");
     command
-}
-
-fn free_port() -> u16 {
-    TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port()
 }
