@@ -51,6 +51,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
         await page.goto(path);
         await page.locator('.content h1, .content h2').first().waitFor();
         await page.locator('.loading').waitFor({ state: 'detached' });
+        await page.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
         found.push(...(await faultsOf(page)));
       }
       await page.context().close();
@@ -77,6 +78,8 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     await isAt('button', 'Continue as carol');
     await press('Enter');
     await carol.locator(`.room-link[href="/rooms/${room}"]`).waitFor();
+    // The page goes on to one of her rooms by itself, which may be this one.
+    await isAt('textarea');
     await press('Control+k');
     await isAt('[role=combobox]');
     await carol.keyboard.type('keyb');

@@ -53,6 +53,7 @@ export function contacts(world: () => { cluster: Cluster; people: People }): voi
     await dialog.getByText('Research is busy').waitFor();
     await dialog.getByLabel('Why').fill('The offer of Tuesday');
     await dialog.getByRole('button', { name: 'Ask' }).click();
+    await dialog.waitFor({ state: 'detached' });
 
     await alice.goto('/contacts');
     await alice.getByText('The offer of Tuesday').waitFor();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, textsOf, write } from './people.ts';
+import { field, hears, type People, textsOf, untilKept, write } from './people.ts';
 
 export function faults(world: () => { cluster: Cluster; people: People }): void {
   test('a node and the page’s router die in mid-sentence: nothing is lost, doubled or out of order', async () => {
@@ -37,6 +37,8 @@ export function faults(world: () => { cluster: Cluster; people: People }): void 
     for (const router of ['router1', 'router2']) cluster.command('kill', router);
     await write(alice, 'into the void');
     await alice.getByText('One message waits').waitFor();
+    await untilKept(alice, 'last', 'cut off');
+    await untilKept(alice, 'unsent', 'into the void');
     await alice.reload();
     await hears(alice, 'before');
     await alice.locator('.unsent', { hasText: 'into the void' }).waitFor();

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, sees, slowDown, write } from './people.ts';
+import { canMention, field, hears, type People, sees, slowDown, write } from './people.ts';
 
 export function hands(world: () => { cluster: Cluster; people: People }): void {
   test('on a busy machine a link leads to its message in a long room, and what it passes over stays unread', async () => {
@@ -96,7 +96,8 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByRole('option', { name: 'Uma Roy Buyer' }).waitFor();
     await alice.getByRole('option', { name: 'Uma Roy Welder' }).waitFor({ state: 'detached' });
     const offered = await alice.getByRole('combobox', { name: 'Find' }).evaluate(async (field: HTMLInputElement) => {
-      field.value = 'bob';
+      // It is nobody's name: whoever fits is rightly offered from a list of everybody that is still at hand.
+      field.value = 'xavier';
       field.dispatchEvent(new InputEvent('input', { bubbles: true }));
       // The page is drawn by then, and no answer can have come.
       await Promise.resolve();
@@ -126,6 +127,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
     const second = await first.context().newPage();
     await second.addInitScript(token => sessionStorage.setItem('hansard.token', token), token);
     await second.goto(`/rooms/${room}`);
+    await hears(second, 'offer with an addition');
     await field(first).pressSequentially('order 40 chairs');
     await second.waitForFunction(() => document.querySelector('textarea')?.value === 'order 40 chairs');
     await field(first).press('Enter');
@@ -141,6 +143,7 @@ export function hands(world: () => { cluster: Cluster; people: People }): void {
       await cluster.call(person, 'PersonService/SetProfile', { name: 'Ann Smith', title: ['Sales', 'Legal'][at] });
     const room = await cluster.room('twins', ['alice', ...twins]);
     const alice = await people.sit('alice', { path: `/rooms/${room}` });
+    await canMention(alice);
     await field(alice).pressSequentially('İyi günler @ann');
     await alice.getByRole('option', { name: 'Ann Smith Legal' }).click();
     await field(alice).press('Enter');

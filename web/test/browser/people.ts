@@ -1,11 +1,13 @@
 // People at their browsers: each has one of their own, signed in, at some office's router.
 import assert from 'node:assert/strict';
+import { setTimeout as wait } from 'node:timers/promises';
 import { type Browser, type BrowserContextOptions, chromium, type Locator, type Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
 
 const QUIET = ['--disable-background-networking', '--disable-component-update', '--disable-sync', '--disable-quic'];
 /** The machine may be full. */
 const PATIENCE_MS = 30_000;
+const AGAIN_MS = 100;
 
 export const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
 
@@ -68,6 +70,11 @@ export async function hears(page: Page, text: string): Promise<void> {
   await page.locator('.message[data-seq]', { hasText: text }).last().waitFor();
 }
 
+/** Waits until the page knows that the cluster has mentions: what is typed before is offered no names. */
+export async function canMention(page: Page): Promise<void> {
+  await page.locator('.room-link[href="/mentions"]').waitFor({ state: 'attached' });
+}
+
 /** Waits until all of a row is on the screen. It is looked up anew in each frame, as the list is replaced whenever its history is read again. */
 export async function sees(row: Locator): Promise<void> {
   const isInSight = async (element: Element): Promise<boolean> => {
@@ -86,20 +93,33 @@ export async function slowDown(page: Page): Promise<void> {
 }
 
 /** The newest messages of each room as the browser keeps them. */
-export function keptMessages(page: Page): Promise<string> {
+export const keptMessages = (page: Page): Promise<string> => kept(page, 'history');
+
+/** Waits until a part of the browser's store has a text. */
+export async function untilKept(page: Page, part: string, text: string): Promise<void> {
+  const until = Date.now() + PATIENCE_MS;
+  while (!(await kept(page, part)).includes(text)) {
+    assert.ok(Date.now() < until, `the browser does not keep "${text}" in ${part}`);
+    await wait(AGAIN_MS);
+  }
+}
+
+/** All that a part of the browser's store has, as JSON. */
+export function kept(page: Page, part: string): Promise<string> {
   return page.evaluate(
-    () =>
+    part =>
       new Promise<string>((resolve, reject) => {
         const opening = indexedDB.open('hansard');
         opening.onerror = () => reject(opening.error);
         opening.onsuccess = () => {
-          const reading = opening.result.transaction('history').objectStore('history').getAll();
+          const reading = opening.result.transaction(part).objectStore(part).getAll();
           reading.onsuccess = () => {
             opening.result.close();
             resolve(JSON.stringify(reading.result));
           };
         };
       }),
+    part,
   );
 }
 

@@ -7,7 +7,7 @@ import pixelmatch from 'pixelmatch';
 import type { Page } from 'playwright-core';
 import { PNG } from 'pngjs';
 import type { Cluster } from './cluster.ts';
-import { hears, type People, PHONE, type Seat } from './people.ts';
+import { canMention, hears, type People, PHONE, type Seat } from './people.ts';
 import { type Scene, scene, settle } from './scene.ts';
 
 const KEPT = 'test/pictures';
@@ -25,18 +25,24 @@ const LOOKS: Record<string, Seat> = {
 
 type State = (page: Page, scene: Scene) => Promise<void>;
 
+/** Rows are drawn a few at a time, from the newest up. */
+async function showsTalk(page: Page): Promise<void> {
+  await hears(page, '👏');
+  await hears(page, 'Good morning!');
+}
+
 /** What is done before the picture is taken, and in which looks. */
 const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; act: State; person?: string }> = {
   room: {
     looks: ['light', 'dark', 'phone'],
     path: ({ room }) => `/rooms/${room}`,
-    act: page => hears(page, '👏'),
+    act: showsTalk,
   },
   details: {
     looks: ['light', 'phone'],
     path: ({ room }) => `/rooms/${room}`,
     act: async page => {
-      await hears(page, '👏');
+      await showsTalk(page);
       await page.getByRole('button', { name: '5 members' }).click();
       await page.locator('.people li').nth(4).waitFor();
     },
@@ -45,7 +51,7 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     looks: ['dark'],
     path: ({ room }) => `/rooms/${room}`,
     act: async page => {
-      await hears(page, '👏');
+      await showsTalk(page);
       await page.keyboard.press('Control+k');
       await page.keyboard.type('de');
       // People come last: they are looked for at the server.
@@ -53,12 +59,23 @@ const STATES: Record<string, { looks: string[]; path: (scene: Scene) => string; 
     },
   },
   rooms: { looks: ['phone'], path: () => '/', act: page => page.getByText('site visits').waitFor() },
-  settings: { looks: ['light', 'phone'], path: () => '/settings', act: page => page.getByText('Theme').waitFor() },
+  settings: {
+    looks: ['light', 'phone'],
+    path: () => '/settings',
+    act: async page => {
+      // The profile and the rooms come from the server, after the rest of the page.
+      await page.getByLabel('Time zone').waitFor();
+      await page.getByText('site visits').waitFor({ state: 'attached' });
+    },
+  },
   'sign-in': { looks: ['dark'], path: () => '/', act: page => page.getByText('Continue as bob').waitFor(), person: '' },
   cluster: {
     looks: ['dark', 'phone'],
     path: () => '/cluster',
-    act: page => page.getByText('All is well').waitFor(),
+    act: async page => {
+      await page.getByRole('button', { name: 'Count now' }).waitFor();
+      await page.getByText('All is well').waitFor();
+    },
     person: 'alice',
   },
 };
@@ -72,6 +89,9 @@ export function pictures(world: () => { cluster: Cluster; people: People }): voi
       for (const look of looks) {
         const page = await people.sit(person, { path: path(set), ...LOOKS[look] });
         await act(page, set);
+        if (person) await canMention(page);
+        // Names of people come a moment after their ids.
+        await page.waitForFunction(() => [...document.querySelectorAll('.avatar')].every(one => one.textContent));
         // What is on the screen is read by then.
         await page.locator('.room-link[aria-current].unread').waitFor({ state: 'detached' });
         await settle(page);

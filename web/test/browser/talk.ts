@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, textsOf, write } from './people.ts';
+import { field, hears, kept, type People, textsOf, write } from './people.ts';
 
 export function talk(world: () => { cluster: Cluster; people: People }): void {
   test('two people in two offices talk, edit, react and delete', async () => {
@@ -16,6 +16,7 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await alice.getByText('bob is writing').waitFor();
     await field(bob).press('Enter');
     await hears(alice, 'Hi');
+    await hears(bob, 'Hi');
 
     await field(bob).press('ArrowUp');
     await field(bob).fill('Hi Boston');
@@ -64,6 +65,8 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     const [alice, bob] = await Promise.all([people.sit('alice', { path }), people.sit('bob', { path, router: 1 })]);
     const wanted = Array.from({ length: 30 }, (_, at) => `line ${at}`);
     for (const text of wanted) await write(alice, text);
+    // A read waits for all writes before it, which a reload would give up.
+    await kept(alice, 'unsent');
     await field(alice).pressSequentially('half a thought');
     // In the middle of sending.
     await alice.reload();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, hears, type People, write } from './people.ts';
+import { canMention, field, hears, type People, write } from './people.ts';
 
 /** A group of the company's directory, which tells of it by SCIM. */
 async function makeGroup(cluster: Cluster, name: string, members: string[]): Promise<void> {
@@ -49,6 +49,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
 
     // The one who asked hears of it in the room as of a mention, also once it reads otherwise, and answers beside it.
     await alice.locator('.message.to-me', { hasText: 'I do' }).waitFor();
+    await bob.locator('.thread .message[data-seq]', { hasText: 'I do' }).waitFor();
     await reply.press('ArrowUp');
     await reply.fill('I do, until noon');
     await reply.press('Enter');
@@ -88,6 +89,7 @@ export function threads(world: () => { cluster: Cluster; people: People }): void
       people.sit('bob', { path: '/mentions' }),
       people.sit('carol', { path: `/rooms/${room}` }),
     ]);
+    await canMention(alice);
     await field(alice).pressSequentially('Ask @fie');
     await alice.getByRole('option', { name: 'Field service' }).waitFor();
     await field(alice).press('Enter');
