@@ -19,12 +19,18 @@ PATIENCE_SECONDS = 120
 
 Json = typing.Any
 
+given_ports: set[int] = set()
+
 
 def free_port() -> int:
-    """One that nobody listens on."""
-    with socket.socket() as listener:
-        listener.bind(("127.0.0.1", 0))
-        return int(listener.getsockname()[1])
+    """One that nobody listens on, and that was not given before to a process that has yet to start."""
+    while True:
+        with socket.socket() as listener:
+            listener.bind(("127.0.0.1", 0))
+            port = int(listener.getsockname()[1])
+        if port not in given_ports:
+            given_ports.add(port)
+            return port
 
 
 def wait(what: str, done: typing.Callable[[], object], instead: typing.Callable[[], str] = str) -> None:
