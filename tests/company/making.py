@@ -90,16 +90,28 @@ class Maker:
         self.ids[room.name], self.heads[room.name] = made["id"], int(made["headSeq"])
         self.members[room.name] = list(room.members) if room.direct else [room.owner]
 
+    def _invite_guest(self, room: Room, guest: str) -> None:
+        """Whoever is there did not ask for a contact with them. The room's leader may hear of it after it was answered."""
+        self.do("ruth.abelard", "AllowContact", room=self.ids[room.name], person=guest)
+        until = time.monotonic() + PATIENCE
+        while True:
+            try:
+                self.act(room.owner, "InviteMember", room.name, person=guest, role="ROLE_GUEST")
+                return
+            except Refused as refused:
+                if refused.reason != "CONTACT_NEEDED" or time.monotonic() > until:
+                    raise
+            time.sleep(0.1)
+
     def fill(self, room: Room) -> None:
         """Invites everybody and has them talk, one after the other: the order within a room is always the same."""
         if room.name not in self.ids:
             self.open(room)
         for member in () if room.direct else room.members[1:]:
-            role = "ROLE_GUEST" if self.staff.people[member].zone == "outside" else "ROLE_MEMBER"
-            if role == "ROLE_GUEST":
-                # Whoever is there did not ask for a contact with them.
-                self.do("ruth.abelard", "AllowContact", room=self.ids[room.name], person=member)
-            self.act(room.owner, "InviteMember", room.name, person=member, role=role)
+            if self.staff.people[member].zone == "outside":
+                self._invite_guest(room, member)
+            else:
+                self.act(room.owner, "InviteMember", room.name, person=member, role="ROLE_MEMBER")
         seqs: list[int] = []
         for step in room.steps:
             of = None if step.of is None else seqs[step.of]
