@@ -154,12 +154,18 @@ impl Auth {
         while let Some(told) = self.keys.told() {
             let now = (upstream.links(), told.told_us);
             if !now.0.is_empty() && shared.as_ref() != Some(&now) {
-                let answers = upstream.ask_all(None, Call::ShareKeys(told), SHARE_KEYS).await.into_iter();
-                self.keys.learn(answers.filter_map(|answer| match answer {
+                let answers = upstream.ask_all(None, Call::ShareKeys(told), SHARE_KEYS).await;
+                let answered = !answers.is_empty();
+                self.keys.learn(answers.into_iter().filter_map(|answer| match answer {
                     Outcome::ProviderKeys(told) => Some(told),
                     _ => None,
                 }));
-                shared = Some(now);
+                if answered {
+                    shared = Some(now);
+                } else {
+                    // While the provider is away, a router that has started has no other source of keys.
+                    tokio::time::sleep(SHARE_KEYS).await;
+                }
             }
             tokio::time::sleep(SHARE_ROUND).await;
         }
