@@ -20,6 +20,8 @@ use crate::exit::Exit;
 const SWEEP: Duration = Duration::from_secs(3_600);
 /// How soon after the start: a process that never lives for an hour looks, too.
 const FIRST_SWEEP: Duration = Duration::from_secs(5);
+/// How soon after a look that failed, doubled with each further one: the cluster may only have been starting.
+const SWEEP_RETRY: Duration = Duration::from_secs(10);
 
 /// See the module.
 pub(super) struct Keeper {
@@ -98,12 +100,21 @@ async fn keep(record: Record, keeper: Keeper) -> Result<()> {
     let at_work = Arc::new(AtWork { keeper, record: record.clone() });
     let sweeping = async {
         tokio::time::sleep(FIRST_SWEEP).await;
+        let mut retry = SWEEP_RETRY;
         loop {
             let now_s = SystemClock.now_us().div_euclid(1_000_000);
-            if let Err(error) = unsent::sweep(&at_work.keeper.files, &record, now_s).await {
-                tracing::warn!(error = format!("{error:#}"), "files that are in no message stay for now");
-            }
-            tokio::time::sleep(SWEEP).await;
+            let pause = match unsent::sweep(&at_work.keeper.files, &record, now_s).await {
+                Ok(()) => {
+                    retry = SWEEP_RETRY;
+                    SWEEP
+                }
+                Err(error) => {
+                    tracing::warn!(error = format!("{error:#}"), "files that are in no message stay for now");
+                    let doubled = (retry * 2).min(SWEEP);
+                    std::mem::replace(&mut retry, doubled)
+                }
+            };
+            tokio::time::sleep(pause).await;
         }
     };
     tokio::select! {
