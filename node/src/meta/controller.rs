@@ -165,7 +165,7 @@ async fn move_shard(node: &Arc<Node>, view: &MetaView, shard: ShardId, voters: V
     put(node, MetaAction::SetPlacement { shard, voters, epoch }).await
 }
 
-/// An operator moves one replica.
+/// An operator moves one replica. The caller holds `node.placing`.
 pub(crate) async fn move_replica(
     node: &Arc<Node>,
     meta: &MetaShard,
@@ -173,7 +173,6 @@ pub(crate) async fn move_replica(
     from: u64,
     to: u64,
 ) -> Result<(), String> {
-    let _alone = node.placing.lock().await;
     // The wait for a step of the controller's may have been long.
     if !meta.leadership().borrow().serving {
         return Err("this node does not lead meta any more; ask again".to_owned());

@@ -68,6 +68,8 @@ pub(super) async fn operate(
             let shard = shard_named(&view, &wanted.shard)?;
             let (from, to) = (wanted.from_node, wanted.to_node);
             may_move(&view, shard, from, to)?;
+            // Held until the order is in meta: the controller, not knowing of it, could move the replica back.
+            let _alone = node.placing.lock().await;
             meta::move_replica(node, &replica, shard, from, to).await.map_err(not_done)?;
             return keep(node, principal.person, shard, Order::Vote(Shift { from, to })).await;
         }
