@@ -218,6 +218,8 @@ impl Run {
             if self.obeys_before(node, who, &order)? {
                 return Ok(who);
             }
+            // The next try may choose another one, and this one would crash in a later scene.
+            self.cluster.servers[who].tell(&[])?;
         }
     }
 
@@ -289,6 +291,7 @@ impl Run {
                 if obeyed {
                     break;
                 }
+                self.cluster.servers[node].tell(&[])?;
                 ensure!(Instant::now() < until, "nothing that node{node} takes alone is overruled");
             }
             self.aborts(node)?;
