@@ -56,10 +56,16 @@ impl Run {
             }
             std::thread::sleep(GLANCE);
         }
-        for node in 0..FOUNDERS {
+        // Lives are noted every few seconds, and a process obeys for a moment after an order is taken back.
+        let is_due = |order: &Order| order.point == Point::LifeNoted && order.action == "crash";
+        for (node, told) in told.iter().enumerate() {
             self.cluster.servers[node].tell(&[])?;
+            if told.iter().any(is_due) {
+                self.cluster.servers[node].kill()?;
+                self.cluster.start(node)?;
+            }
         }
-        Ok(())
+        (0..FOUNDERS).try_for_each(|node| self.cluster.serves(node))
     }
 
     /// Starts a node with the first order that is left of each point.
@@ -160,11 +166,12 @@ impl Run {
         for order in plan::of(&self.orders, Scene::Behind) {
             // One that has crashed lacks as much as before, of all shards but one.
             self.on_return(node, down, order, |_| Ok(node))?;
+            self.note(node, &order);
             down = order.action == "crash";
             if down {
                 self.aborts(node)?;
                 if order.point == Point::SnapshotSwitch {
-                    self.resumed(node)?;
+                    self.resumed(node, order)?;
                 }
             }
         }
@@ -173,6 +180,7 @@ impl Run {
         }
         for order in plan::of(&self.orders, Scene::Ahead) {
             let leader = self.on_return(node, false, order, |run| run.leader_over(node))?;
+            self.note(leader, &order);
             self.aborts(leader)?;
             self.back(leader)?;
         }
@@ -180,10 +188,18 @@ impl Run {
     }
 
     /// A node that crashed with a whole snapshot beside its rows goes on with it, and crashes again; then the others have forgotten
-    /// it, and send another one.
-    fn resumed(&mut self, node: usize) -> Result<()> {
+    /// it, and send another one. `switch`: the order by which it crashed.
+    fn resumed(&mut self, node: usize, switch: Order) -> Result<()> {
         for order in plan::of(&self.orders, Scene::Resumed) {
-            self.obeys_at_start(node, &order)?;
+            let until = Instant::now() + PATIENCE;
+            // Only the leader that began a snapshot goes on with it, and leaderships are handed over meanwhile.
+            while !self.start_until_obeyed(node, node, &order)? {
+                ensure!(Instant::now() < until, "node{node} goes on with no snapshot");
+                self.on_return(node, false, switch, |_| Ok(node))?;
+                self.aborts(node)?;
+            }
+            self.note(node, &order);
+            self.aborts(node)?;
         }
         let replaced = plan::of(&self.orders, Scene::Replaced);
         if replaced.is_empty() {
@@ -212,14 +228,14 @@ impl Run {
                 self.fall_behind(node)?;
             }
             let who = who(self)?;
-            self.cluster.servers[node].tell(&[])?;
-            self.cluster.servers[who].tell(&[order])?;
-            self.cluster.start(node)?;
-            if self.obeys_before(node, who, &order)? {
+            if self.start_until_obeyed(node, who, &order)? {
                 return Ok(who);
             }
-            // The next try may choose another one, and this one would crash in a later scene.
-            self.cluster.servers[who].tell(&[])?;
+            // The next try may choose another one, and this one would crash later. It may do so before it reads that it shall not.
+            if who != node {
+                self.cluster.servers[who].kill()?;
+                self.back(who)?;
+            }
         }
     }
 
@@ -244,10 +260,15 @@ impl Run {
         }
     }
 
-    /// Waits until `who` obeys, or `node` has all that the others have and nothing to take any more; whether it was the first.
-    fn obeys_before(&mut self, node: usize, who: usize, order: &Order) -> Result<bool> {
-        let until = Instant::now() + PATIENCE;
+    /// Gives `who` an order, and starts `node`. Waits until the one obeys, or the other has all that the others have and nothing to take
+    /// any more; whether it was the first.
+    fn start_until_obeyed(&mut self, node: usize, who: usize, order: &Order) -> Result<bool> {
+        // Before the order is given: who has obeyed can't be asked any more.
         let wanted = newest(node)?;
+        self.cluster.servers[node].tell(&[])?;
+        self.cluster.servers[who].tell(&[*order])?;
+        self.cluster.start(node)?;
+        let until = Instant::now() + PATIENCE;
         loop {
             // One that has only just started tells of no replicas yet.
             let caught_up = is_ready(node)
@@ -257,7 +278,6 @@ impl Run {
                         .all(|(shard, (index, _))| wanted.get(shard).is_none_or(|(wanted, _)| index >= wanted))
                 });
             if self.cluster.servers[who].has_obeyed(order)? {
-                self.note(who, order);
                 return Ok(true);
             }
             if caught_up {
@@ -284,9 +304,7 @@ impl Run {
             loop {
                 self.leads_many(node)?;
                 self.leave_alone(node)?;
-                self.cluster.servers[node].tell(&[order])?;
-                self.cluster.start(node)?;
-                let obeyed = self.obeys_before(node, node, &order)?;
+                let obeyed = self.start_until_obeyed(node, node, &order)?;
                 self.slow(false);
                 if obeyed {
                     break;
@@ -294,6 +312,7 @@ impl Run {
                 self.cluster.servers[node].tell(&[])?;
                 ensure!(Instant::now() < until, "nothing that node{node} takes alone is overruled");
             }
+            self.note(node, &order);
             self.aborts(node)?;
             self.back(node)?;
         }
@@ -346,10 +365,21 @@ impl Run {
 fn newest(but: usize) -> Result<BTreeMap<String, (u64, u64)>> {
     let mut newest = BTreeMap::new();
     for node in (0..NODES).filter(|node| *node != but) {
-        for (shard, (index, entries)) in applied(node)? {
+        for (shard, (index, entries)) in applied_at_last(node)? {
             let known = newest.entry(shard).or_insert((index, entries));
             *known = (index.max(known.0), entries.max(known.1));
         }
     }
     Ok(newest)
+}
+
+/// What a node has applied. On a busy machine it may not answer in time at once.
+fn applied_at_last(node: usize) -> Result<BTreeMap<String, (u64, u64)>> {
+    let until = Instant::now() + PATIENCE;
+    loop {
+        match applied(node) {
+            Err(_) if Instant::now() < until => std::thread::sleep(GLANCE * 10),
+            answer => return answer.with_context(|| format!("node{node} does not say what it has applied")),
+        }
+    }
 }
