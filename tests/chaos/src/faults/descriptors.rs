@@ -30,6 +30,8 @@ const ANSWER: Duration = Duration::from_secs(1);
 const AGAIN: Duration = Duration::from_millis(100);
 /// How soon whoever waits is let in when there are descriptors again.
 const LET_IN: Duration = Duration::from_secs(30);
+/// How long a process takes to end once it has closed its connections.
+const ENDS: Duration = Duration::from_secs(5);
 
 struct Descriptors {
     pid: u32,
@@ -80,7 +82,8 @@ impl Fault for Descriptors {
         }
         sh(&format!("prlimit --pid {} --nofile={}", self.pid, self.before))?;
         if let Some(mut knock) = self.waits.take() {
-            let let_in = knock.is_answered(LET_IN)? || has_ended(slot);
+            // The connections of a process that ends break before its end can be seen.
+            let let_in = knock.is_answered(LET_IN)? || rig.wait(ENDS, || has_ended(slot));
             ensure!(let_in || rig.stopping(), "{} lets nobody in who waited for a descriptor", slot.name);
         }
         self.held.clear();
