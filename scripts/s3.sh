@@ -24,10 +24,11 @@ cat >"$place/s3.json" <<'JSON'
  "actions": ["Admin", "Read", "Write", "List", "Tagging"]}]}
 JSON
 mkdir "$place/weed"
-"$tools/bin/weed" server -ip=127.0.0.1 -ip.bind=127.0.0.1 -dir="$place/weed" -master.port=29333 -volume.port=28080 -filer -filer.port=28888 \
-    -s3 -s3.port=28333 -s3.config="$place/s3.json" -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=20 >"$place/weed.log" 2>&1 </dev/null &
+# It listens 10000 above each of these ports, too. From 32768 on, a connection of any other program may have taken one.
+"$tools/bin/weed" server -ip=127.0.0.1 -ip.bind=127.0.0.1 -dir="$place/weed" -master.port=19333 -volume.port=18080 -filer -filer.port=18888 \
+    -s3 -s3.port=18333 -s3.config="$place/s3.json" -master.telemetry=false -master.volumeSizeLimitMB=64 -volume.max=20 >"$place/weed.log" 2>&1 </dev/null &
 started+=($!)
-bucket() { curl --silent --fail --aws-sigv4 aws:amz:us-east-1:s3 --user trykey:trysecret -X PUT http://127.0.0.1:28333/chat; }
+bucket() { curl --silent --fail --aws-sigv4 aws:amz:us-east-1:s3 --user trykey:trysecret -X PUT http://127.0.0.1:18333/chat; }
 until_there bucket "$place/weed.log"
 
 dev() { # data directory: starts a cluster there, and says whom to ask
@@ -41,7 +42,7 @@ dev() { # data directory: starts a cluster there, and says whom to ask
     export HANSARD_ROUTER HANSARD_TOKEN
 }
 
-store='s3://chat/backups?region=us-east-1&endpoint=http://127.0.0.1:28333'
+store='s3://chat/backups?region=us-east-1&endpoint=http://127.0.0.1:18333'
 dev "$place/old"
 "$hansard" room create kept >/dev/null
 "$hansard" send kept "one" >/dev/null
