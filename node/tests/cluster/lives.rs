@@ -138,6 +138,22 @@ async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
     leaver.shutdown().await;
     let refused = cluster.try_start(2).await.err().expect("it is refused");
     assert!(matches!(refused, RunError::Retired { node, .. } if node == id), "{refused}");
+    // Nor is it heard if it never asks, as a process that runs on in a network that was cut off.
+    let identity = Preview::of(&RealDisk::new(&cluster.configs[2].data)).unwrap().expect("its data").identity;
+    let deadline = Instant::now() + Duration::from_secs(60);
+    let refused = loop {
+        let mut stream = tonic::Request::new(futures_util::stream::empty());
+        stream.metadata_mut().insert("hansard-cluster", identity.cluster.unwrap().to_string().parse().unwrap());
+        stream.metadata_mut().insert("hansard-from", id.into());
+        let channel = channel(Arc::new(TcpTransport), &cluster.address(0), None, Role::Node).unwrap();
+        if let Err(refused) = PeerServiceClient::new(channel).consensus(stream).await {
+            break refused;
+        }
+        // The node that is asked may learn of it later than the one that told the leaver.
+        assert!(Instant::now() < deadline, "it takes part in consensus");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    };
+    assert!(refused.message().contains("was decommissioned"), "{refused}");
     assert_eq!(router.say(ALICE, room, "without it").await, 2);
     cluster.shutdown().await;
 }

@@ -19,12 +19,13 @@ use crate::told::violations;
 pub(crate) const SEEDS: u64 = 100;
 
 /// Bugs that the simulation may miss, as something else stands behind what they break; and the suite that catches them.
-const ELSEWHERE: [(Bug, &str); 5] = [
+const ELSEWHERE: [(Bug, &str); 6] = [
     (Bug::DamageCutsLog, "storage/tests/damage.rs: the state knows what the log held"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
     (Bug::LogLeavesCopy, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
     (Bug::NoteDeletesFile, "cli/src/serve/unsent.rs: no file of a message goes by a note"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
+    (Bug::RetiredStillHeard, "node/tests/cluster/lives.rs: a decommissioned node is not heard"),
 ];
 
 /// Those of them that no seed can meet: a run has no files, and is over before the log has waited for a copy.
