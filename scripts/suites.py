@@ -157,10 +157,10 @@ def nightly(wanted: str) -> list[Result]:
     results = []
     for part in parts if wanted == "all" else [wanted or longest_ago]:
         began = time.monotonic()
-        ran = run_all((suite for suite in suites() if suite.get("nightly") == part), needs_programs=True)
         commit = subprocess.run(
             ["git", "rev-parse", "--short=7", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
         ).stdout.strip()
+        ran = run_all((suite for suite in suites() if suite.get("nightly") == part), needs_programs=True)
         now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M")
         failed = sum(result.failed for result in ran)
         # Another part may have ended meanwhile.
