@@ -132,13 +132,16 @@ fn check_scan(view: &dyn View, rows: &Rows, from: &[u8], to: &[u8], reverse: boo
     assert_eq!(got, expected);
 }
 
-/// Copies a directory; false if it changed meanwhile.
+/// Copies a directory; false if it changed meanwhile. A compaction may finish a file after it was copied, and name it in the manifest.
 fn copied(from: &Path, to: &Path) -> bool {
-    let names = || -> Vec<_> { std::fs::read_dir(from).unwrap().map(|file| file.unwrap().file_name()).collect() };
-    let before = names();
+    let lengths = || -> BTreeMap<_, _> {
+        let files = std::fs::read_dir(from).unwrap().map(Result::unwrap);
+        files.map(|file| (file.file_name(), file.metadata().ok().map(|metadata| metadata.len()))).collect()
+    };
+    let before = lengths();
     let _ = std::fs::remove_dir_all(to);
     std::fs::create_dir(to).unwrap();
-    before.iter().all(|name| std::fs::copy(from.join(name), to.join(name)).is_ok()) && names() == before
+    before.keys().all(|name| std::fs::copy(from.join(name), to.join(name)).is_ok()) && lengths() == before
 }
 
 /// Runs the steps; `crash` brings the engine back as a crash leaves it.
