@@ -99,15 +99,18 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
         talk.goes_on(20).await;
     }
     let operator = client(&mixed.cluster, "alice").await;
-    let refused = operator.upgrade_cluster().await.expect_err("one node is of the earlier release");
-    assert_eq!(refused.reason(), Some("UPGRADE_WAITS"), "{refused}");
+    let level = mixed.status().await.level;
+    // The node of the earlier release may lead meta. It knows of no higher level, and may find nothing to do.
+    if let Err(refused) = operator.upgrade_cluster().await {
+        assert_eq!(refused.reason(), Some("UPGRADE_WAITS"), "{refused}");
+    }
 
     for (name, program) in [("node1", &released), ("node1", &this), ("node3", &this)] {
         mixed.exchange(name, program).await;
         talk.goes_on(20).await;
     }
     let status = mixed.status().await;
-    let level = status.level;
+    assert_eq!(status.level, level, "one node was of the earlier release");
     assert!(status.upgrade_waits_for.contains("hansard cluster upgrade"), "{}", status.upgrade_waits_for);
     let room = operator.create_room("levels", "", Visibility::Private).await.expect("a room").id;
     let seq = operator.send(&room, "shipped").await.expect("sent").seq;
