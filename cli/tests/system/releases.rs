@@ -135,7 +135,8 @@ async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_
     let output = child.wait_with_output().expect("it ends");
     drop(parent);
     let said = String::from_utf8_lossy(&output.stderr);
-    assert!(!output.status.success() && said.contains("start the newer program"), "{}: {said}", output.status);
+    let advice = if level == 1 { "start the newer program" } else { "or later; nothing was changed" };
+    assert!(!output.status.success() && said.contains(advice), "{}: {said}", output.status);
     let child = mixed.command("node2", &this).spawn().expect("it starts");
     mixed.exchanged.push(("node2".to_owned(), child));
     talk.goes_on(20).await;
