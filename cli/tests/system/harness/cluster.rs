@@ -27,6 +27,8 @@ pub struct Router {
     pub site: String,
     pub grpc: String,
     pub ws: String,
+    /// The first release tells none.
+    #[serde(default)]
     pub url: String,
     pub metrics: String,
     pub pid: u32,
