@@ -51,8 +51,10 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
             let entries = decode_events(keys::last_seq(key), bytes)?;
             let mut block = EventBlock::new(entries.first().expect("a block has an entry").0);
             entries.iter().for_each(|(_, row)| block.push(row));
-            assert_eq!(EventBlock::decode(keys::last_seq(key), bytes)?, block, "both readers read the same");
-            block.into_bytes()
+            let read = EventBlock::decode(keys::last_seq(key), bytes)?;
+            // A block has more than one form: an entry may repeat the time and actor that the block has for all.
+            assert!(read == block || read.entries() == block.entries(), "both readers read the same");
+            read.into_bytes()
         }
         Table::Record => {
             let (mut block, mut places) = (RecordBlock::default(), HashMap::new());
