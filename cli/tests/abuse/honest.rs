@@ -8,13 +8,15 @@ use std::{
     time::{Duration, Instant},
 };
 
-use hansard_proto::v1::{Role, Visibility};
+use hansard_proto::v1::{Ping, Role, Visibility, connect_request::Frame as Up};
 use tokio::{sync::Notify, task::JoinHandle};
 
 use crate::harness::{Cluster, Over, PATIENCE, Person};
 
 /// Between two messages.
 const PAUSE: Duration = Duration::from_millis(10);
+/// Between two pings of the listener: a router ends a session that is silent for a minute.
+const PING_INTERVAL: Duration = Duration::from_secs(10);
 
 /// See the module.
 pub(crate) struct Honest {
@@ -22,7 +24,6 @@ pub(crate) struct Honest {
     room: String,
     /// Gives the seq of the last message.
     speaker: JoinHandle<u64>,
-    listener: Person,
 }
 
 #[derive(Default)]
@@ -48,8 +49,8 @@ impl Honest {
         alice.invite(&room, &listener.id, Role::Member).await;
         listener.follow(&room, 1).await;
         let shared = Arc::new(Shared::default());
-        let speaker = tokio::spawn(speak(alice, room.clone(), shared.clone()));
-        Honest { shared, room, speaker, listener }
+        let speaker = tokio::spawn(talk(alice, listener, room.clone(), shared.clone()));
+        Honest { shared, room, speaker }
     }
 
     /// Their room.
@@ -83,24 +84,29 @@ impl Honest {
         Window { acks: waits.len(), p99, worst }
     }
 
-    /// Ends the talk, and checks that the listener has heard each message once, in order. Says how many there were.
-    pub(crate) async fn stop(mut self) -> u64 {
+    /// Ends the talk. Says how many messages there were: the listener has heard each once, in order.
+    pub(crate) async fn stop(self) -> u64 {
         self.shared.stop.store(true, Ordering::Relaxed);
         let last = self.speaker.await.expect("the speaker was served to the end");
         // 1 is the room, which was there before the listener; 2 the invitation.
-        self.listener.events(&self.room, 2, last).await;
         last - 2
     }
 }
 
-async fn speak(mut alice: Person, room: String, shared: Arc<Shared>) -> u64 {
-    let mut last = 0;
+async fn talk(mut alice: Person, mut listener: Person, room: String, shared: Arc<Shared>) -> u64 {
+    let (mut last, mut heard, mut pinged_at) = (0, 1, Instant::now());
     while !shared.stop.load(Ordering::Relaxed) {
         let start = Instant::now();
         last = alice.say(&room, "honest words").await.seq;
         shared.waits.lock().unwrap().push(start.elapsed());
         shared.acked.notify_one();
+        if pinged_at.elapsed() >= PING_INTERVAL {
+            listener.events(&room, heard + 1, last).await;
+            listener.conn.send(Up::Ping(Ping { nonce: last })).await;
+            (heard, pinged_at) = (last, Instant::now());
+        }
         tokio::time::sleep(PAUSE).await;
     }
+    listener.events(&room, heard + 1, last).await;
     last
 }
