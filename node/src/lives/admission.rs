@@ -30,7 +30,9 @@ pub(super) async fn admitted_by_later_voters(
 ) -> Vec<Bytes> {
     let mut admitted = Vec::new();
     for wire::WaitingReplica { shard, membership_index } in waiting {
-        let Some(replica) = shard_id(&shard).and_then(|shard| node.host.replica(shard)) else { continue };
+        let Some(replica) = ShardId::from_slice(&shard).ok().and_then(|shard| node.host.replica(shard)) else {
+            continue;
+        };
         if replica.membership_index().await > membership_index && replica.is_majority(&has_noted).await == Some(true) {
             admitted.push(shard);
         }
@@ -48,8 +50,4 @@ pub(super) fn is_current(node: &Node, shard: ShardId, has_noted: impl Fn(u64) ->
         .place(shard)
         .is_some_and(|place| place.voters.iter().filter(|id| has_noted(**id)).count() > place.voters.len() / 2);
     led || placed
-}
-
-pub(super) fn shard_id(bytes: &Bytes) -> Option<ShardId> {
-    Some(ShardId::from_bytes(bytes.as_ref().try_into().ok()?))
 }

@@ -130,7 +130,7 @@ async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool, witnesses: &mut
     for answer in join_all(asked).await.into_iter().flatten() {
         let (witness, admitted_shards) = answer?;
         witnesses.nodes.insert(witness);
-        witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(admission::shard_id));
+        witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(|shard| ShardId::from_slice(shard).ok()));
     }
     Ok(())
 }
