@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { AxeResults } from 'axe-core';
 import type { Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
-import { hears, type People } from './people.ts';
+import { hears, lateFrames, type People } from './people.ts';
 
 declare const axe: { run(): Promise<AxeResults> };
 
@@ -67,7 +67,7 @@ export function access(world: () => { cluster: Cluster; people: People }): void 
     const { cluster, people } = world();
     const room = await cluster.room('keyboard', ['carol', 'bob']);
     for (const text of ['first', 'second', 'see https://example.com']) await cluster.say('bob', room, text);
-    const carol = await people.sit('');
+    const carol = await people.sit('', { prepare: lateFrames });
     const press = async (...keys: string[]): Promise<void> => {
       for (const key of keys) await carol.keyboard.press(key);
     };

@@ -52,6 +52,7 @@ export class People {
       const token = this.cluster.token(person);
       await page.addInitScript(token => sessionStorage.setItem('hansard.token', token), token);
     }
+    if (process.env.LATE_FRAMES) await lateFrames(page);
     await prepare?.(page);
     await page.goto(path);
     return page;
@@ -90,6 +91,22 @@ export async function sees(row: Locator): Promise<void> {
 export async function slowDown(page: Page): Promise<void> {
   const devtools = await page.context().newCDPSession(page);
   await devtools.send('Emulation.setCPUThrottlingRate', { rate: 4 });
+}
+
+/** Has frames come late, as on a busy screen: answers then arrive before the effects of what asked for them. LATE_FRAMES=1 does so in all tests. */
+export async function lateFrames(page: Page): Promise<void> {
+  await page.addInitScript(() => {
+    const LATE_MS = 80;
+    /** Preact runs effects after so long where no frame comes. */
+    const WITHOUT_FRAME_MS = 35;
+    const [later, cancel] = [setTimeout, clearTimeout];
+    const frame = requestAnimationFrame;
+    Object.assign(window, {
+      requestAnimationFrame: (draw: FrameRequestCallback) => later(() => frame(draw), LATE_MS),
+      cancelAnimationFrame: (id: number) => cancel(id),
+      setTimeout: (run: () => void, ms?: number) => later(run, ms === WITHOUT_FRAME_MS ? 2 * LATE_MS : ms),
+    });
+  });
 }
 
 /** The newest messages of each room as the browser keeps them. */

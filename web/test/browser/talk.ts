@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
-import { field, hears, kept, type People, textsOf, write } from './people.ts';
+import { field, hears, kept, type People, sees, textsOf, write } from './people.ts';
 
 export function talk(world: () => { cluster: Cluster; people: People }): void {
   test('two people in two offices talk, edit, react and delete', async () => {
@@ -93,7 +93,9 @@ export function talk(world: () => { cluster: Cluster; people: People }): void {
     await say(150, 250);
     await alice.getByRole('link', { name: /long/ }).first().click();
     await alice.locator('.new-line').waitFor();
-    await alice.getByText('news 150', { exact: true }).waitFor();
+    await sees(alice.getByText('news 150', { exact: true }));
+    // Rows come a few in each frame, until the screen is full.
+    await alice.getByText('news 175', { exact: true }).waitFor();
 
     const jumps = await alice.evaluate(async () => {
       const scroller = document.querySelector('.scroller') as HTMLElement;

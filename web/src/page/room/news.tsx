@@ -19,7 +19,8 @@ export function News({ open }: { open: OpenRoom }): VNode {
     // What was there when the room was opened is no news.
     if (!open.hasNewest.peek() || reading.current !== open.readings.peek()) {
       reading.current = open.readings.peek();
-      told.current = rows.at(-1)?.seq ?? 0;
+      // An effect runs after its frame, and the history may have come since `rows` was read.
+      told.current = open.rows.peek().at(-1)?.seq ?? 0;
       return;
     }
     const soon = setTimeout(() => {

@@ -13,8 +13,8 @@ const ESTIMATE = 48;
 const BEYOND = 480;
 const NEAR = 360;
 /** So many rows are added at once, and more with each frame: no key, wheel or click waits for all of them. The first ones take longest,
- * and a list that moves has to keep up. */
-const MOST_AT_ONCE = { first: 2, still: 4, moving: 6 };
+ * a list that moves has to keep up, and one that has moved beyond its rows has to catch up. */
+const MOST_AT_ONCE = { first: 2, still: 4, moving: 6, behind: 12 };
 /** Whoever is so near to the end when something is added there wants to see it. */
 const FOLLOW = 60;
 /** A list that has not moved for so long stands still. */
@@ -72,7 +72,8 @@ export class AnchoredList {
       const [was, until] = [this.placeOf(start), this.placeOf(end) + 1];
       if (was < bottom && until > top) [from, to] = [Math.min(from, was), Math.max(to, until)];
     }
-    const state = !this.scroller ? 'first' : this.moving ? 'moving' : 'still';
+    const pace = top < from || bottom > to ? 'behind' : 'moving';
+    const state = !this.scroller ? 'first' : this.moving ? pace : 'still';
     const most = MOST_AT_ONCE[state] / (first < from && last > to ? 2 : 1);
     this.first = Math.max(first, from - most);
     this.last = Math.min(last, to + most);
@@ -168,6 +169,11 @@ export class AnchoredList {
     if (!scroller || scroller.scrollTop === this.top) return;
     this.top = scroller.scrollTop;
     this.held = this.here();
+    this.setMoving();
+    this.drawMore(scroller.scrollHeight - this.top - scroller.clientHeight < 200);
+  }
+
+  private setMoving(): void {
     this.wasMoved = true;
     clearTimeout(this.moving);
     this.moving = setTimeout(() => {
@@ -175,14 +181,16 @@ export class AnchoredList {
       this.place();
       this.rested();
     }, STILL_MS);
-    this.drawMore(scroller.scrollHeight - this.top - scroller.clientHeight < 200);
   }
 
-  /** The list was moved, and nobody has told yet. */
+  /** The list was moved, and the browser's scroll event has not come yet. That event will find nothing left to do. */
   private heedMove(scroller: HTMLElement): void {
     const moved = scroller.scrollTop - this.top;
+    const isAtEnd = scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight <= 2;
+    // At its end the browser moves a list too, when rows shrink.
+    if (!isAtEnd) this.setMoving();
     if (this.held === 'end') {
-      if (scroller.scrollHeight - scroller.scrollTop - scroller.clientHeight > 2 && moved < 0) this.held = this.here();
+      if (!isAtEnd && moved < 0) this.held = this.here();
     } else if (typeof this.held.at === 'number') {
       this.held = { ...this.held, at: this.held.at - moved };
     }

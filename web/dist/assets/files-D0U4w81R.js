@@ -1,1 +1,0 @@
-import{Ot as e,Tt as t}from"./common-DnlthPgT.js";export{o as Files,t as Tray,n as add,r as addSent,i as go,a as restore}from"./common-DxkMMWrB.js";await t(Object.assign({"./words/de.ftl":()=>e(()=>import(`./files-de-BvD6KFcp.js`).then(e=>e.default),[]),"./words/en.ftl":()=>e(()=>import(`./files-en-hF7PHX63.js`).then(e=>e.default),[])}));
