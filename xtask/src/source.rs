@@ -7,6 +7,59 @@ pub fn code_lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
     lines.map(|(index, line)| (index + 1, line.split("//").next().unwrap_or_default()))
 }
 
+/// A name, `::`, or one other character of code.
+#[derive(Debug, Clone, Copy)]
+pub struct Token<'a> {
+    /// From 1.
+    pub line: usize,
+    /// As it stands in the source.
+    pub text: &'a str,
+}
+
+/// The tokens of a file, without comments, strings and characters.
+pub fn tokens(mut rest: &str) -> Vec<Token<'_>> {
+    let is_part = |c: char| c.is_alphanumeric() || c == '_';
+    let mut tokens = vec![];
+    let mut line = 1;
+    while let Some(first) = rest.chars().next() {
+        let skipped = skipped_length(rest);
+        let length = skipped.unwrap_or_else(|| match first {
+            ':' if rest.starts_with("::") => 2,
+            first if is_part(first) => rest.find(|c| !is_part(c)).unwrap_or(rest.len()),
+            first => first.len_utf8(),
+        });
+        let text;
+        (text, rest) = rest.split_at(length);
+        if skipped.is_none() && !first.is_whitespace() {
+            tokens.push(Token { line, text });
+        }
+        line += text.matches('\n').count();
+    }
+    tokens
+}
+
+/// The length of the comment, string or quoted quote with which a text begins, if it does.
+fn skipped_length(text: &str) -> Option<usize> {
+    if text.starts_with("//") {
+        return Some(text.find('\n').unwrap_or(text.len()));
+    }
+    if let Some(quote) = ["'\"'", "'\\\"'"].into_iter().find(|quote| text.starts_with(quote)) {
+        return Some(quote.len());
+    }
+    if let Some(raw) = text.strip_prefix('r').or_else(|| text.strip_prefix("br")) {
+        let (hashes, quoted) = raw.split_at(raw.len() - raw.trim_start_matches('#').len());
+        let (_, after) = quoted.strip_prefix('"')?.split_once(&format!("\"{hashes}"))?;
+        return Some(text.len() - after.len());
+    }
+    let mut is_escaped = false;
+    let end = text.strip_prefix('"')?.find(|c| {
+        let ends = c == '"' && !is_escaped;
+        is_escaped = c == '\\' && !is_escaped;
+        ends
+    })?;
+    Some(end + 2)
+}
+
 /// Whether `word` stands in `line` with no identifier character on either side.
 pub fn has_word(line: &str, word: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
@@ -45,6 +98,13 @@ mod tests {
         assert!(has_word("use rand::Rng;", "rand"));
         assert!(!has_word("let operand = 1;", "rand"));
         assert!(!has_word("random()", "rand"));
+    }
+
+    #[test]
+    fn tokens_leave_out_comments_and_strings() {
+        let text = "a::b // c\n'\"' \"d\\\"\ne\" br#\"f\"g\"# rest;";
+        let found: Vec<_> = tokens(text).iter().map(|token| (token.line, token.text)).collect();
+        assert_eq!(found, [(1, "a"), (1, "::"), (1, "b"), (3, "rest"), (3, ";")]);
     }
 
     #[test]

@@ -58,7 +58,7 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
 }
 
 /// Where modules for tests only are: `folder/name.rs` and `folder/name/`.
-fn test_folders(tree: &Tree) -> Vec<String> {
+pub(super) fn test_folders(tree: &Tree) -> Vec<String> {
     let files = tree.with_extension("rs").flat_map(|(path, text)| {
         let (folder, name) = path.rsplit_once('/').unwrap_or(("", path));
         let below = match name {

@@ -3,14 +3,16 @@
 pub mod alerts;
 pub mod floors;
 pub mod imports;
+pub mod inner_floors;
 pub mod length;
 pub mod links;
+pub mod names;
 pub mod orphans;
 pub mod promises;
 pub mod readme;
 pub mod seeded;
 pub mod suites;
-pub mod words;
+pub mod unfinished;
 
 use crate::{finding::Finding, tree::Tree};
 
@@ -20,14 +22,16 @@ pub fn all(tree: &Tree) -> Vec<Finding> {
         alerts::check,
         floors::check,
         imports::check,
+        inner_floors::check,
         length::check,
         links::check,
+        names::check,
         orphans::check,
         promises::check,
         readme::check,
         seeded::check,
         suites::check,
-        words::check,
+        unfinished::check,
     ];
     checks.iter().flat_map(|check| check(tree)).collect()
 }

@@ -1,0 +1,65 @@
+//! Types and modules are not given names that say nothing until one has read their code.
+
+use crate::{
+    finding::Finding,
+    source::{Token, tokens},
+    tree::Tree,
+};
+
+/// Banned as the whole name of a type or a module, each group with what to say instead. As part of a name they are fine: `PermitCache`, `HeldText`.
+const BANNED: [(&[&str], &str); 4] = [
+    (
+        &[
+            "asked", "found", "given", "gone", "heard", "held", "kept", "known", "made", "said", "seen", "shown",
+            "taken", "told", "unsaid", "untold", "wanted",
+        ],
+        "name what it holds, such as `PermitCache` or `PendingUpdates`",
+    ),
+    (&["answer", "look", "place", "soft", "word", "words"], "say of what, such as `ProposalOutcome` or `LogPosition`"),
+    (
+        &["asker", "company", "desk", "era", "heirs", "judge", "kinship", "looker", "shelf"],
+        "use the term of the field, not a picture of it: `MentionResolver`, `BatchContext`",
+    ),
+    (&["alone", "besides", "telling", "watchful"], "name its job, such as `peer_probe`"),
+];
+
+/// The SDK and generated code are released as they are; tests are read where they stand.
+fn is_exempt(path: &str) -> bool {
+    path.starts_with("client/") || path.starts_with("tests/") || path.contains("/tests/") || path.contains("/src/gen/")
+}
+
+/// Checks the definitions in all Rust source.
+pub fn check(tree: &Tree) -> Vec<Finding> {
+    let mut findings = vec![];
+    for (path, text) in tree.with_extension("rs").filter(|(path, _)| !is_exempt(path)) {
+        for pair in tokens(text).windows(2) {
+            let Token { line, text: name } = pair[1];
+            if !["struct", "enum", "trait", "type", "mod"].contains(&pair[0].text) {
+                continue;
+            }
+            let banned = BANNED.iter().find(|(words, _)| words.iter().any(|word| word.eq_ignore_ascii_case(name)));
+            findings.extend(banned.map(|(_, advice)| Finding::at(path, line, format!("`{name}`: {advice}"))));
+        }
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn lines(path: &str, text: &str) -> Vec<usize> {
+        check(&Tree::of(&[(path, text)])).iter().map(|finding| finding.line).collect()
+    }
+
+    #[test]
+    fn refuses_whole_names_of_types_and_modules() {
+        let text = "mod known;\npub struct KnownKeys;\n// enum Known\npub(crate) enum Answer {}\nlet known = 1;";
+        assert_eq!(lines("node/src/lib.rs", text), [1, 4]);
+    }
+
+    #[test]
+    fn leaves_the_sdk_alone() {
+        assert_eq!(lines("client/src/lib.rs", "pub struct Answer;"), [0; 0]);
+    }
+}
