@@ -9,7 +9,7 @@ shift
 # Dependencies get the features that the whole workspace asks for, its tests included, where a test is among what is built.
 [ "$command" = test ] || set -- --test tidy "$@"
 optimised_less=()
-for manifest in ./*/Cargo.toml ./tests/*/Cargo.toml; do
+for manifest in ./*/Cargo.toml ./*/*/Cargo.toml; do
     optimised_less+=("--config=profile.release.package.$(sed -n 's/^name = "\(.*\)"/\1/p;T;q' "$manifest").opt-level=1")
 done
 export CARGO_BUILD_BUILD_DIR="${CARGO_TARGET_DIR:-$PWD/target}"

@@ -6,7 +6,7 @@ export PROPTEST_CASES=${CASES:-20000}
 export PROPTEST_RNG_SEED=${SEED:-$((RANDOM << 15 | RANDOM))}
 
 # Asking cargo for these crates alone would give their dependencies other features, and compile them anew.
-ONLY_TESTS_IN=$(grep -l '^proptest' ./*/Cargo.toml ./tests/*/Cargo.toml | xargs dirname | xargs realpath)
+ONLY_TESTS_IN=$(grep -l '^proptest' ./*/Cargo.toml ./*/*/Cargo.toml | xargs dirname | xargs realpath)
 export ONLY_TESTS_IN
 echo "properties: CASES=$PROPTEST_CASES SEED=$PROPTEST_RNG_SEED"
 scripts/for_tests.sh test --no-fail-fast --tests

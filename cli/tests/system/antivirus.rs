@@ -1,6 +1,6 @@
 //! Files and viruses, with the scanners that companies have: nobody opens what was not found clean, and messages go on meanwhile.
 
-#[path = "../../../antivirus/tests/servers/mod.rs"]
+#[path = "../../../platform/antivirus/tests/servers/mod.rs"]
 mod servers;
 
 use std::io::{Read, Write};

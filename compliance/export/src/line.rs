@@ -194,7 +194,7 @@ mod tests {
 
     #[test]
     fn who_reads_exports_by_the_documentation_knows_each_value() {
-        let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |path: &str| fs::read_to_string(root.join(path)).unwrap();
         let (page, reader) = (read("docs/evidence.md"), read("tests/reader/export.py"));
         // Content that is one empty value can be read if there is a value with this number.

@@ -154,7 +154,7 @@ fn who_may_do_what_with_whom_is_as_reviewed() {
 
 #[test]
 fn the_books_of_the_manual_load_and_each_has_rules() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the tree").join("docs/policy.md");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/policy.md");
     let page = std::fs::read_to_string(path).expect("the page");
     let books: Vec<Book> =
         page.split("```toml\n").skip(1).map(|rest| load(rest.split("```").next().unwrap())).collect();

@@ -49,7 +49,7 @@ async fn what_make_secrets_makes_is_taken_by_nodes_routers_and_clients() {
     let dir = tempfile::tempdir().unwrap();
     let file = |name: &str| dir.path().join(name);
     std::fs::write(file("jwks.json"), "{\"keys\":[]}").unwrap();
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/k8s/make-secrets.sh");
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/k8s/make-secrets.sh");
     let made = Command::new(script).arg(dir.path()).arg(file("jwks.json")).arg(NAME).output().unwrap();
     assert!(made.status.success(), "{}", String::from_utf8_lossy(&made.stderr));
     let between =

@@ -4,7 +4,7 @@ use toml::Table;
 
 use crate::{finding::Finding, tree::Tree};
 
-/// Each crate's folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
+/// Each crate by the last part of its folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
 const FLOORS: [(&str, &[&str]); 24] = [
     ("domain", &[]),
     ("failpoint", &[]),
@@ -106,9 +106,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
 
 fn check_manifest(folder: &str, path: &str, manifest: &Table) -> Vec<Finding> {
     let is_test = folder.starts_with("tests/");
-    let Some(lower) =
-        FLOORS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower).or(is_test.then_some(TESTS))
-    else {
+    let folder = folder.rsplit('/').next().unwrap_or(folder);
+    let listed = FLOORS.iter().find(|(name, _)| *name == folder).map(|(_, lower)| *lower);
+    let Some(lower) = is_test.then_some(TESTS).or(listed) else {
         return vec![Finding::file(path, "this crate has no floor: give it one in xtask/src/checks/floors.rs")];
     };
     let normal = names(manifest, "dependencies");

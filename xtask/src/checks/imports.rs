@@ -29,7 +29,7 @@ const FORBIDDEN: [(&str, &[&str], &str); 5] = [
         "replicas must come to the same state from the same log",
     ),
     (
-        "policy/src/",
+        "compliance/policy/src/",
         &["std::time", "std::fs", "std::net", "std::thread", "std::env", "SystemTime", "Instant", "tokio"],
         "decisions are pure",
     ),

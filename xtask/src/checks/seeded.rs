@@ -8,7 +8,7 @@ const NAMED: [&str; 4] = ["seeded-bugs", "\"failpoints\"", "fail/failpoints", "h
 const ALLOWED: [(&str, &str); 4] = [
     ("domain/Cargo.toml", "seeded-bugs = []"),
     ("tests/sim/Cargo.toml", "seeded-bugs = [\"hansard-domain/seeded-bugs\"]"),
-    ("failpoint/Cargo.toml", "failpoints = [\"fail/failpoints\"]"),
+    ("platform/failpoint/Cargo.toml", "failpoints = [\"fail/failpoints\"]"),
     ("cli/Cargo.toml", "failpoints = [\"hansard-failpoint/failpoints\"]"),
 ];
 /// What ships, and the words by which it refuses to be built with them.

@@ -118,7 +118,7 @@ fn first(files: usize) -> FileStates {
 
 /// The files that a reader in another language finds in a mail.
 fn found(mail: &Path) -> Vec<Value> {
-    let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/mails.py");
+    let reader = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/reader/mails.py");
     let read = Command::new("python3").arg("-B").arg(reader).arg(mail).output().expect("python3");
     assert!(read.status.success(), "{}", String::from_utf8_lossy(&read.stderr));
     String::from_utf8(read.stdout).unwrap().lines().map(|file| serde_json::from_str(file).unwrap()).collect()

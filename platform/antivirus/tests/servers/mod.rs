@@ -140,10 +140,12 @@ fn program(path: &str) -> Command {
     command
 }
 
-/// Where the programs are.
+/// Where the programs are. They are unpacked, since to install Debian's packages would start servers and a download of signatures.
 fn unpacked() -> PathBuf {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../antivirus/tests/servers/unpack.sh");
-    let said = Command::new(script).stdin(Stdio::null()).output().unwrap();
+    // Crates at several depths include this file.
+    let mut scripts = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().map(|folder| folder.join("scripts/tools.sh"));
+    let script = scripts.find(|script| script.exists()).expect("the crate is part of the workspace");
+    let said = Command::new(script).arg("scanners").stdin(Stdio::null()).output().unwrap();
     assert!(said.status.success(), "clamd can't be had: {}", String::from_utf8_lossy(&said.stderr));
     PathBuf::from(String::from_utf8(said.stdout).unwrap().trim())
 }

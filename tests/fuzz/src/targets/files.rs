@@ -12,7 +12,7 @@ pub(super) const TARGETS: [Target; 1] = [Target::new("files/containers", samples
 
 /// Archives, e-mails and documents that their usual programs have made. They are stored with all bits turned.
 fn samples() -> Vec<Vec<u8>> {
-    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../antivirus/tests/samples/ordinary");
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../../platform/antivirus/tests/samples/ordinary");
     let entries = fs::read_dir(folder).expect("the samples of the crate antivirus");
     let mut paths: Vec<_> = entries.map(|entry| entry.expect("a sample").path()).collect();
     paths.sort();
