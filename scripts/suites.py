@@ -23,7 +23,7 @@ import tomllib
 import typing
 
 import side_by_side
-from results import Result, append, read, report
+from results import Result, append, excerpt_of, read, report
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent
 TABLE = ROOT / "tests" / "suites.toml"
@@ -45,6 +45,7 @@ class Suite(typing.TypedDict, total=False):
     make: str
     turn: int
     nightly: str
+    own_build: bool
 
 
 def suites() -> list[Suite]:
@@ -88,7 +89,7 @@ def run(name: str, command: list[str], environment: dict[str, str]) -> Result:
     elif not process.returncode and not passed:
         passed = 1
     print(f"== {name}: {'FAILED' if failed else 'ok'} after {seconds:.0f} s", flush=True)
-    return Result(name, seconds, passed, failed)
+    return Result(name, seconds, passed, failed, excerpt_of(lines) if failed else [])
 
 
 def run_cargo(name: str, options: list[str], environment: dict[str, str]) -> list[Result]:
@@ -112,7 +113,8 @@ def run_cargo(name: str, options: list[str], environment: dict[str, str]) -> lis
         passed, failed = count(program.lines)
         # One that crashes says nothing of the test that did it.
         failed = failed or int(program.status != 0)
-        results.append(Result(program.name, program.seconds, passed, failed))
+        excerpt = excerpt_of(program.lines) if failed else []
+        results.append(Result(program.name, program.seconds, passed, failed, excerpt))
     return results
 
 
@@ -160,7 +162,8 @@ def nightly(wanted: str) -> list[Result]:
         commit = subprocess.run(
             ["git", "rev-parse", "--short=7", "HEAD"], cwd=ROOT, capture_output=True, text=True, check=True
         ).stdout.strip()
-        ran = run_all((suite for suite in suites() if suite.get("nightly") == part), needs_programs=True)
+        chosen = [suite for suite in suites() if suite.get("nightly") == part]
+        ran = run_all(chosen, needs_programs=not all(suite.get("own_build") for suite in chosen))
         now = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H:%M")
         failed = sum(result.failed for result in ran)
         # Another part may have ended meanwhile.

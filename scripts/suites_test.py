@@ -29,6 +29,14 @@ class Counting(unittest.TestCase):
         self.assertEqual(self.result(f"echo '{BAD}'; exit 101"), (3, 2))
         self.assertEqual(self.result(f"echo '{GOOD}'; exit 101"), (20, 1))
 
+    def test_a_failure_keeps_its_reason_for_the_end_of_the_run(self):
+        def excerpt(script):
+            return suites.run("a trial", ["sh", "-c", script], dict(os.environ)).excerpt
+
+        self.assertEqual(excerpt("echo fine"), [])
+        self.assertEqual(excerpt("echo it does not compile; exit 101"), ["it does not compile"])
+        self.assertEqual(excerpt("seq 100; echo failures:; echo why; seq 100; exit 101")[:2], ["why", "1"])
+
 
 class Turns(unittest.TestCase):
     def names(self, turn):
