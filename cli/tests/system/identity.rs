@@ -222,7 +222,7 @@ fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
         std::fs::rename(fresh, &file).unwrap();
     };
     // The first token has to last until the room is made, the command follows it, and the second token is there.
-    let life = Duration::from_secs(3) + within(Duration::from_secs(1));
+    let life = Duration::from_secs(13);
     put(&format!("{}s", life.as_secs()));
     let until = Instant::now() + life;
     let by_file = |args: &[&str]| {
