@@ -5,25 +5,25 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 
+use crate::audit_log::event::Body;
+use crate::audit_log::event_block::{EventBlock, decode_events};
+use crate::audit_log::head::Head;
+use crate::audit_log::record_block::{RecordBlock, Recorded, decode_record};
+use crate::base::wire::CodecError;
 use crate::dedup::DedupRow;
-use crate::event::Body;
-use crate::event_block::{EventBlock, decode_events};
-use crate::head::Head;
-use crate::keys;
-use crate::made::Day;
-use crate::member::Member;
-use crate::mentions;
+use crate::dedup::request_block::{RequestBlock, items};
+use crate::lookup::mark::Mark;
 use crate::meta;
-use crate::pins;
-use crate::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
-use crate::read::mark::Mark;
-use crate::record_block::{RecordBlock, Recorded, decode_record};
-use crate::request_block::{RequestBlock, items};
-use crate::review::ReviewItem;
-use crate::room::Room;
-use crate::rows::Table;
-use crate::thread::Thread;
-use crate::wire::CodecError;
+use crate::model::member::Member;
+use crate::model::mentions;
+use crate::model::pins;
+use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
+use crate::model::room::Room;
+use crate::model::thread::Thread;
+use crate::proposal::review::ReviewItem;
+use crate::quota::Day;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// Bytes of an event row's key.
 pub const EVENT_KEY_BYTES: usize = 24;

@@ -4,95 +4,64 @@
 //! what in a room, [`Shard::apply`] (the sole transition of a room shard), the audit record with its RFC 6962 tree, the
 //! cluster's own state in [`meta`], and the arithmetic of [`placement`].
 
-mod ahead;
-pub mod authorize;
-pub mod bug;
-pub mod command;
-pub mod content;
-pub mod entry;
-pub mod file;
+mod audit_log;
+mod base;
+mod commands;
+mod crypto;
+mod dedup;
 #[doc(hidden)]
 pub mod fuzzing;
-pub mod ids;
-pub mod kind;
 pub mod level;
 pub mod limits;
+mod lookup;
 pub mod meta;
-pub mod outcome;
+mod model;
 pub mod placement;
+mod proposal;
+mod quota;
 pub mod read;
-pub mod record;
-pub mod refusal;
-pub mod restored;
-pub mod room;
-pub mod rows;
-pub mod sealed;
+mod rules;
 pub mod shard;
-pub mod tree;
-
-mod action;
-mod batch;
-mod cache;
-mod changes;
-mod commands;
-mod cursor;
-mod dedup;
-mod erase;
-mod erased;
-mod event;
-mod event_block;
-mod field;
-mod hash;
-mod head;
-mod keys;
-mod lanes;
-mod leaves;
-mod made;
-mod meeting;
-mod member;
-mod mentions;
-mod news;
-mod pins;
-mod reactions;
-mod record_block;
-mod request_block;
-mod requests;
-mod review;
-mod room_blocks;
-mod sight;
-mod small;
 mod stage;
-mod thread;
-mod wire;
+mod store;
 
-pub use authorize::{Facts, LoadedFacts, RuleId, Target, authorize};
-pub use batch::Batch;
-pub use bug::Bug;
-pub use command::{Action, Command};
-pub use content::Content;
-pub use cursor::Cursor;
-pub use entry::{Entry, Gap, GapReason, RoomEvent};
-pub use event::{Body, ContentState, EventRow};
-pub use event_block::{Secret, decode_events, secrets};
-pub use file::{File, FileKey, FileState, FileStates, Verdict};
-pub use ids::{
+// Public modules are named without their folders, so that other crates do not depend on how this one is laid out.
+pub use audit_log::{record, restored};
+pub use base::{bug, ids, kind, refusal};
+pub use crypto::{sealed, tree};
+pub use model::{content, entry, file, room};
+pub use proposal::{command, outcome};
+pub use rules::authorize;
+pub use store::rows;
+
+pub use audit_log::event::{Body, ContentState, EventRow};
+pub use audit_log::event_block::{Secret, decode_events, secrets};
+pub use audit_log::record::Header;
+pub use base::bug::Bug;
+pub use base::ids::{
     ClusterId, CollectionId, CredentialId, ErasureId, FileId, GroupId, HoldId, IdError, NodeId, PersonId, RequestId,
     RoomId, ScopeId, ShardId,
 };
-pub use kind::Kind;
-pub use meeting::Meeting;
-pub use member::{Interval, Member};
-pub use news::News;
-pub use outcome::Outcome;
-pub use record::Header;
-pub use refusal::{Refusal, RefusalKind};
-pub use review::{Decided, Decision, Review, ReviewItem, Why};
-pub use room::{Notify, Role, Room, Visibility};
-pub use rows::{Change, Key, MemRows, Rows, Table};
-pub use sealed::{Commitment, Salt, Sealed};
+pub use base::kind::Kind;
+pub use base::refusal::{Refusal, RefusalKind};
+pub use base::wire::CodecError;
+pub use crypto::sealed::{Commitment, Salt, Sealed};
+pub use model::content::Content;
+pub use model::cursor::Cursor;
+pub use model::entry::{Entry, Gap, GapReason, RoomEvent};
+pub use model::file::{File, FileKey, FileState, FileStates, Verdict};
+pub use model::member::{Interval, Member};
+pub use model::room::{Notify, Role, Room, Visibility};
+pub use model::sight::Sight;
+pub use proposal::batch::Batch;
+pub use proposal::command::{Action, Command};
+pub use proposal::outcome::Outcome;
+pub use proposal::review::{Decided, Decision, Review, ReviewItem, Why};
+pub use rules::authorize::{Facts, LoadedFacts, RuleId, Target, authorize};
+pub use rules::meeting::Meeting;
 pub use shard::{Applied, Shard};
-pub use sight::Sight;
-pub use wire::CodecError;
+pub use stage::news::News;
+pub use store::rows::{Change, Key, MemRows, Rows, Table};
 
 #[cfg(test)]
 mod testkit;

@@ -1,29 +1,29 @@
 //! The state machine of a room shard. [`Shard::apply`] is its sole transition.
 
-use crate::ahead::Ahead;
-use crate::authorize::{Facts, RuleId, Target, authorize};
-use crate::batch::Batch;
-use crate::command::{Action, Command};
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::audit_log::head::Head;
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::commands::erase_contents;
 use crate::commands::{self, Allowed, Done, Loaded};
+use crate::crypto::tree::{Frontier, Hash};
 use crate::dedup::DedupRow;
-use crate::erase;
-use crate::erased::{Erased, Guard, Unread};
-use crate::event::{ContentState, EventRow};
-use crate::head::Head;
-use crate::ids::{PersonId, RoomId, ShardId};
-use crate::keys;
+use crate::dedup::requests;
 use crate::level::FIRST;
 use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS, LEAVES_PER_ROW};
-use crate::meeting::Meeting;
 use crate::meta::book;
-use crate::news::News;
-use crate::outcome::Outcome;
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::read;
-use crate::refusal::Refusal;
-use crate::requests;
-use crate::rows::{Change, Key, Rows, Table};
+use crate::rules::authorize::{Facts, RuleId, Target, authorize};
+use crate::rules::meeting::Meeting;
+use crate::stage::news::News;
 use crate::stage::{Stage, Warm, sound};
-use crate::tree::{Frontier, Hash};
+use crate::store::dyn_rows::{Erased, Guard, Unread};
+use crate::store::keys;
+use crate::store::overlay::Ahead;
+use crate::store::rows::{Change, Key, Rows, Table};
 
 /// A room shard: its head, its record's tree, and the rooms and members that were lately used.
 pub struct Shard {
@@ -147,7 +147,7 @@ impl Shard {
         let mut erase = || {
             let mut stage = Stage::new(self.id, Erased::new(&guard), &mut self.warm, 1);
             let room = stage.load_room(room)?;
-            erase::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
+            erase_contents::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
             let (changes, news, erased) = stage.finish();
             Ok(Applied { outcomes: Vec::new(), changes, news, erased })
         };

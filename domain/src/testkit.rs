@@ -1,21 +1,21 @@
 //! A room shard on rows in memory, for the tests beneath the commands.
 
-use crate::authorize::RuleId;
-use crate::batch::Batch;
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::entry::{Entry, RoomEvent};
-use crate::event::{Body, ContentState, EventRow};
-use crate::file::FileStates;
-use crate::ids::{PersonId, RequestId, RoomId, ShardId};
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::{Salt, Sealed};
+use crate::model::content::Content;
+use crate::model::entry::{Entry, RoomEvent};
+use crate::model::file::FileStates;
+use crate::model::room::{Role, Visibility};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::read::{HistoryRequest, Page, history};
-use crate::refusal::Refusal;
-use crate::room::{Role, Visibility};
-use crate::rows::MemRows;
-use crate::sealed::{Salt, Sealed};
+use crate::rules::authorize::RuleId;
 use crate::shard::Shard;
+use crate::store::rows::MemRows;
 
 pub(crate) const SHARD: ShardId = ShardId::from_bytes([0x5a; 16]);
 pub(crate) const ROOM: RoomId = RoomId::from_bytes([0x10; 16]);

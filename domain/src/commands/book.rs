@@ -2,9 +2,9 @@
 //! where nobody says anything, and an entry that tells since when.
 
 use super::{Allowed, Done, add_whole};
+use crate::base::kind::Kind;
 use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) -> Done {
@@ -18,16 +18,16 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) 
 
 #[cfg(test)]
 mod tests {
-    use crate::authorize::RuleId;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::entry::GapReason;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::meta::book::version_of_shard;
-    use crate::outcome::Outcome;
+    use crate::model::content::Content;
+    use crate::model::entry::GapReason;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::{RoomFilter, list_rooms, room_view, unread_all};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::rules::authorize::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     /// A command that was permitted by a version of the book; `rule` says what it found, if it speaks of it.

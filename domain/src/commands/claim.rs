@@ -1,19 +1,19 @@
 //! A request id is taken in a person's own scope, so that it means one thing wherever its work is then done.
 
 use super::{Allowed, Done, add_withheld};
-use crate::command::Command;
+use crate::base::kind::Kind;
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::kind::Kind;
-use crate::made::{self, Made};
-use crate::outcome::Outcome;
+use crate::proposal::command::Command;
+use crate::proposal::outcome::Outcome;
+use crate::quota::{self, Made};
 use crate::stage::Stage;
+use crate::store::dyn_rows::Unread;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -> Result<Done, Unread> {
     let Command { actor, stamp_us, .. } = *allowed.command;
     // Each creation of a room begins here, in the one shard that all ids of the person are taken in.
     if method == Kind::RoomCreated.number()
-        && let Err(refusal) = made::count(stage, actor, Made::Room, stamp_us)?
+        && let Err(refusal) = quota::count(stage, actor, Made::Room, stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }
@@ -28,9 +28,9 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::outcome::Outcome;
-    use crate::refusal::Refusal;
+    use crate::base::refusal::Refusal;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, BOB, World, command, named};
 
     #[test]

@@ -1,9 +1,9 @@
 //! An operator closes a room, for good: its members can read it, and it takes nothing more.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::kind::Kind;
-use crate::rows::Table;
+use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
+use crate::store::rows::Table;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Done {
     let done = add_entry(stage, allowed, Kind::Closed, room, Draft::default());
@@ -15,12 +15,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::outcome::Outcome;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::{RoomFilter, list_rooms};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     const CLOSE: Action = Action::Close { room: ROOM };

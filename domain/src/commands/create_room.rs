@@ -1,14 +1,14 @@
 //! A room comes to be, with its creator as its first owner; or two people get their room.
 
 use super::{Allowed, Done, Draft, add_entry, hide, join, list};
-use crate::erased::Unread;
-use crate::kind::Kind;
-use crate::made::{self, Made};
-use crate::member::Member;
-use crate::outcome::Outcome;
-use crate::room::{Role, Room, Visibility};
-use crate::rows::Table;
+use crate::base::kind::Kind;
+use crate::model::member::Member;
+use crate::model::room::{Role, Room, Visibility};
+use crate::proposal::outcome::Outcome;
+use crate::quota::{self, Made};
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants to see it.
 pub(super) fn apply(
@@ -34,7 +34,7 @@ pub(super) fn apply(
     let peer = people.1.map(MemberAt::person);
     // It is in somebody else's list from now on.
     if peer.is_some()
-        && let Err(refusal) = made::count(stage, actor, Made::Invitation, allowed.command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, actor, Made::Invitation, allowed.command.stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }
@@ -81,12 +81,12 @@ fn reopen(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, people: (Mem
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::{PersonId, RoomId};
+    use crate::base::ids::{PersonId, RoomId};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
     use crate::read::{RoomFilter, list_rooms, room_view};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, named};
 
     fn direct(peer: PersonId) -> Action {

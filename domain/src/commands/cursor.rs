@@ -2,16 +2,16 @@
 //! each would be one more entry to be done.
 
 use super::{Allowed, Done, add_whole};
-use crate::content::Content;
-use crate::cursor::{Cursor, key};
+use crate::base::ids::ShardId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::ids::ShardId;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::model::content::Content;
+use crate::model::cursor::{Cursor, key};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId, index: u64) -> Result<Done, Unread> {
     let command = allowed.command;
@@ -56,8 +56,8 @@ pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Action, Command};
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::proposal::command::{Action, Command};
     use crate::read;
     use crate::testkit::{ANN, SHARD, World, command, named};
 
@@ -72,7 +72,7 @@ mod tests {
 
     #[test]
     fn a_cursor_moves_forward_and_only_its_begin_and_its_end_are_entries() {
-        let mut world = World::with_room(crate::room::Visibility::Private);
+        let mut world = World::with_room(crate::model::room::Visibility::Private);
         for _ in 0..5 {
             assert!(world.say(ANN, "x").is_ok());
         }

@@ -1,12 +1,12 @@
 //! A message gets a new text: an entry of its own; the old text stays where it is.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
-use crate::bug::{self, Bug};
-use crate::erased::Unread;
-use crate::event::{ContentState, EventRow};
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::base::bug::{self, Bug};
+use crate::base::kind::Kind;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
     if bug::is(Bug::EditWithoutEntry) {
@@ -35,11 +35,11 @@ pub(super) fn change(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     #[test]

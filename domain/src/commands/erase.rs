@@ -5,15 +5,15 @@
 //! is in force in a shard as soon as that has heard of it.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole, review};
-use crate::content::{Content, seqs};
+use crate::audit_log::event::ContentState;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::event::ContentState;
-use crate::kind::Kind;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
+use crate::model::content::{Content, seqs};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
 
 /// `judged`: by which holds, and up to which change of the messages.
 pub(super) fn apply(
@@ -43,7 +43,7 @@ pub(super) fn apply(
     }
     let done = add_entry(stage, allowed, kind, room, Draft::default());
     let by = stage.room(room).expect("the rules have seen the room").head;
-    crate::erase::entries(stage, room, &seqs, by, state)?;
+    crate::commands::erase_contents::entries(stage, room, &seqs, by, state)?;
     if let Some(through) = content.through.and_then(|through| through.parse().ok()) {
         put_expired(stage, room.id(), through);
     }
@@ -87,16 +87,18 @@ pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64
 
 #[cfg(test)]
 mod tests {
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
-    use crate::outcome::Outcome;
-    use crate::read::{RecordEntry, keeping, leaf, record, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
+    use crate::lookup::leaf::leaf;
+    use crate::lookup::record::{RecordEntry, record};
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::read::{keeping, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 
     fn gone(seqs: &str, ground: Option<&str>) -> Content {

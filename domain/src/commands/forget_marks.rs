@@ -3,15 +3,15 @@
 //! part of them with each command.
 
 use super::{Allowed, Done};
-use crate::command::MARK_READ;
+use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
-use crate::erased::Unread;
-use crate::ids::RequestId;
+use crate::dedup::request_block::{RequestBlock, items};
 use crate::meta::accounts::audit::marks_key;
-use crate::outcome::Outcome;
-use crate::request_block::{RequestBlock, items};
-use crate::rows::{Key, MAX_KEY_BYTES, Rows, Table};
+use crate::proposal::command::MARK_READ;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table};
 
 /// Blocks of requests that one command looks at. A thousand: some milliseconds in which the shard applies nothing else.
 const LOOKED_AT: usize = 1_000;
@@ -87,14 +87,14 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
     use crate::level::LIGHT_MARKS;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
     use crate::read::keeping::has_marks_to_forget;
     use crate::read::unread;
-    use crate::room::{Role, Visibility};
     use crate::shard::Shard;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 

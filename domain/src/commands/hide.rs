@@ -2,9 +2,9 @@
 //! see it. Nothing of the room changes, so that nobody in it is told; the record has it.
 
 use super::{Allowed, Done, add_whole, list};
+use crate::base::kind::Kind;
 use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
@@ -42,12 +42,12 @@ fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, proof: Proof) -> Done {
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::Action;
     use crate::read::{RoomFilter, list_rooms, room_view, unread, unread_all};
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     const JOIN: Action = Action::Join { room: ROOM };

@@ -1,16 +1,16 @@
 //! Somebody is made a member, at once; but who left by their own wish is asked to come back, and does so by joining.
 
 use super::{Allowed, Done, Draft, add_entry, join};
-use crate::command::Command;
-use crate::erased::Unread;
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
 use crate::level::OWN_WISH;
-use crate::made::{self, Made};
-use crate::member::Member;
-use crate::room::Role;
-use crate::rows::Table;
+use crate::model::member::Member;
+use crate::model::room::Role;
+use crate::proposal::command::Command;
+use crate::quota::{self, Made};
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 pub(super) fn apply(
     stage: &mut Stage<'_>,
@@ -20,7 +20,7 @@ pub(super) fn apply(
     role: Role,
 ) -> Result<Done, Unread> {
     let Command { actor, stamp_us, .. } = *allowed.command;
-    if let Err(refusal) = made::count(stage, actor, Made::Invitation, stamp_us)? {
+    if let Err(refusal) = quota::count(stage, actor, Made::Invitation, stamp_us)? {
         return Ok(Done::Refused(refusal));
     }
     let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };
@@ -42,13 +42,13 @@ pub(super) fn offer(stage: &mut Stage<'_>, room: RoomAt, subject: MemberAt, role
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::{RoomFilter, list_rooms};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn invite(person: PersonId, role: Role) -> Action {

@@ -1,11 +1,11 @@
 //! Somebody enters a public room, and sees all of its history; or comes back into any room, being invited.
 
 use super::{Allowed, Done, Draft, add_entry, hide, invite, list};
-use crate::authorize::RuleId;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
 use crate::level::SECOND_PEOPLE;
-use crate::member::Member;
-use crate::room::{Role, Visibility};
+use crate::model::member::Member;
+use crate::model::room::{Role, Visibility};
+use crate::rules::authorize::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
@@ -50,13 +50,13 @@ pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, me
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
-    use crate::meeting::Meeting;
-    use crate::outcome::Outcome;
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::rules::meeting::Meeting;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     const JOIN: Action = Action::Join { room: ROOM };

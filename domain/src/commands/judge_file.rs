@@ -3,16 +3,16 @@
 //! Scanners say what they have found. A records officer can release a file that no scanner can look into.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::content::Content;
-use crate::erased::Unread;
-use crate::event::{Body, EventRow};
-use crate::file::{FileState, Verdict};
-use crate::keys;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::audit_log::event::{Body, EventRow};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::model::content::Content;
+use crate::model::file::{FileState, Verdict};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// A scanner says it.
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
@@ -84,13 +84,13 @@ fn become_known(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::file::{File, FileKey, FileState, Verdict, files_text};
-    use crate::ids::{FileId, PersonId};
+    use crate::base::ids::{FileId, PersonId};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::file::{File, FileKey, FileState, Verdict, files_text};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     /// A message with two files.

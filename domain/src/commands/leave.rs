@@ -1,8 +1,8 @@
 //! Somebody leaves; the entry that says so is the last that the person sees.
 
 use super::{Allowed, Done, Draft, add_entry, hide, list};
-use crate::kind::Kind;
-use crate::room::{Role, Visibility};
+use crate::base::kind::Kind;
+use crate::model::room::{Role, Visibility};
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
@@ -31,9 +31,9 @@ pub(super) fn dismiss(stage: &mut Stage<'_>, at: RoomAt, left: MemberAt, removed
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::refusal::Refusal;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     const LEAVE: Action = Action::Leave { room: ROOM };

@@ -2,9 +2,9 @@
 //! where nobody says anything, and an entry that tells since when.
 
 use super::{Allowed, Done, add_whole};
+use crate::base::kind::Kind;
 use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, level: u64) -> Done {
@@ -18,15 +18,15 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, level: u64) ->
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
     use crate::level;
-    use crate::outcome::Outcome;
-    use crate::read::leaf;
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
+    use crate::lookup::leaf::leaf;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, ROOM, SHARD, World, command};
 
     fn at_level(level: u64, drawn: u64, actor: PersonId, action: Action) -> Command {

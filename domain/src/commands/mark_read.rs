@@ -2,13 +2,13 @@
 
 use super::{Allowed, Done};
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::keys;
 use crate::level::LIGHT_MARKS;
-use crate::outcome::Outcome;
-use crate::read::mark::Mark;
-use crate::rows::Table;
+use crate::lookup::mark::Mark;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, Unread> {
     let key = keys::person_room(allowed.command.actor, room.id());
@@ -28,15 +28,15 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::level::LIGHT_MARKS;
-    use crate::outcome::Outcome;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::{unread, unread_all};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
-    use crate::rows::Table;
+    use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     fn mark(seq: u64) -> Action {

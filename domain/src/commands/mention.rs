@@ -2,15 +2,15 @@
 //! takes back what it changes.
 
 use super::Allowed;
-use crate::command::Command;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_MENTIONS_KEPT;
-use crate::member::Member;
-use crate::mentions::{self, Mention, decode_people, encode_people};
-use crate::rows::Table;
+use crate::model::member::Member;
+use crate::model::mentions::{self, Mention, decode_people, encode_people};
+use crate::proposal::command::Command;
 use crate::stage::{RoomAt, Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// Notes whom a message mentions that was just added.
 pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), Unread> {
@@ -95,13 +95,13 @@ fn list(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
     use crate::limits::MAX_MENTIONS_KEPT;
-    use crate::outcome::Outcome;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::{mentions, unread};
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     const ALL: PersonId = PersonId::SYSTEM;

@@ -1,23 +1,23 @@
 //! What commands do once they are allowed: one file each.
 
-use crate::bug::{self, Bug};
-use crate::command::{Action, Command};
-use crate::content::Content;
+use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::record::Header;
+use crate::base::bug::{self, Bug};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::{Commitment, Sealed};
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::event::{Body, ContentState, EventRow};
-use crate::file::FileStates;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
 use crate::level::COMMITMENTS_ALONE;
-use crate::outcome::Outcome;
-use crate::record::Header;
-use crate::refusal::Refusal;
-use crate::room::{Role, Visibility};
-use crate::rows::Table;
-use crate::sealed::{Commitment, Sealed};
+use crate::model::content::Content;
+use crate::model::file::FileStates;
+use crate::model::room::{Role, Visibility};
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 mod book;
 mod claim;
@@ -26,6 +26,7 @@ mod create_room;
 mod cursor;
 mod edit;
 mod erase;
+pub(crate) mod erase_contents;
 mod forget_marks;
 mod hide;
 mod invite;

@@ -1,11 +1,11 @@
 //! Somebody says of what in a room they want to be notified. Replicated state, but nothing that the record tells.
 
 use super::{Allowed, Done};
+use crate::base::refusal::Refusal;
 use crate::dedup::Proof;
 use crate::level::LIGHT_MARKS;
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::room::Notify;
+use crate::model::room::Notify;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(
@@ -36,14 +36,14 @@ pub(super) fn apply(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
+    use crate::base::refusal::Refusal;
     use crate::level::LIGHT_MARKS;
-    use crate::outcome::Outcome;
+    use crate::model::content::Content;
+    use crate::model::room::{Notify, Role};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::room_view;
-    use crate::refusal::Refusal;
-    use crate::room::{Notify, Role};
-    use crate::rows::Table;
+    use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]

@@ -1,13 +1,13 @@
 //! A message is pinned to the room, for everybody in it, or the pin is taken away.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::erased::Unread;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_PINS;
-use crate::pins;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::model::pins;
 use crate::stage::{RoomAt, Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
     let mut pins = of(stage, room)?;
@@ -54,14 +54,14 @@ fn save(stage: &mut Stage<'_>, room: RoomAt, pins: &[u64]) {
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_PINS;
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::pins;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn pin(world: &mut World, actor: PersonId, target: u64) -> Result<u64, Refusal> {

@@ -1,14 +1,14 @@
 //! A reaction to a message, or its end: an entry of its own each time, and sums beside the message.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::erased::Unread;
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_REACTION_KINDS;
-use crate::reactions::{ReactionKind, decode_kinds, decode_own, encode_kinds, encode_own};
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::model::reactions::{ReactionKind, decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::stage::{RoomAt, Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// The reactions to a message, and those of the actor among them.
 struct Reactions {
@@ -109,13 +109,13 @@ pub(super) fn take_away(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_REACTION_KINDS;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::{HistoryRequest, thread, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn react(world: &mut World, actor: PersonId, with: &str) -> Result<u64, Refusal> {

@@ -2,10 +2,10 @@
 //! stays.
 
 use super::{Allowed, Done, Draft, add_entry, edit, mention, pin, reply};
-use crate::erased::Unread;
-use crate::event::ContentState;
-use crate::kind::Kind;
+use crate::audit_log::event::ContentState;
+use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
     let draft = Draft { target: Some(target), ..Draft::default() };
@@ -19,11 +19,11 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::event::Body;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::audit_log::event::Body;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     const REDACT: Action = Action::RedactMessage { room: ROOM, target: 3 };
@@ -38,7 +38,7 @@ mod tests {
         assert_eq!(world.run(ANN, REDACT, &why), Ok(5));
         for seq in [3, 4] {
             assert_eq!(world.entry(BOB, seq).content.len(), 0, "{seq}");
-            let Ok(Some(row)) = crate::read::event(&world.rows, ROOM, seq) else { panic!("kept") };
+            let Ok(Some(row)) = crate::lookup::events::event(&world.rows, ROOM, seq) else { panic!("kept") };
             let Body::Kept { content, .. } = row.body else { panic!("kept") };
             assert!(Content::decode(&content.bytes).expect("content").text.expect("text").contains("secret"));
         }

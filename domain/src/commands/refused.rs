@@ -1,13 +1,13 @@
 //! Refusals in the record: those that apply finds, and those that a proposer has counted.
 
 use super::{Allowed, Done, add_whole, add_withheld};
-use crate::command::{Action, Command};
+use crate::audit_log::record::{Header, RefusedCount};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::dedup::Proof;
-use crate::kind::Kind;
 use crate::level::COMMITMENTS_ALONE;
-use crate::outcome::Outcome;
-use crate::record::{Header, RefusedCount};
-use crate::refusal::Refusal;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 /// Records refusals that were counted outside.
@@ -46,15 +46,15 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::event::Body;
-    use crate::kind::Kind;
-    use crate::outcome::Outcome;
-    use crate::read::leaf;
-    use crate::record::RefusedCount;
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
+    use crate::audit_log::event::Body;
+    use crate::audit_log::record::RefusedCount;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
+    use crate::lookup::leaf::leaf;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     #[test]

@@ -2,8 +2,8 @@
 //! taken back.
 
 use super::{Allowed, Done, Draft, add_entry, invite, leave};
-use crate::kind::Kind;
-use crate::member::Member;
+use crate::base::kind::Kind;
+use crate::model::member::Member;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, subject: MemberAt) -> Done {
@@ -18,12 +18,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::entry::GapReason;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::entry::GapReason;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
     use crate::read::{members, room_view, unread};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     const REMOVE: Action = Action::Remove { room: ROOM, person: BOB };

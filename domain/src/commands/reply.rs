@@ -2,14 +2,14 @@
 //! thread.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
-use crate::erased::Unread;
-use crate::event::EventRow;
-use crate::keys;
-use crate::kind::Kind;
+use crate::audit_log::event::EventRow;
+use crate::base::kind::Kind;
 use crate::limits::MAX_LATEST_REPLIES;
-use crate::rows::Table;
+use crate::model::thread::{Reply, Thread};
 use crate::stage::{RoomAt, Stage, sound};
-use crate::thread::{Reply, Thread};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// A row of [`Table::Reply`] that says that the reply is shown, or redacted.
 pub(crate) const SHOWN: &[u8] = &[1];
@@ -58,13 +58,13 @@ fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_LATEST_REPLIES;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::{HistoryRequest, ThreadPage, ThreadView, thread, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn reply(world: &mut World, actor: PersonId, target: u64, text: &str) -> Result<u64, Refusal> {

@@ -2,9 +2,9 @@
 //! takes a seq beyond all that clients may hold. Whoever comes back with one of those is told that it was lost.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole};
+use crate::base::kind::Kind;
 use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
@@ -22,14 +22,15 @@ pub(super) fn resume(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt,
 #[cfg(test)]
 mod tests {
     use super::Kind;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
-    use crate::outcome::Outcome;
-    use crate::read::{HistoryRequest, history, leaf, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::lookup::leaf::leaf;
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::read::{HistoryRequest, history, unread};
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     /// Four entries, the last two of them messages, and the room goes on at 1,000.

@@ -3,20 +3,20 @@
 //! The proposer has looked at the text; its verdict comes as the command's rule, and as what the command says of reviewers.
 
 use super::{Allowed, Done, add_besides, add_whole};
-use crate::authorize::RuleId;
-use crate::command::Command;
-use crate::content::Content;
+use crate::audit_log::record::Header;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::keys;
-use crate::kind::Kind;
-use crate::made::{self, Made};
-use crate::outcome::Outcome;
-use crate::record::Header;
-use crate::refusal::Refusal;
-use crate::review::{Decided, Decision, Review, ReviewItem, Why};
-use crate::rows::Table;
+use crate::model::content::Content;
+use crate::proposal::command::Command;
+use crate::proposal::outcome::Outcome;
+use crate::proposal::review::{Decided, Decision, Review, ReviewItem, Why};
+use crate::quota::{self, Made};
+use crate::rules::authorize::RuleId;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// The refusal that a content rule has decided on.
 fn refusal_of(rule: u16) -> Option<Refusal> {
@@ -35,7 +35,7 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
     }
     let refusal = refusal_of(command.rule);
     if refusal == Some(Refusal::HeldForReview)
-        && let Err(refusal) = made::count(stage, command.actor, Made::Held, command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, command.actor, Made::Held, command.stamp_us)?
     {
         return Ok(Some(refusal));
     }
@@ -160,20 +160,21 @@ pub(super) fn decide(stage: &mut Stage<'_>, allowed: &Allowed<'_>, item: u64, re
 
 #[cfg(test)]
 mod tests {
-    use crate::authorize::RuleId;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::{Content, seqs_text};
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_HELD_A_DAY;
+    use crate::lookup::record::{RecordEntry, record};
     use crate::meta::accounts::audit::Reach;
-    use crate::outcome::Outcome;
-    use crate::read::{RecordEntry, is_about, record, review, reviewed_content, reviews, unsaid};
-    use crate::refusal::Refusal;
-    use crate::review::{Decision, Review, ReviewItem, Why};
-    use crate::room::Role;
-    use crate::rows::Table;
+    use crate::model::content::{Content, seqs_text};
+    use crate::model::room::Role;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::proposal::review::{Decision, Review, ReviewItem, Why};
+    use crate::read::{is_about, review, reviewed_content, reviews, unsaid};
+    use crate::rules::authorize::RuleId;
+    use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 
     const SEND: Action = Action::SendMessage { room: ROOM };

@@ -1,8 +1,8 @@
 //! A member gets another role.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::kind::Kind;
-use crate::room::Role;
+use crate::base::kind::Kind;
+use crate::model::room::Role;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, subject: MemberAt, role: Role) -> Done {
@@ -30,11 +30,11 @@ fn give(stage: &mut Stage<'_>, at: RoomAt, subject: MemberAt, role: Role) {
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn set(person: PersonId, role: Role) -> Action {

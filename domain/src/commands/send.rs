@@ -1,9 +1,9 @@
 //! Something is said.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
-use crate::erased::Unread;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Result<Done, Unread> {
     let done = add_entry(stage, allowed, Kind::Message, room, Draft::default());
@@ -13,11 +13,11 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::outcome::Outcome;
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]
@@ -80,7 +80,7 @@ mod tests {
             .into_iter()
             .enumerate()
             .map(|(at, mut command)| {
-                command.request = crate::ids::RequestId::from_bytes([at as u8 + 100; 16]);
+                command.request = crate::base::ids::RequestId::from_bytes([at as u8 + 100; 16]);
                 match world.apply(vec![command])[0] {
                     Outcome::Committed { time_us, .. } => time_us,
                     Outcome::Refused(refusal) => panic!("{refusal}"),

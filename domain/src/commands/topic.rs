@@ -1,7 +1,7 @@
 //! The room gets another topic.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::kind::Kind;
+use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {
@@ -13,12 +13,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) ->
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
     use crate::read::room_view;
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     fn set(world: &mut World, actor: PersonId, topic: &str) -> Result<u64, Refusal> {

@@ -8,19 +8,19 @@ use super::outcome::MetaOutcome;
 use super::rows::{ClusterRow, encode_cluster};
 use super::view::MetaView;
 use super::{accounts, book, brake, nodes, orders, people, places, restore};
+use crate::audit_log::record::{Header, RefusedCount};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Sealed;
 use crate::dedup::{DedupRow, Proof};
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
 use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, SECOND_PEOPLE};
-use crate::made::{self, Made};
-use crate::outcome::Outcome;
-use crate::record::{Header, RefusedCount};
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::sealed::Sealed;
+use crate::proposal::outcome::Outcome;
+use crate::quota::{self, Made};
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCommand) -> Result<MetaOutcome, Unread> {
     if let MetaAction::NoteTime(noted) = &command.action {
@@ -76,7 +76,7 @@ fn effect(
             // Who comes by themselves is enrolled by the system.
             let counted = match command.actor {
                 PersonId::SYSTEM => Ok(()),
-                by => made::count(stage, by, Made::Person, command.stamp_us)?,
+                by => quota::count(stage, by, Made::Person, command.stamp_us)?,
             };
             match counted {
                 Ok(()) => people::enroll(stage, *person, issuer, subject)?,

@@ -10,17 +10,17 @@ use super::accounts::audit::surely;
 use super::accounts::{Checked, is_known, voice};
 use super::command::MetaCommand;
 use super::view::MetaView;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::level::ACCOUNTS;
 use crate::limits::{MAX_HOST_BYTES, MAX_STOPPED, STOP_LIFE_US};
 use crate::read::Listing;
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::sealed::Sealed;
 use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 const VERSION: u8 = 1;
 /// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.
@@ -263,10 +263,10 @@ pub fn stops<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::{ClusterId, RequestId, ShardId};
+    use crate::base::ids::{ClusterId, RequestId, ShardId};
+    use crate::crypto::sealed::Salt;
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo};
-    use crate::rows::MemRows;
-    use crate::sealed::Salt;
+    use crate::store::rows::MemRows;
 
     const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
     const OLGA: PersonId = PersonId::from_bytes([1; 16]);

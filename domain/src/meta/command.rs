@@ -8,18 +8,18 @@ use super::book::BookAction;
 use super::brake::BrakeAction;
 use super::orders::Order;
 use super::view::{NodeInfo, NodeKey};
-use crate::command::MIN_COMMAND_BYTES;
-use crate::field::Field;
-use crate::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
-use crate::kind::Kind;
+use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::{Salt, Sealed};
 use crate::level::{ACCOUNTS, BELIEVED_TIME, FIRST, PLACEMENT_ORDERS};
 use crate::limits::{
     MAX_ISSUER_BYTES, MAX_META_BYTES, MAX_META_COMMANDS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_REASON_BYTES, MAX_SHARDS,
     MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, MAX_VOTERS,
 };
-use crate::read::RecordEntry;
-use crate::sealed::{Salt, Sealed};
-use crate::wire::{CodecError, Reader, Write};
+use crate::lookup::record::RecordEntry;
+use crate::model::field::Field;
+use crate::proposal::command::MIN_COMMAND_BYTES;
 
 /// Of the first feature level.
 const FIRST_VERSION: u8 = 1;

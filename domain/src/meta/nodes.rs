@@ -2,12 +2,12 @@
 
 use super::rows::encode_node_row;
 use super::view::{MetaView, Node, NodeInfo, NodeKey, NodeState};
-use crate::ids::NodeId;
+use crate::base::ids::NodeId;
+use crate::base::refusal::Refusal;
 use crate::level::{GONE_NODES_MAKE_ROOM, PROOFS};
 use crate::limits::{CROWDED_NODES, MAX_KNOWN_NODES, MAX_NODE_TEXT_BYTES, MAX_NODES};
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::Stage;
+use crate::store::rows::Table;
 
 /// Learns of a node, or of its new address.
 pub(super) fn register(stage: &mut Stage<'_>, view: &mut MetaView, info: &NodeInfo) -> Result<(), Refusal> {

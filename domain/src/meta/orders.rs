@@ -2,12 +2,12 @@
 
 use super::places;
 use super::view::MetaView;
-use crate::ids::{NodeId, ShardId};
+use crate::base::ids::{NodeId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::PLACEMENT_ORDERS;
 use crate::limits::MAX_VOTERS;
-use crate::refusal::Refusal;
 use crate::stage::Stage;
-use crate::wire::{CodecError, Reader, Write};
 
 /// A node does what another one did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

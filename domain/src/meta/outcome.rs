@@ -1,8 +1,8 @@
 //! What became of a meta command.
 
-use crate::ids::PersonId;
-use crate::refusal::Refusal;
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
 

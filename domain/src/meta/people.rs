@@ -5,12 +5,12 @@ use super::accounts::audit::surely;
 use super::outcome::MetaOutcome;
 use super::rows::{decode_subject, encode_epoch, encode_person, encode_subject, encode_token, subject_key, token_key};
 use super::view::MetaView;
-use crate::erased::Unread;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::limits::{MAX_REVOKED_TOKENS, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// Tokens that one revocation forgets at most: keeps every command short, and still forgets faster than it learns.
 const FORGET_AT_ONCE: usize = 16;

@@ -3,12 +3,12 @@
 use super::nodes;
 use super::rows::{META_ORDINAL, encode_moved, encode_shard, encode_slots};
 use super::view::{MetaView, MovedRoom, Node, NodeInfo, NodeState, ShardPlace};
-use crate::ids::{ClusterId, NodeId, RoomId, ShardId};
-use crate::keys;
+use crate::base::ids::{ClusterId, NodeId, RoomId, ShardId};
+use crate::base::refusal::Refusal;
 use crate::limits::{MAX_MOVED_ROOMS, MAX_NODES, MAX_SHARDS, MAX_VOTERS, SLOTS};
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::Stage;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// The cluster begins, with these nodes and shards; the slots are shared out in equal runs.
 pub(super) fn found(

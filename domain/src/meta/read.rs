@@ -4,11 +4,11 @@ use super::accounts::audit::accepted;
 use super::accounts::{Account, Attribute};
 use super::rows::{decode_epoch, decode_person, decode_subject, subject_key};
 use super::view::PersonEpoch;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::read::{Listing, ids_after};
-use crate::rows::{Rows, Table};
 use crate::stage::sound;
+use crate::store::rows::{Rows, Table};
 
 /// A person.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,8 +3,8 @@
 use super::accounts::AccountAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
 use super::state::Meta;
-use crate::read::RecordEntry;
-use crate::rows::MemRows;
+use crate::lookup::record::RecordEntry;
+use crate::store::rows::MemRows;
 
 /// See the module. What the record does not keep, such as passwords, is not there.
 pub struct Replay {

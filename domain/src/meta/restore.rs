@@ -4,8 +4,8 @@
 use super::nodes;
 use super::places;
 use super::view::{MetaView, Node, NodeInfo, NodeState, ShardPlace};
-use crate::ids::ClusterId;
-use crate::refusal::Refusal;
+use crate::base::ids::ClusterId;
+use crate::base::refusal::Refusal;
 use crate::stage::Stage;
 
 pub(super) fn apply(
@@ -35,11 +35,11 @@ pub(super) fn apply(
 
 #[cfg(test)]
 mod tests {
-    use crate::ids::{ClusterId, PersonId, RequestId, ShardId};
+    use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
+    use crate::base::refusal::Refusal;
+    use crate::crypto::sealed::Salt;
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, NodeState};
-    use crate::refusal::Refusal;
-    use crate::rows::MemRows;
-    use crate::sealed::Salt;
+    use crate::store::rows::MemRows;
 
     fn node(id: u64) -> NodeInfo {
         NodeInfo { id, name: format!("node-{id}"), site: "a".into(), address: format!("n{id}:1") }

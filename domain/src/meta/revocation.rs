@@ -1,15 +1,15 @@
 //! From when on a person's tokens are good again after a revocation.
 
 use super::command::MetaAction;
+use crate::audit_log::event::Body;
+use crate::audit_log::head::Head;
+use crate::base::ids::{PersonId, RequestId, ShardId};
 use crate::dedup::DedupRow;
-use crate::event::Body;
-use crate::head::Head;
-use crate::ids::{PersonId, RequestId, ShardId};
-use crate::keys;
-use crate::outcome::Outcome;
-use crate::read::{Leaf, leaf};
-use crate::rows::{Rows, Table};
+use crate::lookup::leaf::{Leaf, leaf};
+use crate::proposal::outcome::Outcome;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// What [`MetaAction::RevokePerson`] should say as `not_before_s`, given who asks, the request, and the time of day.
 ///

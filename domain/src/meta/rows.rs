@@ -7,11 +7,11 @@ use super::accounts;
 use super::command::{decode_node, decode_voters, encode_node, encode_voters};
 use super::orders::Orders;
 use super::view::{MovedRoom, Node, NodeState, PersonEpoch, ShardPlace};
-use crate::ids::{ClusterId, PersonId, ShardId};
+use crate::base::ids::{ClusterId, PersonId, ShardId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::limits::{MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
-use crate::rows::Table;
-use crate::sealed::Sealed;
-use crate::wire::{CodecError, Reader, Write};
+use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
 

@@ -13,13 +13,13 @@ use super::rows::{
     decode_token,
 };
 use super::view::{MetaView, NoticeHead};
-use crate::erased::{Erased, Guard, Unread};
-use crate::ids::{PersonId, RoomId, ShardId};
-use crate::keys;
-use crate::rows::{Change, Rows, Table};
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::crypto::tree::Frontier;
 use crate::shard::load_head;
 use crate::stage::{Stage, Warm, sound};
-use crate::tree::Frontier;
+use crate::store::dyn_rows::{Erased, Guard, Unread};
+use crate::store::keys;
+use crate::store::rows::{Change, Rows, Table};
 
 /// The meta group's state: its view in memory, its people in rows.
 pub struct Meta {

@@ -1,11 +1,11 @@
 use super::*;
-use crate::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
-use crate::kind::Kind;
+use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Salt;
 use crate::limits::{CROWDED_NODES, MAX_NODES, MAX_PEOPLE_A_DAY};
-use crate::read::leaf;
-use crate::refusal::Refusal;
-use crate::rows::MemRows;
-use crate::sealed::Salt;
+use crate::lookup::leaf::leaf;
+use crate::store::rows::MemRows;
 
 const OPERATOR: PersonId = PersonId::from_bytes([0xee; 16]);
 const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
@@ -238,15 +238,15 @@ fn rooms_are_found_by_slot_unless_they_moved() {
 
 #[test]
 fn a_revoked_token_whose_id_is_sealed_is_not_read_as_another() {
-    use crate::sealed::Sealed;
+    use crate::crypto::sealed::Sealed;
     let mut row = vec![1];
     row.extend_from_slice(&1_800_000_000_i64.to_be_bytes());
     let clear = row.len();
     Sealed::clear(bytes::Bytes::from_static(b"jti")).encode(&mut row);
-    assert_eq!(rows::row(crate::rows::Table::Revoked, &row), Ok(row.clone()));
+    assert_eq!(rows::row(crate::store::rows::Table::Revoked, &row), Ok(row.clone()));
     row.truncate(clear);
     Sealed { scheme: 1, ..Sealed::clear(bytes::Bytes::from_static(b"cipher")) }.encode(&mut row);
-    assert!(rows::row(crate::rows::Table::Revoked, &row).is_err());
+    assert!(rows::row(crate::store::rows::Table::Revoked, &row).is_err());
 }
 
 #[test]
@@ -286,6 +286,6 @@ fn a_node_says_what_it_signs_with_and_the_next_key_is_signed_with_the_one_before
     assert_eq!(world.refusal(MetaAction::RegisterNode(NodeInfo { address: "elsewhere:1".into(), ..node(1) })), None);
     assert_eq!(world.meta.view().nodes[&1].key, Some([2; 32]), "it moves with its key");
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, world.meta.record_size() - 2) else { panic!("recorded") };
-    let crate::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
+    let crate::audit_log::event::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
     assert_eq!(MetaAction::of_entry(entry.header.kind, &content.open()), Ok(set(2, Some(7))));
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use super::accounts::audit::Notice;
 use super::book::Book;
 use super::orders::Orders;
-use crate::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
+use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
 
 /// What a node says of itself.

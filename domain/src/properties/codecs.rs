@@ -4,13 +4,13 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::any_commands;
-use crate::batch::Batch;
+use crate::audit_log::record::Header;
 use crate::fuzzing::row;
 use crate::meta::{MetaBatch, MetaCommand, MetaOutcome};
-use crate::outcome::Outcome;
-use crate::record::Header;
-use crate::rows::{MemRows, Table};
+use crate::proposal::batch::Batch;
+use crate::proposal::outcome::Outcome;
 use crate::shard::Shard;
+use crate::store::rows::{MemRows, Table};
 use crate::testkit::SHARD;
 
 const TABLES: [Table; 7] =

@@ -5,15 +5,15 @@ use std::collections::HashSet;
 use proptest::prelude::*;
 
 use super::any_commands;
-use crate::batch::Batch;
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::entry::RoomEvent;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
 use crate::level::LIGHT_MARKS;
-use crate::outcome::Outcome;
-use crate::rows::{MemRows, Table};
+use crate::model::content::Content;
+use crate::model::entry::RoomEvent;
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::shard::Shard;
+use crate::store::rows::{MemRows, Table};
 use crate::testkit::{SHARD, command};
 
 struct Run {
@@ -98,8 +98,8 @@ proptest! {
 
 #[test]
 fn full_rows_of_leaves_are_written_and_reloaded() {
-    use crate::rows::Rows;
-    let mut world = crate::testkit::World::with_room(crate::room::Visibility::Private);
+    use crate::store::rows::Rows;
+    let mut world = crate::testkit::World::with_room(crate::model::room::Visibility::Private);
     for seq in 2..=600 {
         assert_eq!(world.say(crate::testkit::ANN, "x"), Ok(seq));
         if seq % 97 == 0 || seq == 256 || seq == 512 {

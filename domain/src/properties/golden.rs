@@ -4,23 +4,23 @@
 use std::fmt::Write;
 use std::path::Path;
 
-use crate::authorize::RuleId;
-use crate::batch::Batch;
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::ids::{ClusterId, GroupId, PersonId, RequestId, RoomId, ShardId};
-use crate::kind::Kind;
+use crate::audit_log::record::{Header, RefusedCount};
+use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::{Salt, Sealed};
 use crate::meta::accounts::{
     AccountAction, Attribute, Attributes, CredentialKind, Deed, NotesKind, id_of_hash, password_id,
 };
 use crate::meta::book::{Book, BookAction, Chapters};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
-use crate::outcome::Outcome;
-use crate::record::{Header, RefusedCount};
-use crate::refusal::Refusal;
-use crate::room::{Notify, Role, Visibility};
-use crate::rows::MemRows;
-use crate::sealed::{Salt, Sealed};
+use crate::model::content::Content;
+use crate::model::room::{Notify, Role, Visibility};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::rules::authorize::RuleId;
+use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command, named};
 
 /// Lines of `name hex` must be what the file says. With HANSARD_BLESS=1 the file is written instead.
@@ -107,7 +107,7 @@ fn cursors_and_the_feed() {
         assert!(matches!(world.apply(commands)[0], Outcome::Committed { .. }), "{action:?}");
     }
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| name.starts_with("Cursor")));
-    let Ok(entries) = crate::read::record(&world.rows, SHARD, 0, 100, 1 << 20);
+    let Ok(entries) = crate::lookup::record::record(&world.rows, SHARD, 0, 100, 1 << 20);
     let entries: Vec<_> = entries.iter().map(|entry| (format!("{}", entry.header.index), entry.encode())).collect();
     golden("cursor.hex", &lines);
     golden("record_feed.hex", &entries);

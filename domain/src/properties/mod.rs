@@ -10,10 +10,10 @@ mod third_level;
 
 use proptest::prelude::*;
 
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::ids::{PersonId, RequestId, RoomId};
-use crate::room::{Notify, Role, Visibility};
+use crate::base::ids::{PersonId, RequestId, RoomId};
+use crate::model::content::Content;
+use crate::model::room::{Notify, Role, Visibility};
+use crate::proposal::command::{Action, Command};
 use crate::testkit::{command, named};
 
 /// A quarter of the usual number of cases, for properties whose cases are long.

@@ -4,14 +4,14 @@ use std::collections::HashMap;
 
 use proptest::prelude::*;
 
-use crate::cache::Cache;
-use crate::changes::Changes;
+use crate::base::ids::RequestId;
+use crate::dedup::request_block::RequestBlock;
+use crate::dedup::requests::{Newest, Requests, find};
 use crate::dedup::{DedupRow, Proof};
-use crate::ids::RequestId;
-use crate::outcome::Outcome;
-use crate::request_block::RequestBlock;
-use crate::requests::{Newest, Requests, find};
-use crate::rows::{Change, MemRows, Table};
+use crate::proposal::outcome::Outcome;
+use crate::store::cache::Cache;
+use crate::store::changes::Changes;
+use crate::store::rows::{Change, MemRows, Table};
 
 /// Ids of an owner: several full blocks of them.
 const IDS: u16 = 400;

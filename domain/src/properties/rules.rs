@@ -5,19 +5,20 @@ use std::collections::HashMap;
 use proptest::prelude::*;
 
 use super::{PEOPLE, ROOMS, any_commands, some_room, someone};
-use crate::batch::Batch;
-use crate::command::Command;
-use crate::entry::{Entry, GapReason};
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::crypto::tree::Frontier;
 use crate::level::OWN_WISH;
-use crate::outcome::Outcome;
-use crate::read::{HistoryRequest, history, leaf, members, membership, mentions, pins, room, unread};
-use crate::room::{Role, Visibility};
-use crate::rows::MemRows;
+use crate::lookup::leaf::leaf;
+use crate::model::entry::{Entry, GapReason};
+use crate::model::room::{Role, Visibility};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::Command;
+use crate::proposal::outcome::Outcome;
+use crate::read::{HistoryRequest, history, members, membership, mentions, pins, room, unread};
 use crate::shard::Shard;
+use crate::store::rows::MemRows;
 use crate::testkit::SHARD;
-use crate::tree::Frontier;
 
 fn page(rows: &MemRows, person: PersonId, room: RoomId, request: HistoryRequest) -> Option<crate::read::Page> {
     let Ok(page) = history(rows, person, room, &request);
@@ -201,7 +202,7 @@ proptest! {
             for (command, outcome) in batch.iter().zip(applied.outcomes) {
                 let intent = (command.actor, command.action.scope(command.actor), command.request);
                 // A direct room that is there already is found, not made: that uses no id up.
-                let direct = matches!(command.action, crate::Action::CreateRoom { peer: Some(_), .. });
+                let direct = matches!(command.action, crate::proposal::command::Action::CreateRoom { peer: Some(_), .. });
                 match outcome {
                     Outcome::Committed { seq, repeated: true, .. } if direct => prop_assert_eq!(seq, 1),
                     Outcome::Committed { seq, time_us, .. } => {

@@ -5,16 +5,16 @@ use std::collections::{BTreeMap, HashMap};
 use proptest::prelude::*;
 
 use super::{PEOPLE, ROOMS, a_quarter, any_commands, some_room, someone};
-use crate::batch::Batch;
-use crate::entry::{Entry, Gap};
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::model::entry::{Entry, Gap};
+use crate::model::sight::Sight;
+use crate::proposal::batch::Batch;
 use crate::read::{
     HistoryRequest, Page, RoomFilter, feed, history, list_rooms, members, membership, room_view, unread,
 };
-use crate::rows::MemRows;
 use crate::shard::Shard;
-use crate::sight::Sight;
+use crate::store::rows::MemRows;
 use crate::testkit::SHARD;
 
 /// What a person got of each seq: an entry, or none.

@@ -1,18 +1,18 @@
 //! What the third feature level brought, as files: see `golden`.
 
 use super::golden::{golden, rows_of};
-use crate::batch::Batch;
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
+use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Salt;
 use crate::meta::accounts::audit::{AuditAction, BelievedTime, Kept, LeastTime};
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, Order, Shift};
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::room::{Notify, Visibility};
-use crate::rows::MemRows;
-use crate::sealed::Salt;
+use crate::model::content::Content;
+use crate::model::room::{Notify, Visibility};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, ROOM, World, command};
 
 #[test]

@@ -4,17 +4,17 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use super::events;
-use crate::content::Content;
+use crate::audit_log::event::Body;
+use crate::base::ids::{FileId, PersonId, RoomId};
+use crate::base::kind::Kind;
 use crate::dedup::DedupRow;
-use crate::event::Body;
-use crate::ids::{FileId, PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::request_block::items;
-use crate::rows::{Rows, Table};
+use crate::dedup::request_block::items;
+use crate::lookup::events;
+use crate::model::content::Content;
+use crate::proposal::outcome::Outcome;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// A person's requests that one look visits; it ends with the row that reaches as many.
 const VISITED: usize = 2_000;
@@ -73,9 +73,9 @@ pub fn attached<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Action, Command};
-    use crate::file::{File, FileKey, files_text};
-    use crate::room::Role;
+    use crate::model::file::{File, FileKey, files_text};
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
     use crate::testkit::{ANN, BOB, ROOM, World, command};
 
     fn with_file(id: u8) -> Content {

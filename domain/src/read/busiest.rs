@@ -2,11 +2,13 @@
 
 use std::collections::HashMap;
 
-use super::{last_us, leaf, record, record_size};
-use crate::event::Body;
-use crate::ids::{PersonId, ShardId};
+use super::last_us;
+use crate::audit_log::event::Body;
+use crate::base::ids::{PersonId, ShardId};
 use crate::limits::MAX_PAGE_BYTES;
-use crate::rows::Rows;
+use crate::lookup::leaf::leaf;
+use crate::lookup::record::{record, record_size};
+use crate::store::rows::Rows;
 
 /// Entries that are looked at, at most: a second's work of a flood, and what most shards get in a day.
 const LOOKED_AT: u64 = if cfg!(test) { 1_024 } else { 16_384 };
@@ -100,9 +102,9 @@ fn first_since<R: Rows>(rows: &R, shard: ShardId, since_us: i64, size: u64) -> R
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::Role;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     fn found(world: &World, since_us: i64, limit: usize) -> Busiest {

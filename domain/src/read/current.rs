@@ -2,13 +2,13 @@
 
 use bytes::Bytes;
 
-use super::events::event;
-use crate::content::Content;
-use crate::entry::Entry;
-use crate::event::ContentState;
-use crate::ids::RoomId;
-use crate::rows::Rows;
-use crate::sight::Sight;
+use crate::audit_log::event::ContentState;
+use crate::base::ids::RoomId;
+use crate::lookup::events::event;
+use crate::model::content::Content;
+use crate::model::entry::Entry;
+use crate::model::sight::Sight;
+use crate::store::rows::Rows;
 
 /// The message with a seq, with the content of its newest edit; none if it is not to be seen, or no message.
 pub(super) fn message<R: Rows>(rows: &R, room: RoomId, sight: &Sight, seq: u64) -> Result<Option<Entry>, R::Error> {

@@ -1,13 +1,13 @@
 //! What policy must know before it decides.
 
-use crate::authorize::LoadedFacts;
-use crate::command::{Action, Command};
-use crate::ids::{PersonId, RoomId};
-use crate::member::Member;
-use crate::outcome::Outcome;
-use crate::requests;
-use crate::rows::Rows;
+use crate::base::ids::{PersonId, RoomId};
+use crate::dedup::requests;
+use crate::model::member::Member;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::rules::authorize::LoadedFacts;
 use crate::shard::target_of;
+use crate::store::rows::Rows;
 
 /// The facts that the rules ask about, as of these rows.
 pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<LoadedFacts, R::Error> {

@@ -1,11 +1,11 @@
 //! A room's entries as they are fed to routers: all of them, whoever may see them.
 
-use super::events;
 use super::history::hide_edits_of_redacted;
-use crate::entry::Entry;
-use crate::ids::RoomId;
+use crate::base::ids::RoomId;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::rows::Rows;
+use crate::lookup::events;
+use crate::model::entry::Entry;
+use crate::store::rows::Rows;
 
 /// The room's newest seq; none if it is not in this shard.
 pub fn room_head<R: Rows>(rows: &R, room: RoomId) -> Result<Option<u64>, R::Error> {

@@ -1,13 +1,13 @@
 //! A file that somebody wants to open.
 
 use super::since;
-use crate::content::Content;
-use crate::file::{File, FileState, Verdict};
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
-use crate::refusal::Refusal;
-use crate::rows::Rows;
-use crate::sight::Sight;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::model::content::Content;
+use crate::model::file::{File, FileState, Verdict};
+use crate::model::sight::Sight;
+use crate::store::rows::Rows;
 
 /// The file at a place of a message, from 1 on, for who may see the message as it is now. All others learn nothing of it.
 pub fn file<R: Rows>(

@@ -1,11 +1,11 @@
 //! What a search asks of a shard: which rooms a person may read, and how messages read for the person now.
 
 use super::current;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
+use crate::base::ids::{PersonId, RoomId};
+use crate::model::entry::Entry;
+use crate::model::sight::Sight;
 use crate::read::Listing;
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::store::rows::{Rows, Table};
 
 /// A room, and what a person may read of it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -59,9 +59,9 @@ pub fn messages<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::{Role, Visibility};
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn seen(world: &World, person: PersonId) -> Vec<(u64, u64, String)> {

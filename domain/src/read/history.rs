@@ -4,18 +4,18 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 
-use super::events;
 use super::reactions::{self, Reactions};
 use super::threads::{self, ThreadView};
-use crate::authorize::outside;
-use crate::entry::{Entry, Gap, GapReason};
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::member::Member;
-use crate::refusal::Refusal;
-use crate::rows::Rows;
-use crate::sight::Sight;
+use crate::lookup::events;
+use crate::model::entry::{Entry, Gap, GapReason};
+use crate::model::member::Member;
+use crate::model::sight::Sight;
+use crate::rules::authorize::outside;
+use crate::store::rows::Rows;
 
 /// Which page.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -205,8 +205,8 @@ pub(super) fn hide_edits_of_redacted<R: Rows>(rows: &R, room: RoomId, entries: &
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::member::Interval;
-    use crate::room::Role;
+    use crate::model::member::Interval;
+    use crate::model::room::Role;
 
     fn cut(intervals: &[(u64, Option<u64>)], lo: u64, hi: u64) -> Vec<(u64, u64, bool)> {
         let intervals = intervals.iter().map(|(from, to)| Interval { from: *from, to: *to }).collect();

@@ -5,13 +5,14 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::audit::{Views, is_held, versions, views};
-use super::{Listing, events, ids_after};
-use crate::event::{Body, EventRow};
-use crate::ids::{PersonId, RequestId, RoomId};
-use crate::kind::Kind;
+use super::{Listing, ids_after};
+use crate::audit_log::event::{Body, EventRow};
+use crate::base::ids::{PersonId, RequestId, RoomId};
+use crate::base::kind::Kind;
 use crate::limits::MAX_GONE;
+use crate::lookup::events;
 use crate::meta::accounts::audit::{self, Reach};
-use crate::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table};
 
 /// Entries that one look for what is due visits, at most.
 const VISITED: usize = 20_000;

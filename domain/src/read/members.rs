@@ -1,14 +1,14 @@
 //! Who is in a room.
 
-use crate::authorize::outside;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
-use crate::member::Member;
-use crate::refusal::Refusal;
-use crate::room::Role;
-use crate::rows::{Rows, Table};
+use crate::model::member::Member;
+use crate::model::room::Role;
+use crate::rules::authorize::outside;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Rows that one call visits, those of former members included, who are passed over: a room may have had many.
 const MAX_VISITED: usize = 2 * MAX_PAGE;
@@ -97,8 +97,8 @@ pub fn ever_present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<PersonId>, R::E
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::room::Visibility;
-    use crate::rows::{Change, Key};
+    use crate::model::room::Visibility;
+    use crate::store::rows::{Change, Key};
     use crate::testkit::{ANN, ROOM, World};
 
     fn numbered(number: u64) -> PersonId {

@@ -2,16 +2,17 @@
 
 use bytes::Bytes;
 
-use super::{Listing, current, mark};
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use super::{Listing, current};
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::member::Member;
-use crate::mentions::{Mention, decode};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::lookup::mark;
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::mentions::{Mention, decode};
+use crate::model::sight::Sight;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Rooms of one person in this shard whose mentions are looked at.
 const ROOMS: usize = 10_000;

@@ -4,21 +4,17 @@ pub mod attached;
 pub mod audit;
 pub mod busiest;
 mod current;
-pub(crate) mod events;
 pub mod facts;
 pub mod feed;
 pub mod file;
 pub mod found;
 pub mod history;
 pub mod keeping;
-pub mod leaf;
-pub(crate) mod mark;
 pub mod members;
 pub mod mentions;
 pub mod pins;
 pub mod quarantine;
 pub mod reactions;
-pub mod record;
 pub mod reviews;
 pub mod rooms;
 pub mod sent;
@@ -31,19 +27,16 @@ pub mod waiting;
 
 pub use attached::{Attached, attached};
 pub use busiest::{Busiest, Written, busiest};
-pub(crate) use events::event;
 pub use facts::{facts, first_answer, membership};
 pub use feed::{feed, room_head};
 pub use file::{file, file_state, opened};
 pub use found::{RoomSight, messages, sights};
 pub use history::{HistoryRequest, Page, history};
-pub use leaf::{Leaf, leaf};
 pub use members::{MemberView, Members, ever_present, members, present};
 pub use mentions::{MentionView, mentions};
 pub use pins::pins;
 pub use quarantine::{Quarantined, quarantine};
 pub use reactions::{Reaction, Reactions};
-pub use record::{RecordEntry, cursors, record, record_root, record_size};
 pub use reviews::{QueuePlace, Reviewed, addressed, is_about, review, reviewed_content, reviews, unsaid};
 pub use rooms::{RoomFilter, RoomView, list_rooms, room_ids, room_state, room_view};
 pub use sent::{Sent, SentIn, answers, sent};
@@ -53,14 +46,18 @@ pub use threads::{ThreadPage, ThreadView, thread};
 pub use unread::{Unread, unread, unread_all};
 pub use waiting::{Waiting, WaitingRoom, waiting};
 
-use crate::head::Head;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+pub use crate::lookup::leaf::{self, Leaf, leaf};
+pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root, record_size};
+
+use crate::audit_log::head::Head;
+use crate::base::ids::{PersonId, RoomId};
 use crate::level::FIRST;
-use crate::member::Member;
-use crate::room::Room;
-use crate::rows::{Rows, Table};
+use crate::lookup::events::event;
+use crate::model::member::Member;
+use crate::model::room::Room;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// A part of a list, ascending by id.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,15 +1,15 @@
 //! The pinned messages of a room.
 
 use super::current;
-use crate::authorize::outside;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::member::Member;
-use crate::pins::decode;
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::pins::decode;
+use crate::model::sight::Sight;
+use crate::rules::authorize::outside;
 use crate::stage::sound;
+use crate::store::rows::{Rows, Table};
 
 /// What is pinned in a room, for its members: those that they may see, as they read now, the last one first.
 pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Vec<Entry>, Refusal>, R::Error> {

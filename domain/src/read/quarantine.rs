@@ -1,12 +1,12 @@
 //! Files that nobody can open, since something was found in them, or no scanner can look into them.
 
-use crate::content::Content;
-use crate::entry::Entry;
-use crate::event::Body;
-use crate::file::File;
-use crate::ids::RoomId;
-use crate::keys;
-use crate::rows::{Rows, Table};
+use crate::audit_log::event::Body;
+use crate::base::ids::RoomId;
+use crate::model::content::Content;
+use crate::model::entry::Entry;
+use crate::model::file::File;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// One of them.
 #[derive(Clone, PartialEq, Eq, Debug)]

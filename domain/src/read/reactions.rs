@@ -3,15 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::since;
-use crate::content::Content;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
-use crate::reactions::{decode_kinds, decode_own};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::model::content::Content;
+use crate::model::entry::Entry;
+use crate::model::reactions::{decode_kinds, decode_own};
+use crate::model::sight::Sight;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,16 +3,17 @@
 use bytes::Bytes;
 
 use super::Listing;
-use super::{events, rooms};
-use crate::content::Content;
-use crate::event::Body;
-use crate::ids::PersonId;
-use crate::keys;
+use super::rooms;
+use crate::audit_log::event::Body;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
+use crate::lookup::events;
 use crate::meta::accounts::audit::Reach;
-use crate::review::ReviewItem;
-use crate::rows::{Rows, Table};
+use crate::model::content::Content;
+use crate::proposal::review::ReviewItem;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Rows that one read looks at.
 const LOOKED_AT: usize = 5_000;

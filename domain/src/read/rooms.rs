@@ -1,14 +1,14 @@
 //! Rooms as a person may see them.
 
 use super::Listing;
-use crate::content::Content;
-use crate::event::Body;
-use crate::ids::{PersonId, RoomId};
+use crate::audit_log::event::Body;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
-use crate::member::Member;
-use crate::refusal::Refusal;
-use crate::room::{Notify, Role, Room, Visibility};
-use crate::rows::{Rows, Table};
+use crate::model::content::Content;
+use crate::model::member::Member;
+use crate::model::room::{Notify, Role, Room, Visibility};
+use crate::store::rows::{Rows, Table};
 
 /// A room as a person may see it.
 #[derive(Clone, PartialEq, Eq, Debug)]

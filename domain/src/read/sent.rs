@@ -1,11 +1,11 @@
 //! What somebody has sent since a time, for operators who undo it: where, to how many people, and no word of it. Rooms that they have left
 //! since are among it, as what they asked for there is remembered.
 
-use super::events;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
-use crate::rows::{Rows, Table};
+use crate::lookup::events;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Entries of a room that are looked at, the newest first.
 const VISITED: usize = 100_000;
@@ -108,12 +108,12 @@ pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::authorize::RuleId;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::outcome::Outcome;
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::rules::authorize::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]

@@ -1,12 +1,12 @@
 //! What came after an entry, as far as a person sees it: for what is told in sums to those who see everything since, and to all others by
 //! the entries that they see.
 
-use super::events;
-use crate::event::EventRow;
-use crate::ids::RoomId;
+use crate::audit_log::event::EventRow;
+use crate::base::ids::RoomId;
 use crate::limits::MAX_PAGE;
-use crate::rows::Rows;
-use crate::sight::Sight;
+use crate::lookup::events;
+use crate::model::sight::Sight;
+use crate::store::rows::Rows;
 
 /// Entries that one look visits: it ends in milliseconds, however long the room is. What came later is not told then, which is never too much.
 const VISITED: usize = 4 * MAX_PAGE;

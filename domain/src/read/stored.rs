@@ -3,13 +3,13 @@
 
 use bytes::Bytes;
 
-use super::leaf::Leaf;
-use crate::event_block::decode_events;
-use crate::ids::{RoomId, ShardId};
-use crate::keys;
-use crate::record_block::{Recorded, decode_record};
-use crate::rows::{Rows, Table};
-use crate::wire::CodecError;
+use crate::audit_log::event_block::decode_events;
+use crate::audit_log::record_block::{Recorded, decode_record};
+use crate::base::ids::{RoomId, ShardId};
+use crate::base::wire::CodecError;
+use crate::lookup::leaf::Leaf;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// A row of the record.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -53,7 +53,7 @@ pub fn each_block<R: Rows>(
         let room = RoomId::from_bytes(*key.first_chunk().expect("event keys begin with a room"));
         let last = keys::last_seq(key);
         let entries = decode_events(last, &Bytes::copy_from_slice(value)).map(|entries| {
-            let leaf = |(seq, row): (u64, crate::event::EventRow)| Leaf {
+            let leaf = |(seq, row): (u64, crate::audit_log::event::EventRow)| Leaf {
                 header: row.header(shard, room, seq),
                 body: row.body,
             };

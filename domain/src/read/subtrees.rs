@@ -3,12 +3,12 @@
 //! Rows hold the leaves in full rows of 256, and above them the hash of each complete subtree at each eighth height. All else is a few
 //! hundred hashes away. Where a record is older than the second feature level, the subtrees of its first part are made again from leaves.
 
-use super::record::record;
-use crate::ids::ShardId;
+use crate::audit_log::record::leaf_hashes;
+use crate::base::ids::ShardId;
+use crate::crypto::tree::{Frontier, Hash, level_above};
 use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
-use crate::record::leaf_hashes;
-use crate::rows::{Rows, Table};
-use crate::tree::{Frontier, Hash, level_above};
+use crate::lookup::record::record;
+use crate::store::rows::{Rows, Table};
 
 /// Heights whose subtrees are stored: as far apart as the levels of C2SP tiles.
 pub(crate) const STORED_EVERY: u32 = 8;
@@ -110,10 +110,10 @@ fn at_stored_height<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::room::Visibility;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
     use crate::testkit::{ANN, ROOM, SHARD, World, command};
 
     /// A record whose first part is of the first feature level, and the leaves that it should have.
@@ -129,7 +129,7 @@ mod tests {
         }
         let size = world.shard.record_size();
         let hash = |index| {
-            let Ok(leaf) = crate::read::leaf(&world.rows, SHARD, index);
+            let Ok(leaf) = crate::lookup::leaf::leaf(&world.rows, SHARD, index);
             leaf.expect("it is there").hash()
         };
         let leaves = (0..size).map(hash).collect();

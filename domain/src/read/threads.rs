@@ -1,18 +1,19 @@
 //! Threads: what pages of history say of them, and the messages of one.
 
 use super::reactions::{self, Reactions};
-use super::{HistoryRequest, current, mark};
-use crate::authorize::outside;
+use super::{HistoryRequest, current};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::commands::reply::SHOWN;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::lookup::mark;
+use crate::model::entry::Entry;
+use crate::model::sight::Sight;
+use crate::model::thread::{Reply, Thread};
+use crate::rules::authorize::outside;
 use crate::stage::sound;
-use crate::thread::{Reply, Thread};
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// A thread as a person sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,12 +3,13 @@
 //! A row knows how many messages a room has up to an entry, so the difference to the head costs two reads. Whose they are and what
 //! became of them, their own rows tell alone; those are looked at, within bounds.
 
-use super::{Listing, events, mark, mentions};
-use crate::event::EventRow;
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use super::{Listing, mentions};
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
-use crate::rows::{Rows, Table};
+use crate::lookup::{events, mark};
+use crate::store::rows::{Rows, Table};
 
 /// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too. Nobody tells 1,000
 /// from more.
@@ -160,10 +161,10 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::Role;
-    use crate::rows::MemRows;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
+    use crate::store::rows::MemRows;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     /// What one sees who read the room's row before the others changed.

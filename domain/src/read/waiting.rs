@@ -1,10 +1,11 @@
 //! What waits for somebody who is away: numbers and places, no texts.
 
-use super::{Unread, events, mark, room_view, unread};
-use crate::ids::{PersonId, RoomId};
+use super::{Unread, room_view, unread};
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
-use crate::room::Notify;
-use crate::rows::{Rows, Table};
+use crate::lookup::{events, mark};
+use crate::model::room::Notify;
+use crate::store::rows::{Rows, Table};
 
 /// Rooms of one person in a shard that are looked at.
 const ROOMS: usize = 10_000;
@@ -85,9 +86,9 @@ impl Waiting {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::Role;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     #[test]

@@ -137,7 +137,7 @@ pub enum Node<'a> {
     },
     /// An entry whose content is kept.
     Entry {
-        /// The canonical header; see `domain/src/record.rs`.
+        /// The canonical header; see `domain/src/audit_log/record.rs`.
         header: &'a str,
         /// The salt of the commitment.
         salt: &'a str,

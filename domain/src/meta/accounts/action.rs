@@ -8,11 +8,11 @@ use super::attributes::{Attribute, Attributes};
 use super::audit::{AuditAction, Grant};
 use super::credentials::{CredentialKind, OWN_ISSUER};
 use super::deed::Deed;
-use crate::ids::{CredentialId, GroupId, PersonId};
-use crate::kind::Kind;
+use crate::base::ids::{CredentialId, GroupId, PersonId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE, SECOND_PEOPLE};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
-use crate::wire::{CodecError, Reader, Write};
 
 /// What a text is that is kept with an account.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

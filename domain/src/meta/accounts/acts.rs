@@ -5,16 +5,16 @@ use super::deed::Deed;
 use super::people::{account, is_claimed, is_known, joined, set_role};
 use super::rows::{Account, Board};
 use super::{Checked, Cx, audit, credentials, directory, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
 use crate::meta::{book, people as revocations};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
+use crate::rules::authorize::RuleId;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// How an act stands; the numbers are those of `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

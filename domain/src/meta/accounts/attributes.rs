@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-use crate::ids::PersonId;
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::ids::PersonId;
+use crate::base::wire::{CodecError, Reader, Write};
 
 /// Attributes of one thing: more than there are.
 const MAX_ATTRIBUTES: usize = 64;

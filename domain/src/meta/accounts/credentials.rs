@@ -8,15 +8,15 @@ use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
 use super::{Checked, Cx, acts, audit, directory, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::{CredentialId, PersonId};
+use crate::base::ids::{CredentialId, PersonId};
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::people as revocations;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::rules::authorize::RuleId;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
 pub const OWN_ISSUER: &str = "hansard";

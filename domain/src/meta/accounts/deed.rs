@@ -2,9 +2,9 @@
 
 use super::attributes::Attribute;
 use super::audit::{Kept, LeastTime};
-use crate::field::Field;
-use crate::ids::{ErasureId, HoldId, PersonId, ScopeId};
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::model::field::Field;
 
 /// What an act does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

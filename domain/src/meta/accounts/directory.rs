@@ -8,15 +8,15 @@ use super::deed::Deed;
 use super::people::{self, account};
 use super::rows::Account;
 use super::{Checked, Cx, acts, audit, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::rules::authorize::RuleId;
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// Microseconds for which a directory changes by what names people sign in, once two people let it: a day, within
 /// which providers try again.

@@ -5,7 +5,7 @@ use super::directory::SIGN_INS_OPEN_US;
 use super::second_tests::two_operators;
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;
-use crate::ids::ScopeId;
+use crate::base::ids::ScopeId;
 use crate::limits::EMAIL_SETTLED_S;
 use crate::meta::find_person;
 

@@ -3,12 +3,12 @@
 use super::attributes::{Attribute, Attributes};
 use super::rows::Account;
 use super::{Cx, people};
-use crate::authorize::RuleId;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::rules::authorize::RuleId;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 fn is_over(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)

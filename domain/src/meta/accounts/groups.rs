@@ -5,15 +5,15 @@ use super::names::Unique;
 use super::people::{are_free, is_known, replace_uniques, replace_words, unique_keys};
 use super::rows::Account;
 use super::{Checked, Cx, audit, voice};
-use crate::erased::Unread;
-use crate::ids::{GroupId, PersonId};
-use crate::keys;
+use crate::base::ids::{GroupId, PersonId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_GROUP_MEMBERS, MAX_PAGE};
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// Who brought somebody into a group, and when. Of the levels before it is not known.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,11 +2,13 @@
 
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;
-use crate::authorize::RuleId;
+use crate::audit_log::event::Body;
+use crate::base::ids::{RequestId, ShardId};
+use crate::crypto::sealed::Salt;
 use crate::level::ACCOUNTS_NAME_HOLDERS;
+use crate::lookup::leaf::leaf;
 use crate::meta::{MetaAction, MetaBatch, MetaOutcome};
-use crate::read::leaf;
-use crate::{Body, RequestId, Salt, ShardId};
+use crate::rules::authorize::RuleId;
 
 const OPERATE: RuleId = RuleId::OperatorsOperate;
 
@@ -157,7 +159,7 @@ fn the_entry_of_an_account_names_whoever_came_before_it_was_made() {
         );
     }
     assert_eq!(world.account(came).attributes.text(Attribute::Name), "Ravi Kumar");
-    let Ok(size) = crate::read::record_size(&world.rows);
+    let Ok(size) = crate::lookup::record::record_size(&world.rows);
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, size - 1) else { panic!("an entry") };
     let Body::Kept { content, .. } = &entry.body else { panic!("it is kept") };
     assert_eq!(entry.header.person, Some(came));

@@ -6,13 +6,13 @@ use super::credentials::{CredentialKind, check_guest, id_of_hash, make};
 use super::deed::Deed;
 use super::people::account;
 use super::{Checked, Cx, audit, second};
-use crate::ids::PersonId;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::sound;
+use crate::store::rows::Table;
 
 /// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the link. Of an address that is
 /// as it was when the feature level came it is known since then.

@@ -50,13 +50,13 @@ pub(super) use second::{check_ends, end_tokens};
 
 use super::command::MetaCommand;
 use super::view::MetaView;
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, OPERATORS_TOLD};
-use crate::refusal::Refusal;
+use crate::rules::authorize::RuleId;
 use crate::stage::Stage;
+use crate::store::dyn_rows::Unread;
 
 /// Refused, or done.
 pub(super) type Checked = Result<Result<(), Refusal>, Unread>;

@@ -4,19 +4,19 @@ use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
 use super::{Checked, Cx, NotesKind, acts, directory, ends, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_NOTES_BYTES;
-use crate::made::{self, Made};
 use crate::meta::book::Zone;
 use crate::meta::people;
 use crate::meta::rows::subject_key;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::quota::{self, Made};
+use crate::rules::authorize::RuleId;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// What an account can have.
 pub(super) const OF_PERSON: &[Attribute] = &[
@@ -114,7 +114,7 @@ pub(super) fn make(
     if let Err(refusal) = check_unique(cx.stage, id, attributes)? {
         return Ok(Err(refusal));
     }
-    if own && let Err(refusal) = made::count(cx.stage, cx.actor, Made::Person, cx.stamp_us)? {
+    if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Made::Person, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     if known.is_none()

@@ -8,13 +8,13 @@ use super::credentials::Credential;
 use super::names::{Unique, WORD_BYTES, word_key, words, words_of};
 use super::people::notes_key;
 use super::rows::{Account, Board, decode_keyring, decode_notes, decode_owner};
-use crate::ids::{CredentialId, GroupId, PersonId};
-use crate::keys;
+use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::limits::MAX_PAGE;
 use crate::meta::read::{PersonView, person};
 use crate::read::{Listing, ids_after};
-use crate::rows::{Rows, Table};
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
 const LOOKED_AT: usize = 4 * MAX_PAGE;

@@ -7,11 +7,11 @@ use super::attributes::Attributes;
 use super::audit;
 use super::credentials::{Credential, CredentialKind};
 use super::deed::Deed;
-use crate::ids::{CredentialId, PersonId};
+use crate::base::ids::{CredentialId, PersonId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::limits::{MAX_CREDENTIALS, MAX_DATA_BYTES, MAX_NOTES_BYTES, MAX_OPEN_ACTS, MAX_OPERATORS, MAX_SEALED_BYTES};
-use crate::rows::Table;
-use crate::sealed::Sealed;
-use crate::wire::{CodecError, Reader, Write};
+use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
 

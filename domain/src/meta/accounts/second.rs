@@ -6,15 +6,15 @@ use super::attributes::{Attribute, Attributes};
 use super::deed::Deed;
 use super::people::{self, account};
 use super::{Checked, Cx, audit, credentials};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{END_TOKENS_AGAIN_S, MAX_PAGE, RESET_LIFE_US};
 use crate::meta::people as revocations;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::rules::authorize::RuleId;
 use crate::stage::sound;
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// Whether the actor may say yes or no to an act. Who asked for it may always take it back.
 pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {

@@ -3,10 +3,10 @@
 use super::audit::{self, AuditAction, Extent, Grant};
 use super::tests::{ANN, BEN, CID, OLGA, World, invitation};
 use super::*;
-use crate::authorize::RuleId;
-use crate::ids::{GroupId, HoldId, ScopeId};
+use crate::base::ids::{GroupId, HoldId, ScopeId};
 use crate::limits::{ALONE_US, EMAIL_SETTLED_S, END_TOKENS_AGAIN_S, RESET_LIFE_US};
 use crate::meta::MetaAction;
+use crate::rules::authorize::RuleId;
 
 const OPERATE: RuleId = RuleId::OperatorsOperate;
 const GROUP: GroupId = GroupId::from_bytes([6; 16]);

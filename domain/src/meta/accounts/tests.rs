@@ -1,14 +1,14 @@
 //! People come, change and go; what one of them alone may not do waits for another.
 
 use super::*;
-use crate::authorize::RuleId;
-use crate::ids::{ClusterId, CredentialId, GroupId, RequestId, ShardId};
-use crate::kind::Kind;
+use crate::base::ids::{ClusterId, CredentialId, GroupId, RequestId, ShardId};
+use crate::base::kind::Kind;
+use crate::crypto::sealed::Salt;
 use crate::limits::{ALONE_US, MAX_CREDENTIALS};
+use crate::lookup::leaf::leaf;
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo, find_person, person};
-use crate::read::leaf;
-use crate::rows::MemRows;
-use crate::sealed::Salt;
+use crate::rules::authorize::RuleId;
+use crate::store::rows::MemRows;
 
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 pub(super) const BEN: PersonId = PersonId::from_bytes([0xb1; 16]);

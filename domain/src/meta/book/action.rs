@@ -3,10 +3,10 @@
 use bytes::Bytes;
 
 use super::rules::Book;
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use crate::wire::{CodecError, Reader, Write};
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -3,17 +3,17 @@
 use super::index;
 use super::rows::{contact_key, head, put_head};
 use super::segments::Zone;
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_OPEN_ASKS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use crate::made::{self, Made};
 use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, voice};
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::quota::{self, Made};
+use crate::rules::authorize::RuleId;
 use crate::stage::sound;
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// An approved contact, past or present.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,7 +87,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &st
     if head.open_asks >= MAX_OPEN_ASKS {
         return Ok(Err(Refusal::TooMany));
     }
-    if let Err(refusal) = made::count(cx.stage, cx.actor, Made::Invitation, cx.stamp_us)? {
+    if let Err(refusal) = quota::count(cx.stage, cx.actor, Made::Invitation, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     (head.last_ask, head.open_asks) = (head.last_ask + 1, head.open_asks + 1);

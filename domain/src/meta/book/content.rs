@@ -3,8 +3,8 @@
 //! Here it is data. Nothing that replicas agree on depends on what is found: the leader looks, before it proposes.
 
 use super::segments::Segments;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SOUGHT, MAX_SOUGHT_BYTES};
-use crate::wire::{CodecError, Reader, Write};
 
 /// What happens with a text in which something was found. Of several rules the strongest answer counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]

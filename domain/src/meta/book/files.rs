@@ -1,9 +1,9 @@
 //! Files that the book keeps out of rooms: by who sends them, who is there, what they are, and how large.
 
 use super::segments::Segments;
-use crate::file::{File, is_media_type};
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_RULES, MAX_MEDIA_TYPE_BYTES, MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES};
-use crate::wire::{CodecError, Reader, Write};
+use crate::model::file::{File, is_media_type};
 
 /// Media types that a rule names.
 const MAX_TYPES: usize = 100;
@@ -85,8 +85,8 @@ mod tests {
     #[test]
     fn rules_go_by_type_and_size() {
         let file = |media_type: &str, bytes| File {
-            id: crate::ids::FileId::default(),
-            key: crate::file::FileKey::default(),
+            id: crate::base::ids::FileId::default(),
+            key: crate::model::file::FileKey::default(),
             sha256: [0; 32],
             bytes,
             media_type: media_type.into(),

@@ -4,14 +4,14 @@
 use super::contacts::Contact;
 use super::read::pair_of;
 use super::rows::{Indexed, contact_key, head, put_head};
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::limits::CONTACTS_AT_ONCE;
 use crate::meta::accounts::{Checked, Cx};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// By when a contact is to end, and between whom it is.
 pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
@@ -90,14 +90,14 @@ pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::authorize::RuleId;
-    use crate::ids::RequestId;
+    use crate::base::ids::RequestId;
+    use crate::crypto::sealed::Salt;
     use crate::meta::book::rows::{BookHead, HEAD};
     use crate::meta::book::tests::{ANN, BEN, CID, OLGA, OPERATE, START_US, World};
     use crate::meta::book::{BookAction, are_indexed, contacts, overdue};
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand};
-    use crate::rows::{Change, Key};
-    use crate::sealed::Salt;
+    use crate::rules::authorize::RuleId;
+    use crate::store::rows::{Change, Key};
 
     const LATER_US: i64 = START_US + 500;
 
@@ -206,7 +206,7 @@ mod tests {
         assert_eq!(index(&mut world, PersonId::SYSTEM), Ok(()));
         assert_eq!(index(&mut world, PersonId::SYSTEM), Err(Refusal::InvalidAction), "it is done");
         check(&world);
-        let ours = |rows: &crate::rows::MemRows| {
+        let ours = |rows: &crate::store::rows::MemRows| {
             let ours = rows
                 .iter()
                 .filter(|(table, ..)| matches!(table, Table::PersonContact | Table::ContactEnd | Table::Book));

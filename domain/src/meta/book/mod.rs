@@ -41,13 +41,13 @@ use std::sync::Arc;
 use super::accounts::{Checked, Cx, Deed, enter_act};
 use super::command::MetaCommand;
 use super::view::MetaView;
-use crate::erased::Unread;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, SECOND_PEOPLE};
 use crate::limits::MAX_BOOKS_KEPT;
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// Changes the state, or not at all.
 pub(super) fn apply(

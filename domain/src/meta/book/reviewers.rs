@@ -6,13 +6,13 @@ use super::content::Answer;
 use super::read::standing;
 use super::rules::Book;
 use super::speaks::EndingRule;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::audit::{Listed, RecordFilter, Scope, list, reach};
 use crate::meta::accounts::voice_of;
 use crate::meta::list_people;
-use crate::rows::{Rows, Table};
 use crate::stage::sound;
+use crate::store::rows::{Rows, Table};
 
 /// Whoever reviews, and whose messages: none are everybody's.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);

@@ -2,14 +2,14 @@
 
 use super::contacts::{Ask, AskState, Contact};
 use super::rules::Book;
-use crate::erased::Unread;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SEALED_BYTES, MAX_SUBJECT_BYTES};
-use crate::rows::Table;
-use crate::sealed::Sealed;
 use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
 

@@ -4,13 +4,13 @@ use super::content::{Answer, ContentRule, Share};
 use super::files::{self, FileRule};
 use super::segments::{Segments, Zone};
 use super::sides::{Sides, place};
-use crate::ids::{GroupId, PersonId, RoomId};
+use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{
     MAX_BOOK_BYTES, MAX_BOOK_GROUPS, MAX_BOOK_PEOPLE, MAX_BOOK_RULES, MAX_COMMON_ROOMS, MAX_CONTENT_RULES,
     MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SEGMENTS, MAX_SHARES,
 };
-use crate::meeting::Meeting;
-use crate::wire::{CodecError, Reader, Write};
+use crate::rules::meeting::Meeting;
 
 const VERSION: u8 = 1;
 

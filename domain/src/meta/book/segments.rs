@@ -1,6 +1,6 @@
 //! Segments and zones: all that the rule book knows of a person.
 
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::wire::{CodecError, Reader, Write};
 
 /// Where somebody belongs; the numbers are those of `hansard.v1.Zone`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use super::read::standing;
 use super::rules::Book;
 use super::segments::Segments;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::Attribute;
 use crate::meta::{list_people, person};
-use crate::rows::{MemRows, Rows};
+use crate::store::rows::{MemRows, Rows};
 
 /// People whom the answer names for each rule.
 const NAMED: usize = 10;

@@ -1,14 +1,14 @@
 //! A book comes into force by two people, and says who may talk to whom.
 
 use super::*;
-use crate::authorize::RuleId;
-use crate::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
-use crate::meeting::Meeting;
+use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
+use crate::crypto::sealed::Salt;
+use crate::lookup::record::record;
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash, open_acts};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo};
-use crate::read::record;
-use crate::rows::MemRows;
-use crate::sealed::Salt;
+use crate::rules::authorize::RuleId;
+use crate::rules::meeting::Meeting;
+use crate::store::rows::MemRows;
 
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
 pub(super) const BEN: PersonId = PersonId::from_bytes([0xb1; 16]);

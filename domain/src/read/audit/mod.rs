@@ -8,22 +8,22 @@ use bytes::Bytes;
 
 pub use places::{is_own_case, recorded, speaks_of, written};
 
-use super::events;
 use super::rooms::{RoomView, said};
-use crate::content::Content;
-use crate::entry::{Entry, Gap, GapReason};
-use crate::event::{Body, ContentState, EventRow};
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
+use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::level::OWN_WISH;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use crate::lookup::events;
 use crate::meta::accounts::audit::{Reach, in_scope};
-use crate::refusal::Refusal;
-use crate::room::{Role, Room, Visibility};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
+use crate::model::content::Content;
+use crate::model::entry::{Entry, Gap, GapReason};
+use crate::model::room::{Role, Room, Visibility};
+use crate::model::sight::Sight;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Rows that one read visits, at most: the next one goes on.
 const VISITED: usize = 20_000;

@@ -1,11 +1,12 @@
 //! Entries that are asked for by their places, as a search, a collection and an export have them: shown by the same rules as a talk.
 
 use super::{Look, Shown, in_scope, versions, views};
-use crate::event::{ContentState, EventRow};
-use crate::ids::{PersonId, RoomId, ShardId};
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::lookup::events;
+use crate::lookup::record::RecordEntry;
 use crate::meta::accounts::audit::{LookedFor, Reach};
-use crate::read::{RecordEntry, events};
-use crate::rows::Rows;
+use crate::store::rows::Rows;
 
 /// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
 pub fn written<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach], seqs: &[u64]) -> Result<Vec<Shown>, R::Error> {
@@ -47,7 +48,7 @@ pub fn recorded<R: Rows>(
 
 /// `hidden`: its message is, which its row does not know.
 fn entry(shard: ShardId, room: RoomId, seq: u64, row: EventRow, hidden: bool) -> RecordEntry {
-    let is_edit = row.kind == crate::kind::Kind::Edit;
+    let is_edit = row.kind == crate::base::kind::Kind::Edit;
     let state = if hidden && is_edit && !row.state.is_hidden() { ContentState::Redacted } else { row.state };
     RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
 }

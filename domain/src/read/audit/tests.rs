@@ -1,5 +1,5 @@
 use super::*;
-use crate::command::Action;
+use crate::proposal::command::Action;
 use crate::read::keeping::Least;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World};
 
@@ -100,7 +100,9 @@ fn entries_by_their_places_are_shown_by_the_same_scope_and_can_be_proved() {
     let places: Vec<_> = entries.iter().map(|entry| (entry.header.seq, entry.state)).collect();
     assert_eq!(places, [(Some(3), redacted), (Some(5), redacted), (Some(6), ContentState::Shown)]);
     for entry in entries {
-        let Ok(Some(leaf)) = crate::read::leaf(&world.rows, SHARD, entry.header.index) else { panic!("it is there") };
+        let Ok(Some(leaf)) = crate::lookup::leaf::leaf(&world.rows, SHARD, entry.header.index) else {
+            panic!("it is there")
+        };
         assert_eq!((leaf.header, leaf.body), (entry.header, entry.body));
     }
     let elsewhere = [Reach { rooms: vec![RoomId::default()], ..reach(None) }];

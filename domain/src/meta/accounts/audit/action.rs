@@ -1,10 +1,10 @@
 //! What can be wanted of the record's keepers, and by auditors.
 
 use super::{Extent, Grant, LeastTime, MessageAt};
-use crate::field::Field;
-use crate::ids::{GroupId, HoldId, PersonId, RoomId, ScopeId};
-use crate::kind::Kind;
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::ids::{GroupId, HoldId, PersonId, RoomId, ScopeId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::model::field::Field;
 
 macro_rules! wanted {
     ($(

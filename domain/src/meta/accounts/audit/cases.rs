@@ -6,17 +6,17 @@ use super::Extent;
 use super::keeping::{self, what};
 use super::rows::{Case, Grant, Hold, Scope, ScopeState, decode, encode};
 use super::time::surely;
-use crate::erased::Unread;
-use crate::field::Field;
-use crate::ids::{HoldId, PersonId, ScopeId};
-use crate::keys;
+use crate::base::ids::{HoldId, PersonId, ScopeId};
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_CASE_BYTES, MAX_CASE_SCOPES, MAX_REASON_BYTES, MAX_TITLE_BYTES, SCOPE_LIFE_US};
 use crate::meta::accounts::people::is_known;
 use crate::meta::accounts::{Checked, Cx, Deed, acts, second};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
+use crate::model::field::Field;
 use crate::stage::{Stage, sound};
+use crate::store::dyn_rows::Unread;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// A case's key: its number, filled up, so that cases are listed by their numbers.
 pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {

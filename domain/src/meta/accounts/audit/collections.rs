@@ -6,16 +6,16 @@
 use super::cases::{get, is_reading};
 use super::keeping::{key, what};
 use super::rows::{coded, encode};
-use crate::field::Field;
-use crate::ids::{CollectionId, PersonId, RoomId};
+use crate::base::ids::{CollectionId, PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader};
 use crate::limits::{
     MAX_COLLECTED, MAX_COLLECTED_AT_ONCE, MAX_COLLECTIONS, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 use crate::meta::accounts::{Checked, Cx};
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::model::field::Field;
 use crate::stage::Stage;
-use crate::wire::{CodecError, Reader};
+use crate::store::rows::Table;
 
 coded! {
     /// A named set of messages.

@@ -4,14 +4,15 @@ use bytes::Bytes;
 
 use super::action::AuditAction;
 use super::read::{hold, scope};
-use crate::event::ContentState;
-use crate::field::Field;
-use crate::ids::ShardId;
-use crate::kind::Kind;
+use crate::audit_log::event::ContentState;
+use crate::base::ids::ShardId;
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::lookup::leaf::leaf;
+use crate::lookup::record::RecordEntry;
 use crate::meta::accounts::{self, AccountAction, Cx, Deed};
-use crate::read::{RecordEntry, leaf};
-use crate::rows::{Rows, Table};
-use crate::wire::{CodecError, Reader, Write};
+use crate::model::field::Field;
+use crate::store::rows::{Rows, Table};
 
 /// What is being done is done with the record: its entry, which is the next one, makes this kind.
 pub(in crate::meta::accounts) fn note(cx: &mut Cx<'_, '_>, kind: Kind) {

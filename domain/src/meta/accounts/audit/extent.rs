@@ -1,11 +1,11 @@
 //! Which contents something is about: what an auditor may read, or what a hold keeps.
 
-use crate::event::EventRow;
-use crate::field::Field;
-use crate::ids::{GroupId, PersonId, RoomId};
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
-use crate::sight::Sight;
-use crate::wire::{CodecError, Reader};
+use crate::model::field::Field;
+use crate::model::sight::Sight;
 
 use super::rows::coded;
 

@@ -5,14 +5,14 @@
 use super::cases::{check_open, get};
 use super::rows::{Acceptance, Hold, Notice, encode};
 use super::{Extent, Kept};
-use crate::erased::Unread;
-use crate::ids::{HoldId, PersonId, RoomId};
+use crate::base::ids::{HoldId, PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::limits::{MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYTES};
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
 use crate::meta::view::NoticeHead;
-use crate::refusal::Refusal;
-use crate::rows::Table;
 use crate::stage::Stage;
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::Table;
 
 /// The kinds of rows.
 pub(crate) mod what {

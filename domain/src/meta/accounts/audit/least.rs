@@ -5,14 +5,14 @@ use super::Kept;
 use super::cases::{check_open, get};
 use super::keeping::{holds_row, key, put_holds_row, reasoned, what};
 use super::rows::{ScopeState, coded, decode, encode};
-use crate::erased::Unread;
-use crate::field::Field;
-use crate::ids::{ErasureId, GroupId, PersonId, RoomId};
+use crate::base::ids::{ErasureId, GroupId, PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader};
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
+use crate::model::field::Field;
 use crate::stage::sound;
-use crate::wire::{CodecError, Reader};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::{Rows, Table};
 
 coded! {
     /// For how long something must be kept.

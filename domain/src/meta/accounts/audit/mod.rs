@@ -42,11 +42,11 @@ pub(in crate::meta) use time::{at_least, note as note_time, surely};
 
 use super::people::account;
 use super::{Attribute, Checked, Cx, Deed};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_REASON_BYTES;
-use crate::refusal::Refusal;
+use crate::rules::authorize::RuleId;
+use crate::store::dyn_rows::Unread;
 
 /// Changes the state, or not at all.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {

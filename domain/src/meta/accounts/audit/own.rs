@@ -3,12 +3,12 @@
 use super::read::reach;
 use super::rows::{Scope, ScopeState, decode};
 use super::{Listed, Reach, RecordFilter, list};
-use crate::ids::PersonId;
-use crate::keys;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::voice_of;
-use crate::rows::{Rows, Table};
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// What scopes show that are asked for or in force.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

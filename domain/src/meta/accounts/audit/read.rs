@@ -11,15 +11,15 @@ use std::ops::Range;
 
 use bytes::Bytes;
 
-use crate::field::Field;
-use crate::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};
+use crate::base::kind::Kind;
 use crate::limits::{MAX_EXTENT_PEOPLE, MAX_PAGE};
 use crate::meta::accounts::groups::Added;
 use crate::meta::accounts::{Account, Attribute, members_of, voice_of};
-use crate::rows::{Rows, Table};
+use crate::model::field::Field;
 use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Rows that one page looks at: it ends in milliseconds, whatever is wanted.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
@@ -385,8 +385,8 @@ impl AuditAction {
     ///
     /// # Errors
     /// When it is none.
-    pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, crate::wire::CodecError> {
-        let mut r = crate::wire::Reader::new(content, "entry of the record's keepers");
+    pub fn from_content(kind: Kind, content: &[u8]) -> Result<Self, crate::base::wire::CodecError> {
+        let mut r = crate::base::wire::Reader::new(content, "entry of the record's keepers");
         let action = Self::read(kind, &mut r)?;
         r.end()?;
         Ok(action)
@@ -401,7 +401,7 @@ impl Field for (u64, u64) {
         self.1.put(out);
     }
 
-    fn read(r: &mut crate::wire::Reader<'_>) -> Result<Self, crate::wire::CodecError> {
+    fn read(r: &mut crate::base::wire::Reader<'_>) -> Result<Self, crate::base::wire::CodecError> {
         Ok((u64::read(r)?, u64::read(r)?))
     }
 }

@@ -3,12 +3,12 @@
 use bytes::Bytes;
 
 use super::{Collected, Collection, Extent};
-use crate::field::Field;
-use crate::ids::{PersonId, ScopeId};
+use crate::base::ids::{PersonId, ScopeId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::limits::MAX_META_BYTES;
-use crate::rows::Table;
-use crate::sealed::Sealed;
-use crate::wire::{CodecError, Reader, Write};
+use crate::model::field::Field;
+use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
 

@@ -3,8 +3,8 @@
 mod alone;
 
 use super::*;
-use crate::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};
-use crate::kind::Kind;
+use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};
+use crate::base::kind::Kind;
 use crate::meta::accounts::tests::{ANN, BEN, CID, OLGA, World};
 use crate::meta::accounts::{AccountAction, Attributes, CredentialKind, Deed, id_of_hash};
 use crate::meta::{MetaAction, MetaOutcome};
@@ -297,7 +297,7 @@ fn a_hold_counts_at_once_and_two_people_lift_it() {
     };
     let words = Extent { words: vec!["Merger".into()], ..of_room() };
     world.ok(ANN, OFFICER, place(HOLD, words));
-    let groups = Extent { groups: vec![crate::ids::GroupId::default()], ..Extent::default() };
+    let groups = Extent { groups: vec![crate::base::ids::GroupId::default()], ..Extent::default() };
     assert_eq!(world.refused(ANN, OFFICER, place(HoldId::default(), groups)), Refusal::InvalidContent);
     let Ok((revision, held)) = holds(&world.rows);
     assert_eq!((revision, held.len()), (1, 1));

@@ -5,16 +5,16 @@
 use super::cases::get;
 use super::keeping::what;
 use super::rows::{coded, decode, encode};
-use crate::erased::Unread;
-use crate::field::Field;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader};
 use crate::level::BELIEVED_TIME;
 use crate::limits::BELIEVED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
+use crate::model::field::Field;
 use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader};
+use crate::store::dyn_rows::Unread;
+use crate::store::rows::{Rows, Table};
 
 coded! {
     /// See the module.

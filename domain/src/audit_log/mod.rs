@@ -1,0 +1,8 @@
+//! The stored form of the record and of the entries of rooms: headers, rows, and the blocks that hold them.
+
+pub(crate) mod event;
+pub(crate) mod event_block;
+pub(crate) mod head;
+pub mod record;
+pub(crate) mod record_block;
+pub mod restored;

@@ -1,0 +1,129 @@
+//! What the first entry after a restore says: which record it goes on from, and what that one had beyond is gone.
+//!
+//! It is text of lines, so that people read it as it stands in the record:
+//!
+//! ```text
+//! hansard restored record 1
+//! cluster 00112233445566778899aabbccddeeff     the cluster that it was a record of
+//! size 1234                                    its entries that are left, and the tree's root over them
+//! root 6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b
+//! until 1766272800123456                       all that was acknowledged until then is there, microseconds UTC
+//! source backup 20261220T232000.000Z-5f3a9c01      or: nodes node-1, node-2
+//! by Ann Smith                                 two operators
+//! by Bob Jones
+//! ```
+//!
+//! Whoever holds a checkpoint of the old record that is longer than `size` can prove what is gone, and that this entry admits it.
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::base::ids::ClusterId;
+use crate::crypto::tree::Hash;
+use crate::limits::MAX_REASON_BYTES;
+
+const TITLE: &str = "hansard restored record 1";
+
+/// Bytes of a name or a source.
+pub const MAX_STATEMENT_TEXT_BYTES: usize = 200;
+
+/// See the module.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Statement {
+    /// The cluster that it was a record of. The restored one has another id.
+    pub cluster: ClusterId,
+    /// Entries that are left.
+    pub size: u64,
+    /// The RFC 6962 root over them.
+    pub root: Hash,
+    /// Until when nothing is missing that was acknowledged, microseconds UTC, by the clocks of those days.
+    pub until_us: i64,
+    /// Where it comes from.
+    pub source: String,
+    /// The two operators who had it done, by their own word: a cluster that is down can't check it.
+    pub by: [String; 2],
+}
+
+/// Why a text is no statement.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[error("this is no statement of a restore")]
+pub struct StatementError;
+
+/// Whether a text can be a name or a source: one line, not empty, not too long.
+pub fn fits(text: &str) -> bool {
+    !text.trim().is_empty() && text.len() <= MAX_STATEMENT_TEXT_BYTES && !text.chars().any(char::is_control)
+}
+
+impl fmt::Display for Statement {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { cluster, size, root, until_us, source, by: [one, other] } = self;
+        write!(f, "{TITLE}\ncluster {cluster}\nsize {size}\nroot ")?;
+        root.iter().try_for_each(|byte| write!(f, "{byte:02x}"))?;
+        write!(f, "\nuntil {until_us}\nsource {source}\nby {one}\nby {other}\n")
+    }
+}
+
+impl FromStr for Statement {
+    type Err = StatementError;
+
+    fn from_str(text: &str) -> Result<Self, StatementError> {
+        let mut lines = text.lines();
+        if lines.next() != Some(TITLE) {
+            return Err(StatementError);
+        }
+        let mut of = |key: &str| {
+            let value = lines.next()?.strip_prefix(key)?.strip_prefix(' ')?;
+            Some(value.to_owned())
+        };
+        let mut read = || {
+            Some(Self {
+                cluster: of("cluster")?.parse().ok()?,
+                size: of("size")?.parse().ok()?,
+                root: hash(&of("root")?)?,
+                until_us: of("until")?.parse().ok()?,
+                source: of("source")?,
+                by: [of("by")?, of("by")?],
+            })
+        };
+        // One text for each statement.
+        read().filter(|statement| statement.to_string() == text).ok_or(StatementError)
+    }
+}
+
+fn hash(hex: &str) -> Option<Hash> {
+    let mut hash = [0; 32];
+    if hex.len() != 64 || !hex.is_ascii() {
+        return None;
+    }
+    for (at, byte) in hash.iter_mut().enumerate() {
+        *byte = u8::from_str_radix(&hex[2 * at..2 * at + 2], 16).ok()?;
+    }
+    Some(hash)
+}
+
+/// Title, keys and numbers take less than 300 bytes beside the three texts.
+const _: () = assert!(300 + 3 * MAX_STATEMENT_TEXT_BYTES <= MAX_REASON_BYTES);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_statement_comes_back_and_nothing_else_is_one() {
+        let statement = Statement {
+            cluster: ClusterId::from_bytes([0x22; 16]),
+            size: 1234,
+            root: [0xab; 32],
+            until_us: 1_766_272_800_123_456,
+            source: "backup 20261220T232000.000Z-5f3a9c01".to_owned(),
+            by: ["Ann Smith".to_owned(), "Bob Jones".to_owned()],
+        };
+        let text = statement.to_string();
+        assert_eq!(text, include_str!("../../tests/golden/restored.txt"));
+        assert_eq!(text.parse(), Ok(statement));
+        for other in ["", "hansard restored record 2\n", &text[1..], &format!("{text}x"), &text.replace("ab", "AB")] {
+            assert_eq!(other.parse::<Statement>(), Err(StatementError), "{other:?}");
+        }
+        assert!(fits("Ann Smith") && !fits(" ") && !fits("a\nb") && !fits(&"x".repeat(201)));
+    }
+}

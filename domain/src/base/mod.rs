@@ -1,0 +1,7 @@
+//! The vocabulary that every other module uses: ids, kinds of entries, refusals, and the primitives of all formats.
+
+pub mod bug;
+pub mod ids;
+pub mod kind;
+pub mod refusal;
+pub(crate) mod wire;

@@ -1,0 +1,174 @@
+//! Content is erased: the text, and the salt with which it could be guessed. The commitment stays, so that the record's tree
+//! still verifies. A store that seals contents destroys the key of this one with it.
+//!
+//! This is what an erasure does to rows. Who may erase what, and why, is decided by the command that calls it.
+
+use std::collections::BTreeSet;
+
+use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::base::kind::Kind;
+use crate::commands::{mention, pin, react, reply};
+use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::Unread;
+
+/// Erases the contents of a room's entries, and with messages those of all their edits; what was erased before stays as it is. A message
+/// is hidden for good, like a redacted one: pins, mentions and counts lose it, and its thread stays.
+///
+/// `by`: the seq of an entry of the room that tells of it, which the messages then name as what changed them; 0 if none does. `why`: what
+/// has become of the contents.
+pub(crate) fn entries(
+    stage: &mut Stage<'_>,
+    room: RoomAt,
+    seqs: &[u64],
+    by: u64,
+    why: ContentState,
+) -> Result<(), Unread> {
+    // Each message that may have edits, and the last entry that may be one.
+    let (mut changed, mut last_change) = (BTreeSet::new(), 0);
+    for &seq in seqs {
+        let Some(mut row) = stage.event(room, seq)?.filter(|row| matches!(row.body, Body::Kept { .. })) else {
+            continue;
+        };
+        let (is_message, was_shown) = (row.kind.is_message(), !row.state.is_hidden());
+        if is_message && row.changed_by > seq {
+            changed.insert(seq);
+            last_change = last_change.max(row.changed_by);
+        }
+        if by > 0 && is_message {
+            row.changed_by = by;
+        }
+        blank(stage, room, seq, &mut row, why)?;
+        if row.kind == Kind::Reaction
+            && let Some(message) = row.target
+        {
+            react::forget(stage, room, message, seq)?;
+        }
+        if is_message && was_shown {
+            reply::redact(stage, room, seq, &row)?;
+            mention::redact(stage, room, seq)?;
+            pin::drop(stage, room, seq)?;
+        }
+    }
+    // Once for all of them: the last edit may stand far behind.
+    let mut next = changed.first().map_or(u64::MAX, |first| first + 1);
+    while next <= last_change {
+        let block = stage.events_from(room, next)?;
+        let Some((last, _)) = block.last() else { break };
+        next = last + 1;
+        for (at, mut edit) in block {
+            let is_one = edit.kind == Kind::Edit && edit.target.is_some_and(|target| changed.contains(&target));
+            if is_one && matches!(edit.body, Body::Kept { .. }) {
+                blank(stage, room, at, &mut edit, why)?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Leaves the commitment of an entry's content.
+fn blank(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &mut EventRow, why: ContentState) -> Result<(), Unread> {
+    row.state = why;
+    row.body = Body::Erased(row.commitment());
+    stage.erase_event(room, seq, row)
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::base::refusal::Refusal;
+    use crate::lookup::leaf::leaf;
+    use crate::lookup::record::record;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
+    use crate::store::rows::Table;
+    use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
+
+    const EDIT: Action = Action::EditMessage { room: ROOM, target: 3 };
+
+    /// Erases a message; from how many rows.
+    fn erase(world: &mut World, seq: u64) -> usize {
+        let Ok(applied) = world.shard.erase_for_tests(&world.rows, ROOM, seq);
+        world.rows.commit(&applied.changes);
+        applied.erased.len()
+    }
+
+    fn holds(world: &World, text: &str) -> bool {
+        world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
+    }
+
+    #[test]
+    fn a_message_goes_with_its_edits_and_the_tree_still_verifies() {
+        let mut world = World::with_bob(Role::Member);
+        assert_eq!(world.say(BOB, "my secret"), Ok(3));
+        assert_eq!(world.run(BOB, EDIT, &Content::text("a secret")), Ok(4));
+        assert_eq!(world.say(ANN, "hm"), Ok(5));
+        assert_eq!(world.run(BOB, EDIT, &Content::text("no secret")), Ok(6));
+        let (root, size) = (world.shard.record_root(), world.shard.record_size());
+        assert_eq!(erase(&mut world, 3), 3);
+        assert!(!holds(&world, "secret") && holds(&world, "hm"));
+        // Makes the leaves again, and compares them with the tree.
+        world.reload();
+        assert_eq!((world.shard.record_root(), world.shard.record_size()), (root, size));
+        for index in 0..size {
+            let Ok(Some(_)) = leaf(&world.rows, SHARD, index) else { panic!("entry {index} stays") };
+        }
+        assert_eq!([3, 4, 6].map(|seq| world.entry(ANN, seq).content.len()), [0; 3]);
+        assert_eq!(world.run(BOB, EDIT, &Content::text("again")), Err(Refusal::TargetRedacted));
+        let Ok(entries) = record(&world.rows, SHARD, 0, 100, 1 << 20);
+        assert_eq!(entries.iter().filter(|entry| entry.content().is_none()).count(), 3);
+    }
+
+    #[test]
+    fn several_messages_go_with_their_edits_wherever_these_stand() {
+        let mut world = World::with_bob(Role::Member);
+        assert_eq!(
+            (world.say(BOB, "one secret"), world.say(BOB, "two secrets"), world.say(BOB, "kept")),
+            (Ok(3), Ok(4), Ok(5))
+        );
+        for (target, seq) in [(4, 6), (5, 7), (3, 8)] {
+            let edit = Action::EditMessage { room: ROOM, target };
+            let text = if target == 5 { "kept, too" } else { "no secret" };
+            assert_eq!(world.run(BOB, edit, &Content::text(text)), Ok(seq));
+        }
+        let gone = Content { gone: Some("3-4".into()), reason: Some("GDPR 17".into()), ..Content::default() };
+        assert_eq!(world.run_at(2, ANN, Action::Erase { room: ROOM, holds: 0, changed: 8 }, &gone), Ok(9));
+        assert!(!holds(&world, "secret") && holds(&world, "kept, too"));
+        world.reload();
+    }
+
+    #[test]
+    fn a_repeated_request_keeps_its_answer_after_the_erasure() {
+        let mut world = World::with_bob(Role::Member);
+        let send = command(77, BOB, Action::SendMessage { room: ROOM }, &Content::text("once"));
+        let first = world.apply(vec![send.clone()]);
+        erase(&mut world, 3);
+        let again = world.apply(vec![Command { salt: crate::crypto::sealed::Salt([9; 32]), ..send }]);
+        assert_eq!(again.len(), first.len());
+        assert!(matches!(again[0], crate::proposal::outcome::Outcome::Committed { seq: 3, repeated: true, .. }));
+    }
+
+    #[test]
+    fn erasing_twice_changes_nothing_and_a_reply_is_counted_out_once() {
+        let mut world = World::with_bob(Role::Member);
+        assert_eq!(world.say(ANN, "lunch?"), Ok(3));
+        assert_eq!(world.run_at(2, BOB, Action::Reply { room: ROOM, target: 3 }, &Content::text("yes")), Ok(4));
+        assert_eq!(world.run_at(2, ANN, Action::Pin { room: ROOM, target: 4 }, &Content::default()), Ok(5));
+        erase(&mut world, 4);
+        let before = world.rows.clone();
+        erase(&mut world, 4);
+        assert_eq!(world.rows, before);
+        assert_eq!(world.page(BOB, 0).expect("a page").threads.iter().map(|of| of.replies).sum::<u64>(), 0);
+        assert!(!world.rows.iter().any(|(table, _, _)| table == Table::Pins));
+    }
+
+    #[test]
+    fn an_erased_reaction_goes_from_the_messages_sums() {
+        let mut world = World::with_bob(Role::Member);
+        assert_eq!(world.say(ANN, "shipped"), Ok(3));
+        let word = Content { reaction: Some("telling".into()), ..Content::default() };
+        assert_eq!(world.run_at(2, BOB, Action::React { room: ROOM, target: 3 }, &word), Ok(4));
+        erase(&mut world, 4);
+        assert!(!holds(&world, "telling"));
+        assert_eq!(world.run_at(2, BOB, Action::React { room: ROOM, target: 3 }, &word), Ok(5));
+    }
+}

@@ -1,0 +1,66 @@
+//! The row of a read mark: version u8, the seq, and from version 2 on, since the second feature level, when it was read.
+
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::level::FIRST;
+use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
+
+/// Without a time.
+const BARE: u8 = 1;
+const TIMED: u8 = 2;
+
+/// Up to where a person has read a room, and when.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(crate) struct Mark {
+    /// 0 if there is no mark.
+    pub(crate) seq: u64,
+    /// Microseconds UTC; 0 for one of the first level.
+    pub(crate) time_us: i64,
+}
+
+/// Up to where a person has read a room; 0 if there is no mark.
+pub(crate) fn of<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u64, R::Error> {
+    Ok(read(rows, person, room)?.seq)
+}
+
+/// A person's mark in a room.
+pub(crate) fn read<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<Mark, R::Error> {
+    let row = rows.get(Table::ReadMark, &keys::person_room(person, room))?;
+    Ok(row.map_or(Mark::default(), |row| sound(Mark::decode(&row), Table::ReadMark)))
+}
+
+impl Mark {
+    /// As it is written at a feature level.
+    pub(crate) fn at(level: u64, seq: u64, time_us: i64) -> Self {
+        Self { seq, time_us: if level > FIRST { time_us } else { 0 } }
+    }
+
+    pub(crate) fn encode(self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(14);
+        out.put_u8(if self.time_us == 0 { BARE } else { TIMED });
+        out.put_varint(self.seq);
+        if self.time_us != 0 {
+            out.put_i64(self.time_us);
+        }
+        out
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "read mark row");
+        let version = r.u8()?;
+        let seq = r.varint()?;
+        let time_us = match version {
+            BARE => 0,
+            TIMED => r.i64()?,
+            found => return Err(CodecError::Version { what: "read mark row", found }),
+        };
+        // There is one way to write each.
+        if version == TIMED && time_us == 0 {
+            return Err(r.malformed());
+        }
+        r.end()?;
+        Ok(Self { seq, time_us })
+    }
+}

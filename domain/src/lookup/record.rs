@@ -1,0 +1,243 @@
+//! A shard's record as it is fed to workers: all of it, by index, whoever may see it.
+
+use std::collections::HashMap;
+
+use bytes::Bytes;
+
+use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::head::Head;
+use crate::audit_log::record::Header;
+use crate::audit_log::record_block::{Recorded, decode_record};
+use crate::base::ids::{RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::{Commitment, Salt, Sealed};
+use crate::crypto::tree::Hash;
+use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
+use crate::lookup::events;
+use crate::model::cursor::Cursor;
+use crate::stage::sound;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
+
+const VERSION: u8 = 1;
+
+/// An entry of the record, and what has become of it since.
+///
+/// Its bytes, version 1: version u8, state u8, `changed_by` varint, header blob, and then 0 (u8), salt 32 and the sealed content; or 1 (u8)
+/// and the commitment 32, if the content was erased.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct RecordEntry {
+    /// The header, which says where it is, when it was made, by whom, and what it is.
+    pub header: Header,
+    /// What became of its content by the time that it was read. What becomes of it later, later entries say.
+    pub state: ContentState,
+    /// The seq of the newest edit or redaction of it; 0 if there is none.
+    pub changed_by: u64,
+    /// The content.
+    pub body: Body,
+}
+
+impl RecordEntry {
+    /// The content's canonical bytes, whether or not members still see it; none if it was erased, or needs a key.
+    pub fn content(&self) -> Option<Bytes> {
+        match &self.body {
+            Body::Kept { content, .. } if content.scheme == 0 => Some(content.open()),
+            _ => None,
+        }
+    }
+
+    /// Whether members still see its content.
+    pub fn is_in_sight(&self) -> bool {
+        !self.state.is_hidden() && matches!(self.body, Body::Kept { .. })
+    }
+
+    /// Its bytes.
+    pub fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(256);
+        out.put_u8(VERSION);
+        out.put_u8(self.state as u8);
+        out.put_varint(self.changed_by);
+        out.put_blob(&self.header.encode());
+        match &self.body {
+            Body::Kept { salt, content } => {
+                out.put_u8(0);
+                out.put_array(&salt.0);
+                content.encode(&mut out);
+            }
+            Body::Erased(commitment) => {
+                out.put_u8(1);
+                out.put_array(&commitment.0);
+            }
+        }
+        out
+    }
+
+    /// Reads what `encode` wrote; the content shares `bytes`.
+    ///
+    /// # Errors
+    /// It is no entry, or one of a release that is newer.
+    pub fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
+        let mut r = Reader::sharing(bytes, "entry of the record");
+        r.version(VERSION)?;
+        let state = ContentState::from_number(r.u8()?).ok_or(r.malformed())?;
+        let changed_by = r.varint()?;
+        let len = r.count(MAX_LEAF_BYTES)?;
+        let header = Header::decode(r.take(len)?)?;
+        let body = match r.u8()? {
+            0 => Body::Kept { salt: Salt(r.array()?), content: Sealed::decode_bounded(&mut r, MAX_META_BYTES)? },
+            1 => Body::Erased(Commitment(r.array()?)),
+            _ => return Err(r.malformed()),
+        };
+        r.end()?;
+        Ok(Self { header, state, changed_by, body })
+    }
+}
+
+/// The entries of the record of `shard` from this index on, without holes: at most `limit` (at most 1,000), and at most `limit_bytes` of
+/// content (at most 1 MiB) but for the entry that crosses the bound.
+pub fn record<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    from: u64,
+    limit: usize,
+    limit_bytes: usize,
+) -> Result<Vec<RecordEntry>, R::Error> {
+    let limit = limit.clamp(1, MAX_PAGE);
+    let mut bytes_left = limit_bytes.clamp(1, MAX_PAGE_BYTES) as i64;
+    let mut blocks = Blocks { rows, rooms: HashMap::new() };
+    let mut entries = Vec::new();
+    for recorded in listed(rows, from, limit)? {
+        let entry = match recorded {
+            Recorded::Whole { header, body } => RecordEntry { header, state: ContentState::Shown, changed_by: 0, body },
+            Recorded::InRoom { room, seq } => {
+                let row = blocks.event(room, seq)?.expect("what the record lists is in its room");
+                let state = match row.state.is_hidden() {
+                    false if blocks.is_of_redacted(room, &row)? => ContentState::Redacted,
+                    _ => row.state,
+                };
+                RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
+            }
+        };
+        bytes_left -= match &entry.body {
+            Body::Kept { content, .. } => content.bytes.len() as i64,
+            Body::Erased(_) => 0,
+        };
+        entries.push(entry);
+        if bytes_left <= 0 {
+            break;
+        }
+    }
+    Ok(entries)
+}
+
+/// Where the next entries are, in their order.
+fn listed<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R::Error> {
+    let mut found = Vec::new();
+    rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
+        let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));
+        let block = sound(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
+        let first = last + 1 - block.len() as u64;
+        let done = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
+        found.extend(block.into_iter().skip(done));
+        found.len() < limit
+    })?;
+    found.truncate(limit);
+    Ok(found)
+}
+
+/// The block of each room that was read last: what one batch added to a room stands together there, and in the record.
+struct Blocks<'a, R> {
+    rows: &'a R,
+    rooms: HashMap<RoomId, Vec<(u64, EventRow)>>,
+}
+
+impl<R: Rows> Blocks<'_, R> {
+    fn event(&mut self, room: RoomId, seq: u64) -> Result<Option<EventRow>, R::Error> {
+        let find = |block: &[(u64, EventRow)]| {
+            let at = block.binary_search_by_key(&seq, |(seq, _)| *seq).ok()?;
+            Some(block[at].1.clone())
+        };
+        if let Some(row) = self.rooms.get(&room).and_then(|block| find(block)) {
+            return Ok(Some(row));
+        }
+        let block = events::decoded(self.rows, room, seq)?;
+        let row = find(&block);
+        self.rooms.insert(room, block);
+        Ok(row)
+    }
+
+    /// A redaction hides a message's edits too, whose rows do not know of it.
+    fn is_of_redacted(&self, room: RoomId, row: &EventRow) -> Result<bool, R::Error> {
+        let Some(target) = row.target.filter(|_| row.kind == Kind::Edit) else { return Ok(false) };
+        Ok(events::event(self.rows, room, target)?.is_none_or(|row| row.state.is_hidden()))
+    }
+}
+
+/// How many entries the record has.
+pub fn record_size<R: Rows>(rows: &R) -> Result<u64, R::Error> {
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    Ok(head.map_or(0, |head| head.size))
+}
+
+/// The root of the record's tree, as the shard keeps it.
+pub fn record_root<R: Rows>(rows: &R) -> Result<Hash, R::Error> {
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    Ok(head.unwrap_or_default().frontier.root())
+}
+
+/// How far workers have come, by their word to this shard.
+pub fn cursors<R: Rows>(rows: &R) -> Result<Vec<Cursor>, R::Error> {
+    let mut found = Vec::new();
+    rows.scan(Table::Cursor, &[], &keys::end_of(&[]), false, &mut |key, value| {
+        found.push(sound(Cursor::decode(key, value), Table::Cursor));
+        true
+    })?;
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::Action;
+    use crate::testkit::{ANN, ROOM, SHARD, World};
+
+    fn texts(entries: &[RecordEntry]) -> Vec<(u64, Option<String>, bool)> {
+        let text = |entry: &RecordEntry| Content::decode(&entry.content()?).ok()?.text;
+        entries.iter().map(|entry| (entry.header.index, text(entry), entry.is_in_sight())).collect()
+    }
+
+    #[test]
+    fn the_record_comes_by_index_without_holes_and_says_what_is_in_sight() {
+        let mut world = World::with_room(Visibility::Private);
+        assert_eq!((world.say(ANN, "one"), world.say(ANN, "two")), (Ok(2), Ok(3)));
+        assert_eq!(world.run(ANN, Action::EditMessage { room: ROOM, target: 2 }, &Content::text("uno")), Ok(4));
+        assert_eq!(world.act(ANN, Action::RedactMessage { room: ROOM, target: 2 }), Ok(5));
+        let first = world.shard.record_size() - 4;
+        let Ok(all) = record(&world.rows, SHARD, first, 100, 1 << 20);
+        let some = |text: &str| Some(text.to_owned());
+        let wanted = [(first, some("one"), false), (first + 1, some("two"), true), (first + 2, some("uno"), false)];
+        assert_eq!(texts(&all)[..3], wanted);
+        assert_eq!((all.len(), all[0].changed_by, all[3].header.target), (4, 5, Some(2)));
+        for size in [1, 2, 3] {
+            let mut paged = vec![];
+            while paged.len() < all.len() {
+                let Ok(page) = record(&world.rows, SHARD, first + paged.len() as u64, size, 1 << 20);
+                assert!((1..=size).contains(&page.len()));
+                paged.extend(page);
+            }
+            assert_eq!(paged, all);
+        }
+        let Ok(one) = record(&world.rows, SHARD, first, 100, 1);
+        assert_eq!(one.len(), 1, "bounded by bytes, and yet there is always progress");
+        let Ok(none) = record(&world.rows, SHARD, first + 4, 100, 1 << 20);
+        assert!(none.is_empty());
+        for entry in all {
+            assert_eq!(RecordEntry::decode(&entry.encode().into()), Ok(entry.clone()));
+            let Ok(leaf) = crate::lookup::leaf::leaf(&world.rows, SHARD, entry.header.index);
+            assert_eq!(leaf.map(|leaf| (leaf.header, leaf.body)), Some((entry.header, entry.body)));
+        }
+    }
+}

@@ -1,0 +1,436 @@
+//! Content: whatever must be erasable. A map of numbered values, canonical, so that equal content has equal bytes. One
+//! table says which values there are; a new one is a line, and nothing of an earlier feature level has it.
+
+use bytes::Bytes;
+
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::level::FIRST;
+use crate::limits::{
+    ID_TEXT_BYTES, MAX_FILES_BYTES, MAX_FOUND_RULES_BYTES, MAX_GONE, MAX_GONE_BYTES, MAX_MENTION_GROUPS_BYTES,
+    MAX_MENTIONS_BYTES, MAX_NAME_BYTES, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_TEXT_BYTES, MAX_TIME_BYTES,
+    MAX_TOPIC_BYTES, MAX_VERDICT_BYTES,
+};
+use crate::model::file::{self, Verdict as FileVerdict};
+
+/// What a value must be where an action asks for it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum Form {
+    /// Any text.
+    Free,
+    /// Not empty.
+    Filled,
+    /// One line of a list: no control characters, not only blanks.
+    Line,
+    /// Ids in digits, one after the other; at least one.
+    Ids,
+    /// It says all by being there.
+    Flag,
+    /// Seqs: see [`seqs`].
+    Seqs,
+    /// Files: see [`file::files`].
+    Files,
+    /// What a scanner says: see [`FileVerdict`].
+    Verdict,
+    /// Microseconds UTC, in digits.
+    Time,
+}
+
+/// Bytes of a value that is a flag.
+const NO_BYTES: usize = 0;
+
+impl Form {
+    fn fits(self, value: &str) -> bool {
+        match self {
+            Self::Free => true,
+            Self::Filled => !value.is_empty(),
+            Self::Line => !value.chars().any(char::is_control) && !value.trim().is_empty(),
+            Self::Ids => {
+                let digit = |byte: u8| byte.is_ascii_digit() || (b'a'..=b'f').contains(&byte);
+                !value.is_empty() && value.len().is_multiple_of(ID_TEXT_BYTES) && value.bytes().all(digit)
+            }
+            Self::Flag => value.is_empty(),
+            Self::Seqs => seqs(value).is_some(),
+            Self::Files => file::files(value).is_some(),
+            Self::Verdict => FileVerdict::read(value).is_some(),
+            Self::Time => value.parse::<i64>().is_ok_and(|time_us| time_us.to_string() == value),
+        }
+    }
+}
+
+macro_rules! values {
+    ($(
+        $(#[$doc:meta])*
+        $field:ident: $name:ident = $number:literal, $max:ident bytes, $form:ident, since $level:literal;
+    )*) => {
+        /// The content of a command. Encoded as `(number: u8, length: varint, UTF-8)*` with ascending numbers; absent
+        /// values are left out.
+        #[derive(Clone, Debug, Default, PartialEq, Eq)]
+        pub struct Content {
+            $($(#[$doc])* pub $field: Option<String>,)*
+        }
+
+        /// A value that content can have. The numbers are formats: they never change, and are never used again.
+        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+        #[repr(u8)]
+        pub enum Value {
+            $($(#[$doc])* $name = $number,)*
+        }
+
+        impl Value {
+            #[cfg(test)]
+            const ALL: &'static [Self] = &[$(Self::$name,)*];
+
+            const fn max_bytes(self) -> usize {
+                match self {
+                    $(Self::$name => $max,)*
+                }
+            }
+
+            const fn form(self) -> Form {
+                match self {
+                    $(Self::$name => Form::$form,)*
+                }
+            }
+
+            /// The feature level that brought it.
+            const fn level(self) -> u64 {
+                match self {
+                    $(Self::$name => $level,)*
+                }
+            }
+        }
+
+        impl Content {
+            /// All values, ascending by number.
+            fn values(&self) -> impl Iterator<Item = (Value, &str)> {
+                let all = [$((Value::$name, self.$field.as_deref()),)*];
+                all.into_iter().filter_map(|(value, text)| Some((value, text?)))
+            }
+
+            /// All values by the names that people know them by.
+            pub fn named(&self) -> impl Iterator<Item = (&'static str, &str)> {
+                let all = [$((stringify!($field), self.$field.as_deref()),)*];
+                all.into_iter().filter_map(|(name, text)| Some((name, text?)))
+            }
+
+            /// The content of which these are all values by their names; none if a name is not known.
+            pub fn of_named<'a, 'b>(named: impl IntoIterator<Item = (&'a str, &'b str)>) -> Option<Self> {
+                let mut content = Self::default();
+                for (name, text) in named {
+                    match name {
+                        $(stringify!($field) => content.$field = Some(text.to_owned()),)*
+                        _ => return None,
+                    }
+                }
+                Some(content)
+            }
+
+            /// The place of a value, and its bound in bytes.
+            fn place(&mut self, number: u8) -> Option<(&mut Option<String>, usize)> {
+                match number {
+                    $($number => Some((&mut self.$field, $max)),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+values! {
+    /// What is said, or what it is changed to. At most 16,384 bytes.
+    text: Text = 1, MAX_TEXT_BYTES bytes, Filled, since 1;
+    /// A room's name. At most 128 bytes.
+    name: Name = 2, MAX_NAME_BYTES bytes, Line, since 1;
+    /// A room's topic. At most 1,024 bytes.
+    topic: Topic = 3, MAX_TOPIC_BYTES bytes, Free, since 1;
+    /// Why. At most 1,024 bytes.
+    reason: Reason = 4, MAX_REASON_BYTES bytes, Free, since 1;
+    /// What one reacts with: an emoji, or a word. At most 40 bytes.
+    reaction: Reaction = 5, MAX_REACTION_BYTES bytes, Line, since 2;
+    /// The people whom a message mentions by name, at most 50.
+    mentions: Mentions = 6, MAX_MENTIONS_BYTES bytes, Ids, since 2;
+    /// The groups that it mentions, at most 10.
+    groups: Groups = 7, MAX_MENTION_GROUPS_BYTES bytes, Ids, since 2;
+    /// It mentions everybody in the room.
+    all: All = 8, NO_BYTES bytes, Flag, since 2;
+    /// A program wrote it, not a person.
+    automatic: Automatic = 9, NO_BYTES bytes, Flag, since 2;
+    /// The seqs of entries whose contents are gone, at most 500.
+    gone: Gone = 13, MAX_GONE_BYTES bytes, Seqs, since 2;
+    /// The files of a message, keys included, at most 10.
+    files: Files = 14, MAX_FILES_BYTES bytes, Files, since 2;
+    /// What a scanner says of one of them.
+    verdict: Verdict = 15, MAX_VERDICT_BYTES bytes, Verdict, since 2;
+    /// A content rule asked, and whoever wrote it said yes.
+    confirmed: Confirmed = 16, NO_BYTES bytes, Flag, since 2;
+    /// Of what was held: when it was written, microseconds UTC.
+    written: Written = 17, MAX_TIME_BYTES bytes, Time, since 2;
+    /// Of what was held: who let it pass.
+    reviewer: Reviewer = 18, ID_TEXT_BYTES bytes, Ids, since 2;
+    /// The parts of the rule book that speak of it, a line each.
+    rules: Rules = 19, MAX_FOUND_RULES_BYTES bytes, Filled, since 2;
+    /// Up to this seq of the room nothing is left whose time could end.
+    through: Through = 20, MAX_TIME_BYTES bytes, Seqs, since 3;
+}
+
+/// The values that an action takes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Takes {
+    /// Bits by number.
+    needed: u32,
+    allowed: u32,
+    /// Whether their forms matter.
+    formed: bool,
+}
+
+impl Takes {
+    /// Whatever there is, within its bounds: what it means is the business of who asks.
+    pub const ANYTHING: Self = Self { needed: 0, allowed: u32::MAX, formed: false };
+
+    /// Those that are needed, and those that may be there besides.
+    pub(crate) const fn only(needed: &[Value], may: &[Value]) -> Self {
+        let needed = bits(needed);
+        Self { needed, allowed: needed | bits(may), formed: true }
+    }
+
+    /// Whether content has what is needed, nothing else, and nothing that a later feature level than `level` brought.
+    ///
+    /// # Errors
+    /// What is wrong with it, the level before all else: what is of a later one can be wrong in ways that this one does
+    /// not know.
+    pub fn check(self, content: &Content, level: u64) -> Result<(), Refusal> {
+        let (mut found, mut newest, mut bounded, mut formed) = (0, FIRST, true, true);
+        for (value, text) in content.values() {
+            found |= bit(value);
+            newest = newest.max(value.level());
+            bounded &= text.len() <= value.max_bytes();
+            formed &= !self.formed || value.form().fits(text);
+        }
+        if newest > level.max(FIRST) {
+            Err(Refusal::LevelTooLow)
+        } else if !bounded {
+            Err(Refusal::TextTooLong)
+        } else if !formed || found & self.needed != self.needed || found & !self.allowed != 0 {
+            Err(Refusal::InvalidContent)
+        } else {
+            Ok(())
+        }
+    }
+}
+
+/// The ids of a value, in digits.
+pub fn ids(value: Option<&str>) -> impl Iterator<Item = &str> {
+    let value = value.unwrap_or_default();
+    (0..value.len() / ID_TEXT_BYTES).filter_map(move |at| value.get(at * ID_TEXT_BYTES..(at + 1) * ID_TEXT_BYTES))
+}
+
+/// Writes ascending seqs: numbers and ranges with commas between them, as in `3,7-12`.
+pub fn seqs_text(seqs: &[u64]) -> String {
+    let (mut text, mut at) = (String::new(), 0);
+    while at < seqs.len() {
+        let run = seqs[at..].iter().zip(seqs[at]..).take_while(|(seq, next)| **seq == *next).count();
+        let (first, last) = (seqs[at], seqs[at + run - 1]);
+        let comma = if text.is_empty() { "" } else { "," };
+        text += &if run == 1 { format!("{comma}{first}") } else { format!("{comma}{first}-{last}") };
+        at += run;
+    }
+    text
+}
+
+/// Reads what [`seqs_text`] wrote; none if it is something else, or has more seqs than one command takes.
+pub fn seqs(text: &str) -> Option<Vec<u64>> {
+    let mut found = Vec::new();
+    for part in text.split(',') {
+        let (first, last) = part.split_once('-').unwrap_or((part, part));
+        let (first, last) = (first.parse::<u64>().ok()?, last.parse::<u64>().ok()?);
+        if first == 0 || last < first || last - first >= (MAX_GONE - found.len()) as u64 {
+            return None;
+        }
+        found.extend(first..=last);
+    }
+    // There is one way to write them.
+    (found.is_sorted_by(|a, b| a < b) && seqs_text(&found) == text).then_some(found)
+}
+
+const fn bit(value: Value) -> u32 {
+    1 << value as u8
+}
+
+const fn bits(values: &[Value]) -> u32 {
+    let (mut all, mut at) = (0, 0);
+    while at < values.len() {
+        all |= bit(values[at]);
+        at += 1;
+    }
+    all
+}
+
+impl Content {
+    /// Content that is only text.
+    pub fn text(text: impl Into<String>) -> Self {
+        Self { text: Some(text.into()), ..Self::default() }
+    }
+
+    /// Whether it mentions anybody.
+    pub fn mentions_somebody(&self) -> bool {
+        self.mentions.is_some() || self.groups.is_some() || self.all.is_some()
+    }
+
+    /// The files that come with it.
+    pub fn attached(&self) -> Vec<file::File> {
+        self.files.as_deref().and_then(file::files).unwrap_or_default()
+    }
+
+    /// All that people read of it as it was typed.
+    pub fn typed(&self) -> impl Iterator<Item = &str> {
+        [&self.text, &self.name, &self.topic, &self.reason, &self.reaction].into_iter().flatten().map(String::as_str)
+    }
+
+    /// Whether it says who has let it pass: only the cluster says that.
+    pub fn is_released(&self) -> bool {
+        self.written.is_some() || self.reviewer.is_some()
+    }
+
+    /// The people whom it mentions by name.
+    pub fn people(&self) -> impl Iterator<Item = PersonId> {
+        ids(self.mentions.as_deref()).filter_map(|id| id.parse().ok())
+    }
+
+    /// The text of canonical bytes, in place; none if they say none.
+    pub fn text_in(bytes: &[u8]) -> Option<&str> {
+        // It has the lowest number.
+        let mut reader = Reader::new(bytes, "content");
+        (reader.u8().ok()? == Value::Text as u8).then(|| reader.text(MAX_TEXT_BYTES).ok()).flatten()
+    }
+
+    /// The canonical bytes of content that is only text.
+    pub fn text_bytes(text: &str) -> Bytes {
+        let len_len = text.len().checked_ilog2().map_or(1, |bits| bits as usize / 7 + 1);
+        // Not a byte more: what is left over would cost an allocation of its own.
+        let mut out = Vec::with_capacity(1 + len_len + text.len());
+        out.put_u8(Value::Text as u8);
+        out.put_blob(text.as_bytes());
+        out.into()
+    }
+
+    /// The canonical bytes.
+    pub fn encode(&self) -> Bytes {
+        let len = self.values().map(|(_, text)| text.len() + 4).sum();
+        let mut out = Vec::with_capacity(len);
+        for (value, text) in self.values() {
+            out.put_u8(value as u8);
+            out.put_blob(text.as_bytes());
+        }
+        out.into()
+    }
+
+    /// Reads content; anything but the canonical form within its bounds is an error.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut reader = Reader::new(bytes, "content");
+        let mut content = Self::default();
+        let mut last = 0;
+        while !reader.rest().is_empty() {
+            let number = reader.u8()?;
+            if number <= last {
+                return Err(reader.malformed());
+            }
+            last = number;
+            let (place, max) = content.place(number).ok_or(reader.malformed())?;
+            *place = Some(reader.text(max)?.to_owned());
+        }
+        Ok(content)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    #[test]
+    fn only_the_canonical_form_is_read() {
+        for bad in [&[1, 1][..], &[0, 0], &[99, 0], &[1, 0, 1, 0], &[2, 0, 1, 0], &[1, 1, 0xff], &[1, 0x80, 0x00]] {
+            assert!(Content::decode(bad).is_err(), "{bad:?}");
+        }
+        assert_eq!(Content::decode(&[]), Ok(Content::default()));
+    }
+
+    #[test]
+    fn numbers_ascend_and_each_value_has_a_bit() {
+        assert!(Value::ALL.is_sorted_by_key(|value| *value as u8));
+        assert!(
+            Value::ALL.iter().all(|value| (1..32).contains(&(*value as u8)) && value.level() <= crate::level::NEWEST)
+        );
+    }
+
+    #[test]
+    fn content_is_what_an_action_takes() {
+        let takes = Takes::only(&[Value::Name], &[Value::Topic]);
+        let named = |name: &str, topic: Option<&str>| Content {
+            name: Some(name.into()),
+            topic: topic.map(Into::into),
+            ..Content::default()
+        };
+        for good in [named("Incident 7", None), named("ops", Some(""))] {
+            assert_eq!(takes.check(&good, FIRST), Ok(()), "{good:?}");
+        }
+        for bad in ["", " ", "two\nlines", "bell\u{7}"] {
+            assert_eq!(takes.check(&named(bad, None), FIRST), Err(Refusal::InvalidContent), "{bad:?}");
+        }
+        assert_eq!(takes.check(&Content::default(), FIRST), Err(Refusal::InvalidContent));
+        let more = Content { text: Some("x".into()), ..named("ops", None) };
+        assert_eq!(takes.check(&more, FIRST), Err(Refusal::InvalidContent));
+        assert_eq!(Takes::ANYTHING.check(&named("", None), FIRST), Ok(()));
+        let reaction = Content { reaction: Some("x".into()), ..Content::default() };
+        assert_eq!(
+            Takes::ANYTHING.check(&reaction, FIRST),
+            Err(Refusal::LevelTooLow),
+            "earlier releases cannot read it"
+        );
+        assert_eq!(Takes::ANYTHING.check(&reaction, 2), Ok(()));
+    }
+
+    #[test]
+    fn seqs_have_one_form_and_a_bound() {
+        for (seqs, text) in [(vec![3], "3"), (vec![3, 7, 8, 9], "3,7-9"), ((1..=500).collect(), "1-500")] {
+            assert_eq!((seqs_text(&seqs).as_str(), super::seqs(text)), (text, Some(seqs)));
+        }
+        for bad in
+            ["", "0", "3,3", "4,3", "3-3", "3,4", "1-501", "1-499,501-502", "x", "3-", "+3", "1-18446744073709551615"]
+        {
+            assert_eq!(super::seqs(bad), None, "{bad}");
+        }
+    }
+
+    #[test]
+    fn text_alone_is_encoded_as_content_is() {
+        for text in ["", "x", &"é".repeat(100), &"x".repeat(MAX_TEXT_BYTES)] {
+            assert_eq!(Content::text_bytes(text), Content::text(text).encode());
+            assert_eq!(Content::text_in(&Content::text_bytes(text)), Some(text));
+        }
+    }
+
+    #[test]
+    fn bounds_hold() {
+        assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES)).encode()).is_ok());
+        assert!(Content::decode(&Content::text("x".repeat(MAX_TEXT_BYTES + 1)).encode()).is_err());
+    }
+
+    proptest! {
+        #[test]
+        fn content_comes_back(text: Option<String>, name in prop::option::of("[a-z]{0,20}"), topic: Option<String>, reason: Option<String>) {
+            let content = Content { text, name, topic, reason, ..Content::default() };
+            prop_assert_eq!(Content::of_named(content.named()), Some(content.clone()));
+            prop_assert_eq!(Content::decode(&content.encode()), Ok(content));
+        }
+
+        #[test]
+        fn arbitrary_bytes_are_read_or_refused(bytes: Vec<u8>) {
+            if let Ok(content) = Content::decode(&bytes) {
+                prop_assert_eq!(&content.encode()[..], &bytes[..]);
+            }
+        }
+    }
+}

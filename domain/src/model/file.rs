@@ -1,0 +1,285 @@
+//! Files of a message, and what scanners say of them. Both are values of content, so that they are erased with it: a file whose
+//! key is gone can be opened by nobody.
+//!
+//! [`crate::Content::files`] has a line for each file: id, key, SHA-256, bytes, media type, name. [`crate::Content::verdict`] has
+//! three: which file, its state and the date of the signatures; the scanner; what it found. There is one way to write either.
+
+use std::fmt;
+
+use crate::base::ids::FileId;
+use crate::limits::{MAX_FILE_NAME_BYTES, MAX_FILES, MAX_MEDIA_TYPE_BYTES};
+
+/// By what a file is opened. It shows itself to nobody.
+#[derive(Clone, Copy, PartialEq, Eq, Default)]
+pub struct FileKey(pub [u8; 32]);
+
+impl fmt::Debug for FileKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("FileKey(..)")
+    }
+}
+
+/// A file that somebody has sent.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct File {
+    /// Where it lies in the store of files.
+    pub id: FileId,
+    /// By what it is opened there.
+    pub key: FileKey,
+    /// The SHA-256 of what it holds.
+    pub sha256: [u8; 32],
+    /// Its size.
+    pub bytes: u64,
+    /// What it is, by what it holds: `image/png`.
+    pub media_type: String,
+    /// What people call it: a line, at most 255 bytes. No path is made of it.
+    pub name: String,
+}
+
+impl File {
+    fn read(line: &str) -> Option<Self> {
+        let mut parts = line.splitn(6, ' ');
+        let mut next = || parts.next();
+        let (id, key, sha256) = (next()?.parse().ok()?, hash(next()?)?, hash(next()?)?);
+        let (bytes, media_type, name) = (next()?.parse().ok()?, next()?.to_owned(), next()?.to_owned());
+        let file = Self { id, key: FileKey(key), sha256, bytes, media_type, name };
+        (is_media_type(&file.media_type) && is_name(&file.name)).then_some(file)
+    }
+}
+
+impl fmt::Display for File {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { id, key, sha256, bytes, media_type, name } = self;
+        write!(f, "{id} {} {} {bytes} {media_type} {name}", Hex(&key.0), Hex(sha256))
+    }
+}
+
+/// Whether a file can have this name: a line with something to see in it.
+pub fn is_name(name: &str) -> bool {
+    name.len() <= MAX_FILE_NAME_BYTES && !name.trim().is_empty() && !name.chars().any(char::is_control)
+}
+
+/// Whether this is a media type without parameters: `image/png`.
+pub fn is_media_type(text: &str) -> bool {
+    let part = |part: &str| {
+        let fits = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || b"!#$&^_.+-".contains(&byte);
+        !part.is_empty() && part.bytes().all(fits)
+    };
+    text.len() <= MAX_MEDIA_TYPE_BYTES && text.split_once('/').is_some_and(|(kind, form)| part(kind) && part(form))
+}
+
+/// The files as content has them.
+pub fn files_text(files: &[File]) -> String {
+    files.iter().map(File::to_string).collect::<Vec<_>>().join("\n")
+}
+
+/// Reads what [`files_text`] wrote: at least one, at most 10, none twice. None if it is something else.
+pub fn files(text: &str) -> Option<Vec<File>> {
+    let found: Vec<File> = text.split('\n').map(File::read).collect::<Option<_>>()?;
+    let once = found.iter().enumerate().all(|(at, file)| found[..at].iter().all(|other| other.id != file.id));
+    (once && found.len() <= MAX_FILES && files_text(&found) == text).then_some(found)
+}
+
+/// What is known of a file; the numbers are formats, and those of `hansard.v1.FileState`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+#[repr(u8)]
+pub enum FileState {
+    /// No scanner has said anything yet: nobody opens it.
+    #[default]
+    Waiting = 0,
+    /// Nothing was found in it: whoever may see the message may open it.
+    Clean = 1,
+    /// Something was found in it: nobody opens it.
+    Infected = 2,
+    /// No scanner can look at all of it, as at what is encrypted: nobody opens it.
+    Unscannable = 3,
+}
+
+impl FileState {
+    /// All of them, by number.
+    pub const ALL: [Self; 4] = [Self::Waiting, Self::Clean, Self::Infected, Self::Unscannable];
+
+    /// The name that people and programs see.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Waiting => "waiting",
+            Self::Clean => "clean",
+            Self::Infected => "infected",
+            Self::Unscannable => "unscannable",
+        }
+    }
+}
+
+/// The states of a message's files, three bits for each: 0 as long as all of them wait.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct FileStates(u32);
+
+impl FileStates {
+    const BITS: u32 = 3;
+
+    /// That of the file at a place; the first is at 1.
+    pub fn of(self, place: usize) -> FileState {
+        let bits = self.0 >> Self::shift(place) & 7;
+        FileState::ALL.get(bits as usize).copied().unwrap_or_default()
+    }
+
+    /// The same with another state of one file.
+    #[must_use]
+    pub fn with(self, place: usize, state: FileState) -> Self {
+        let shift = Self::shift(place);
+        Self(self.0 & !(7 << shift) | (state as u32) << shift)
+    }
+
+    /// As rows and messages have them.
+    pub const fn number(self) -> u32 {
+        self.0
+    }
+
+    /// Those with this number; none if it stands for something else.
+    pub fn from_number(number: u64) -> Option<Self> {
+        let states = Self(u32::try_from(number).ok()?);
+        let again = (1..=MAX_FILES).fold(Self::default(), |all, place| all.with(place, states.of(place)));
+        (again == states).then_some(states)
+    }
+
+    fn shift(place: usize) -> u32 {
+        (place.clamp(1, MAX_FILES) as u32 - 1) * Self::BITS
+    }
+}
+
+/// The scanner of a verdict by which files open where nobody looks into them.
+pub const NO_SCANNER: &str = "none";
+
+/// What a scanner says of a file.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Verdict {
+    /// The file's place in its message, from 1 on.
+    pub file: usize,
+    /// What is known of it now; never [`FileState::Waiting`].
+    pub state: FileState,
+    /// The date of the signatures, seconds UTC; 0 if that is not known.
+    pub signatures_s: i64,
+    /// The scanner with its version: a line. `none` where the company has none.
+    pub scanner: String,
+    /// What was found, or why it can't be scanned: a line, which may be empty.
+    pub found: String,
+}
+
+impl Verdict {
+    /// Reads what `to_string` wrote; none if it is something else.
+    pub fn read(text: &str) -> Option<Self> {
+        let mut lines = text.split('\n');
+        let (head, scanner, found) = (lines.next()?, lines.next()?, lines.next()?);
+        let mut parts = head.split(' ');
+        let (file, name, signatures_s) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?.parse().ok()?);
+        let state = FileState::ALL[1..].iter().copied().find(|state| state.name() == name)?;
+        let verdict = Self { file, state, signatures_s, scanner: scanner.to_owned(), found: found.to_owned() };
+        let sound = (1..=MAX_FILES).contains(&file) && !scanner.trim().is_empty();
+        let lines = ![scanner, found].iter().any(|line| line.chars().any(char::is_control));
+        (sound && lines && verdict.to_string() == text).then_some(verdict)
+    }
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { file, state, signatures_s, scanner, found } = self;
+        write!(f, "{file} {} {signatures_s}\n{scanner}\n{found}", state.name())
+    }
+}
+
+/// Bytes in digits.
+struct Hex<'a>(&'a [u8]);
+
+impl fmt::Display for Hex<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+    }
+}
+
+/// 32 bytes from their digits; that these are small is seen when they are written again.
+fn hash(text: &str) -> Option<[u8; 32]> {
+    let mut out = [0; 32];
+    if text.len() != 2 * out.len() {
+        return None;
+    }
+    for (at, byte) in out.iter_mut().enumerate() {
+        *byte = u8::from_str_radix(text.get(2 * at..2 * at + 2)?, 16).ok()?;
+    }
+    Some(out)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn file(id: u8, name: &str) -> File {
+        File {
+            id: FileId::from_bytes([id; 16]),
+            key: FileKey([0xab; 32]),
+            sha256: [id; 32],
+            bytes: 68,
+            media_type: "image/svg+xml".into(),
+            name: name.into(),
+        }
+    }
+
+    #[test]
+    fn files_have_one_form_and_their_keys_are_not_shown() {
+        let two = vec![file(1, "a b.txt"), file(2, " ../../etc/passwd")];
+        let text = files_text(&two);
+        assert_eq!(files(&text), Some(two.clone()));
+        assert!(!format!("{two:?}").contains("ab, ab") && !format!("{two:?}").contains("171"));
+        for bad in [
+            String::new(),
+            format!("{text}\n"),
+            text.to_uppercase(),
+            text.replace(" 68 ", " +68 "),
+            text.replace("image/", "image"),
+            files_text(&[file(1, "a"), file(1, "b")]),
+            files_text(&[file(1, " ")]),
+            files_text(&[file(1, "a\tb")]),
+            files_text(&[file(1, &"x".repeat(MAX_FILE_NAME_BYTES + 1))]),
+            files_text(&(0..=MAX_FILES as u8).map(|id| file(id, "x")).collect::<Vec<_>>()),
+        ] {
+            assert_eq!(files(&bad), None, "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn each_file_has_a_state_of_its_own() {
+        let states = FileStates::default().with(1, FileState::Clean).with(MAX_FILES, FileState::Unscannable);
+        let states = states.with(1, FileState::Infected);
+        let of = [1, 2, MAX_FILES].map(|place| states.of(place));
+        assert_eq!(of, [FileState::Infected, FileState::Waiting, FileState::Unscannable]);
+        assert_eq!(FileStates::from_number(states.number().into()), Some(states));
+        assert_eq!((FileStates::from_number(7), FileStates::from_number(1 << 30)), (None, None));
+    }
+
+    #[test]
+    fn verdicts_have_one_form() {
+        let found = Verdict {
+            file: 2,
+            state: FileState::Infected,
+            signatures_s: 1_766_000_000,
+            scanner: "ClamAV 1.4.6".into(),
+            found: "Eicar".into(),
+        };
+        let text = found.to_string();
+        assert_eq!(
+            (Verdict::read(&text).as_ref(), &*text),
+            (Some(&found), "2 infected 1766000000\nClamAV 1.4.6\nEicar")
+        );
+        for bad in [
+            "",
+            "2 clean 0",
+            "0 clean 0\nx\n",
+            "11 clean 0\nx\n",
+            "1 waiting 0\nx\n",
+            "1 clean 0\n\n",
+            "1 clean 0\nx\n\n",
+            "1 clean 00\nx\n",
+        ] {
+            assert_eq!(Verdict::read(bad), None, "{bad:?}");
+        }
+    }
+}

@@ -1,0 +1,237 @@
+//! A person's membership of a room: the role, and which stretches of the room the person may see.
+
+use crate::base::ids::RequestId;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::limits::MAX_INTERVALS;
+use crate::model::field::Field;
+use crate::model::room::{Notify, Role};
+use crate::model::sight;
+
+const VERSION: u8 = 1;
+
+/// What a row says beside the role, a bit each.
+mod state {
+    pub(super) const REMOVED: u8 = 1;
+    /// Since the second feature level, as are the next.
+    pub(super) const HIDDEN: u8 = 1 << 1;
+    /// The offered role follows.
+    pub(super) const INVITED: u8 = 1 << 2;
+    /// Of what the person wants to be notified follows.
+    pub(super) const NOTIFY: u8 = 1 << 3;
+    /// The requests that said so follow. Since the third feature level.
+    pub(super) const NOTIFIED_BY: u8 = 1 << 4;
+    pub(super) const ALL: u8 = REMOVED | HIDDEN | INVITED | NOTIFY | NOTIFIED_BY;
+}
+
+/// Requests of which a membership knows what notifications they wanted. Four: a router repeats a call for seconds, and nobody changes their
+/// mind oftener meanwhile.
+const NOTIFIED_BY: usize = 4;
+
+/// Seqs that a person may see.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Interval {
+    /// The first.
+    pub from: u64,
+    /// The last; none while the membership lasts.
+    pub to: Option<u64>,
+}
+
+/// A person's membership, past or present.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Member {
+    /// The role; of one who is not a member any more, the last one.
+    pub role: Role,
+    /// The entry that made the person a member.
+    pub since: u64,
+    /// Removed by somebody, and not invited since.
+    pub removed: bool,
+    /// A member who does not want to see the room in any list, nor to hear of it.
+    pub hidden: bool,
+    /// Left by their own wish, and may come back as this.
+    pub invited: Option<Role>,
+    /// Of what the person wants to be notified, if they have said so.
+    pub notify: Option<Notify>,
+    /// The newest requests that said so, the last one last, and what each said: a call that comes again undoes no later one.
+    pub notified_by: Vec<(RequestId, Option<Notify>)>,
+    /// What the person may see: ascending, not overlapping, at most 64, only the last one without an end.
+    pub intervals: Vec<Interval>,
+}
+
+impl Member {
+    /// A new member who sees everything from `from` on.
+    pub fn new(role: Role, since: u64, from: u64) -> Self {
+        let intervals = vec![Interval { from, to: None }];
+        Self {
+            role,
+            since,
+            removed: false,
+            hidden: false,
+            invited: None,
+            notify: None,
+            notified_by: Vec::new(),
+            intervals,
+        }
+    }
+
+    /// Whether the person is a member now.
+    pub fn is_current(&self) -> bool {
+        self.intervals.last().is_some_and(|i| i.to.is_none())
+    }
+
+    /// Whether the person left by their own wish: only by it do they come back.
+    pub fn has_left(&self) -> bool {
+        !self.is_current() && !self.removed
+    }
+
+    /// Whether the person may see this seq.
+    pub fn sees(&self, seq: u64) -> bool {
+        sight::within(&self.intervals, seq, seq)
+    }
+
+    /// The newest seq that the person may know of, in a room with this head.
+    pub fn visible_head(&self, head: u64) -> u64 {
+        self.intervals.last().map_or(0, |i| i.to.unwrap_or(head))
+    }
+
+    /// Makes a former member a member again, who sees everything from `from` on, and what was seen before.
+    pub(crate) fn come_back(&mut self, role: Role, since: u64, from: u64) {
+        assert!(!self.is_current(), "a member can't come in twice");
+        self.role = role;
+        self.since = since;
+        self.removed = false;
+        self.invited = None;
+        self.intervals.retain(|i| i.from < from);
+        if self.intervals.len() == MAX_INTERVALS {
+            self.intervals.remove(0);
+        }
+        self.intervals.push(Interval { from, to: None });
+    }
+
+    /// Sets of what the person wants to be notified; `by` is kept for a while.
+    pub(crate) fn set_notify(&mut self, notify: Option<Notify>, by: Option<RequestId>) {
+        self.notify = notify;
+        if let Some(by) = by {
+            if self.notified_by.len() == NOTIFIED_BY {
+                self.notified_by.remove(0);
+            }
+            self.notified_by.push((by, notify));
+        }
+    }
+
+    /// Ends the membership; its last visible seq is `seq`.
+    pub(crate) fn end(&mut self, seq: u64, removed: bool) {
+        let last = self.intervals.last_mut().expect("a member has an interval");
+        assert!(last.to.is_none() && last.from <= seq, "only a present membership ends");
+        last.to = Some(seq);
+        self.removed = removed;
+    }
+
+    pub(crate) fn encode_to(&self, out: &mut Vec<u8>) {
+        out.put_u8(VERSION);
+        out.put_u8(self.role.number());
+        let bit = |is: bool, bit: u8| if is { bit } else { 0 };
+        let invited = bit(self.invited.is_some(), state::INVITED);
+        let notify = bit(self.notify.is_some(), state::NOTIFY);
+        let notified_by = bit(!self.notified_by.is_empty(), state::NOTIFIED_BY);
+        out.put_u8(
+            bit(self.removed, state::REMOVED) | bit(self.hidden, state::HIDDEN) | invited | notify | notified_by,
+        );
+        if let Some(role) = self.invited {
+            out.put_u8(role.number());
+        }
+        if let Some(notify) = self.notify {
+            out.put_u8(notify.number());
+        }
+        if !self.notified_by.is_empty() {
+            out.put_varint(self.notified_by.len() as u64);
+            for (request, notify) in &self.notified_by {
+                out.put_array(request.as_bytes());
+                notify.put(out);
+            }
+        }
+        out.put_varint(self.since);
+        out.put_varint(self.intervals.len() as u64);
+        for interval in &self.intervals {
+            out.put_varint(interval.from);
+            out.put_varint(interval.to.unwrap_or(0));
+        }
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "member row");
+        r.version(VERSION)?;
+        let role = Role::from_number(r.u8()?).ok_or(r.malformed())?;
+        let bits = r.u8()?;
+        if bits & !state::ALL != 0 {
+            return Err(r.malformed());
+        }
+        let (removed, hidden) = (bits & state::REMOVED != 0, bits & state::HIDDEN != 0);
+        let invited = match bits & state::INVITED {
+            0 => None,
+            _ => Some(Role::from_number(r.u8()?).ok_or(r.malformed())?),
+        };
+        let notify = match bits & state::NOTIFY {
+            0 => None,
+            _ => Some(Notify::from_number(r.u8()?).ok_or(r.malformed())?),
+        };
+        let mut notified_by = Vec::new();
+        if bits & state::NOTIFIED_BY != 0 {
+            for _ in 0..r.count(NOTIFIED_BY)? {
+                notified_by.push((RequestId::from_bytes(r.array()?), Field::read(&mut r)?));
+            }
+            if notified_by.is_empty() {
+                return Err(r.malformed());
+            }
+        }
+        let since = r.varint()?;
+        let count = r.count(MAX_INTERVALS)?;
+        let mut intervals = Vec::with_capacity(count);
+        for _ in 0..count {
+            let from = r.varint()?;
+            let to = Some(r.varint()?).filter(|to| *to != 0);
+            intervals.push(Interval { from, to });
+        }
+        r.end()?;
+        Ok(Self { role, since, removed, hidden, invited, notify, notified_by, intervals })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sight_ends_with_the_membership_and_old_sight_is_kept() {
+        let mut member = Member::new(Role::Member, 3, 3);
+        member.end(7, true);
+        assert!(!member.sees(2) && member.sees(3) && member.sees(7) && !member.sees(8));
+        assert_eq!(member.visible_head(20), 7);
+        member.come_back(Role::Guest, 12, 12);
+        assert!(member.sees(5) && !member.sees(9) && member.sees(12) && !member.removed);
+        let states = [(false, None, None), (true, None, Some(Notify::Nothing)), (false, Some(Role::Owner), None)];
+        for (hidden, invited, notify) in states {
+            let (member, mut row) = (Member { hidden, invited, notify, ..member.clone() }, Vec::new());
+            member.encode_to(&mut row);
+            assert_eq!(Member::decode(&row), Ok(member));
+        }
+    }
+
+    #[test]
+    fn coming_back_to_all_history_is_one_interval() {
+        let mut member = Member::new(Role::Member, 3, 1);
+        member.end(7, false);
+        member.come_back(Role::Member, 9, 1);
+        assert_eq!(member.intervals, [Interval { from: 1, to: None }]);
+    }
+
+    #[test]
+    fn intervals_are_bounded() {
+        let mut member = Member::new(Role::Member, 1, 1);
+        for spell in 1..200 {
+            member.end(spell * 10 + 1, false);
+            member.come_back(Role::Member, spell * 10 + 5, spell * 10 + 5);
+            assert!(member.intervals.len() <= MAX_INTERVALS && member.is_current());
+        }
+        assert!(!member.sees(1));
+    }
+}

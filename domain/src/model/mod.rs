@@ -1,0 +1,14 @@
+//! The data of rooms: rooms, members, contents and the state beside messages, each with its encoding.
+
+pub mod content;
+pub(crate) mod cursor;
+pub mod entry;
+pub(crate) mod field;
+pub mod file;
+pub(crate) mod member;
+pub(crate) mod mentions;
+pub(crate) mod pins;
+pub(crate) mod reactions;
+pub mod room;
+pub(crate) mod sight;
+pub(crate) mod thread;

@@ -1,0 +1,471 @@
+//! Actions: what can be wanted of a room shard. One table says all that is known of them; `docs/compatibility.md` says
+//! how to add one.
+
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::model::content::{Takes, Value};
+use crate::model::field::Field;
+use crate::model::room::{Notify, Role, Visibility};
+
+/// The numbers of the actions that are no kinds of record entries: of [`Action::MarkRead`],
+pub const MARK_READ: u16 = 256;
+/// of [`Action::SetNotify`],
+pub const SET_NOTIFY: u16 = 257;
+/// and of [`Action::ForgetMarks`].
+pub const FORGET_MARKS: u16 = 258;
+
+/// The kind of entry that an action makes, as expression and as pattern.
+macro_rules! entry {
+    (nothing) => {
+        None
+    };
+    ($kind:ident) => {
+        Some(Kind::$kind)
+    };
+}
+
+/// Its stable number.
+macro_rules! number {
+    (nothing $number:ident) => {
+        $number
+    };
+    ($kind:ident) => {
+        Kind::$kind.number()
+    };
+}
+
+/// The field that says the room, the person or the seq that an action is about, if it has one. Fields come as pairs: a
+/// name to compare, and the variable.
+macro_rules! about {
+    (room [$room:ident] $($rest:tt)*) => { Some($room) };
+    (room [] room $room:ident $($rest:tt)*) => { $room };
+    (person [$($room:ident)?] person $person:ident $($rest:tt)*) => { Some($person) };
+    (person [$($room:ident)?] peer $peer:ident $($rest:tt)*) => { $peer };
+    (target [$($room:ident)?] target $target:ident $($rest:tt)*) => { Some($target) };
+    (visibility [$($room:ident)?] visibility $visibility:ident $($rest:tt)*) => { Some($visibility) };
+    ($what:ident [$($room:ident)?] $other:ident $value:ident $($rest:tt)*) => { about!($what [$($room)?] $($rest)*) };
+    ($what:ident [$($room:ident)?]) => { None };
+}
+
+macro_rules! actions {
+    ($(
+        $(#[$doc:meta])*
+        $name:ident $(($room:ident))? { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }
+            makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:literal;
+    )*) => {
+        /// What can be wanted of a room shard.
+        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
+        pub enum Action {
+            $($(#[$doc])* $name {
+                $(/// The room.
+                $room: RoomId,)?
+                $($(#[$field_doc])* $field: $type,)*
+            },)*
+        }
+
+        #[allow(unused_variables, reason = "each of these asks for some of the fields")]
+        impl Action {
+            /// One of each.
+            pub const EXAMPLES: &'static [Self] =
+                &[$(Self::$name { $($room: Field::EXAMPLE,)? $($field: Field::EXAMPLE,)* },)*];
+
+            /// The kind of entry that it makes.
+            pub const fn kind(&self) -> Option<Kind> {
+                match self {
+                    $(Self::$name { .. } => entry!($kind),)*
+                }
+            }
+
+            /// Its stable number: that of the kind of entry that it makes, or one above them.
+            pub const fn number(&self) -> u16 {
+                match self {
+                    $(Self::$name { .. } => number!($kind $($number)?),)*
+                }
+            }
+
+            /// The feature level that brought it.
+            pub const fn level(&self) -> u64 {
+                match self {
+                    $(Self::$name { .. } => $level,)*
+                }
+            }
+
+            /// The content that it takes.
+            pub const fn takes(&self) -> Takes {
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => $takes,)*
+                }
+            }
+
+            /// The room that it is about.
+            pub const fn room(&self) -> Option<RoomId> {
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => about!(room [$($room)?] $($field $field)*),)*
+                }
+            }
+
+            /// The room that it is done in: most actions have one, and say it before their other fields.
+            pub const fn place(&self) -> Option<RoomId> {
+                match *self {
+                    $(Self::$name { $($room,)? .. } => about!(room [$($room)?]),)*
+                }
+            }
+
+            /// The person whom it is about, besides the actor.
+            pub const fn person(&self) -> Option<PersonId> {
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => about!(person [$($room)?] $($field $field)*),)*
+                }
+            }
+
+            /// The seq that it is about.
+            pub const fn target(&self) -> Option<u64> {
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => about!(target [$($room)?] $($field $field)*),)*
+                }
+            }
+
+            /// The visibility that it gives.
+            pub const fn visibility(&self) -> Option<Visibility> {
+                match *self {
+                    $(Self::$name { $($room,)? $($field,)* } => about!(visibility [$($room)?] $($field $field)*),)*
+                }
+            }
+
+            /// The fields besides number and room: what must be the same when a request id comes again.
+            pub(crate) fn encode_fields(&self, out: &mut Vec<u8>) {
+                match self {
+                    $(Self::$name { $($field,)* .. } => { $($field.put(out);)* })*
+                }
+            }
+
+            /// `room`: that of the command before, if it is this one's too.
+            pub(crate) fn decode_from(room: Option<RoomId>, r: &mut Reader<'_>) -> Result<Self, CodecError> {
+                let read_room = |r: &mut Reader<'_>| room.map_or_else(|| Field::read(r), Ok);
+                let number = r.u16()?;
+                let kind = match number {
+                    MARK_READ | SET_NOTIFY | FORGET_MARKS => None,
+                    number => Some(Kind::from_number(number).ok_or(r.malformed())?),
+                };
+                Ok(match kind {
+                    $(entry!($kind) $(if number == $number)? => Self::$name { $($room: read_room(r)?,)? $($field: Field::read(r)?,)* },)*
+                    _ => return Err(r.malformed()),
+                })
+            }
+        }
+    };
+}
+
+const NOTHING: Takes = Takes::only(&[], &[]);
+/// What is said, and whom it mentions.
+const MESSAGE: Takes = Takes::only(
+    &[Value::Text],
+    &[
+        Value::Mentions,
+        Value::Groups,
+        Value::All,
+        Value::Automatic,
+        Value::Files,
+        Value::Confirmed,
+        Value::Written,
+        Value::Reviewer,
+    ],
+);
+const EDITED: Takes = Takes::only(
+    &[Value::Text],
+    &[Value::Mentions, Value::Groups, Value::All, Value::Confirmed, Value::Written, Value::Reviewer],
+);
+const NAME_AND_TOPIC: Takes =
+    Takes::only(&[Value::Name], &[Value::Topic, Value::Confirmed, Value::Written, Value::Reviewer]);
+const TOPIC: Takes = Takes::only(&[Value::Topic], &[Value::Confirmed, Value::Written, Value::Reviewer]);
+const NAME: Takes = Takes::only(&[Value::Name], &[]);
+const REACTION: Takes = Takes::only(&[Value::Reaction], &[]);
+const REASON: Takes = Takes::only(&[Value::Reason], &[]);
+/// Which contents go, and on what legal ground.
+const ERASED: Takes = Takes::only(&[Value::Gone, Value::Reason], &[]);
+const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
+/// The same of what was never said, by its numbers in the review queue.
+const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
+const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
+const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
+
+actions! {
+    /// Creates a room; direct rooms name the other person.
+    CreateRoom(room) {
+        /// Who may find and enter it.
+        visibility: Visibility,
+        /// Direct: the other person.
+        peer: Option<PersonId>,
+    } makes RoomCreated, takes if matches!(visibility, Visibility::Direct) { NOTHING } else { NAME_AND_TOPIC }, since 1;
+
+    /// Says something.
+    SendMessage(room) {} makes Message, takes MESSAGE, since 1;
+
+    /// Says something in reply to a message. What replies to a reply is in the same thread.
+    Reply(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Reply, takes MESSAGE, since 2;
+
+    /// Puts a new text in the place of an own message.
+    EditMessage(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Edit, takes EDITED, since 1;
+
+    /// Hides a message.
+    RedactMessage(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Redaction, takes MAYBE_REASON, since 1;
+
+    /// Reacts to a message.
+    React(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Reaction, takes REACTION, since 2;
+
+    /// Takes one's own reaction to a message away.
+    Unreact(room) {
+        /// The message's seq.
+        target: u64,
+    } makes ReactionEnded, takes REACTION, since 2;
+
+    /// Pins a message to the room, for everybody in it.
+    Pin(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Pinned, takes NOTHING, since 2;
+
+    /// Takes a pin away.
+    Unpin(room) {
+        /// The message's seq.
+        target: u64,
+    } makes Unpinned, takes NOTHING, since 2;
+
+    /// Enters a public room, or comes back into one by an invitation; or wants a room to be shown that was hidden by
+    /// leaving it.
+    Join(room) {} makes Joined, takes NOTHING, since 1;
+
+    /// Leaves a room. One that stays the person's, as it is direct or closed, is hidden and muted.
+    Leave(room) {} makes Left, takes NOTHING, since 1;
+
+    /// Makes somebody a member; who left by their own wish is asked to come back.
+    Invite(room) {
+        /// Whom.
+        person: PersonId,
+        /// As what.
+        role: Role,
+    } makes Invited, takes NOTHING, since 1;
+
+    /// Removes a member.
+    Remove(room) {
+        /// Whom.
+        person: PersonId,
+    } makes Removed, takes MAYBE_REASON, since 1;
+
+    /// Changes a member's role.
+    SetRole(room) {
+        /// Whose.
+        person: PersonId,
+        /// To what.
+        role: Role,
+    } makes Role, takes NOTHING, since 1;
+
+    /// Changes the topic.
+    SetTopic(room) {} makes Topic, takes TOPIC, since 1;
+
+    /// Closes a room for good, by an operator.
+    Close(room) {} makes Closed, takes MAYBE_REASON, since 2;
+
+    /// Makes a member an owner, by an operator.
+    NameOwner(room) {
+        /// Whom.
+        person: PersonId,
+    } makes OwnerNamed, takes MAYBE_REASON, since 2;
+
+    /// Moves the actor's read mark; never back. Replicated, but no record entry.
+    MarkRead(room) {
+        /// All up to here is read.
+        seq: u64,
+    } makes nothing as MARK_READ, takes NOTHING, since 1;
+
+    /// Says of what in the room the actor wants to be notified. Replicated, but no record entry.
+    SetNotify(room) {
+        /// None: as if it had never been said.
+        notify: Option<Notify>,
+    } makes nothing as SET_NOTIFY, takes NOTHING, since 2;
+
+    /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part at a time.
+    ForgetMarks {} makes nothing as FORGET_MARKS, takes NOTHING, since 3;
+
+    /// Takes a request id in the person's own scope.
+    Claim {
+        /// What the id is used for.
+        method: u16,
+    } makes Claimed, takes Takes::ANYTHING, since 1;
+
+    /// Records refusals that a proposer or a router has counted.
+    Refused {
+        /// The room that it was about, if one.
+        room: Option<RoomId>,
+        /// The refusal's number.
+        reason: u16,
+        /// How many.
+        count: u64,
+        /// The first, microseconds UTC.
+        first_us: i64,
+        /// The last, microseconds UTC.
+        last_us: i64,
+    } makes Refused, takes NOTHING, since 1;
+
+    /// The shard goes on at a higher feature level: a barrier for replicas that cannot serve it.
+    RaiseLevel {
+        /// The level.
+        level: u64,
+    } makes LevelRaised, takes NOTHING, since 2;
+
+    /// The shard goes on by another version of the rule book: a barrier for what was judged by the one before.
+    TakeBook {
+        /// The version.
+        version: u64,
+    } makes BookTaken, takes NOTHING, since 2;
+
+    /// Says how far a worker has come with a record. The worker is the actor.
+    MoveCursor {
+        /// Whose record it is.
+        of: ShardId,
+        /// The first entry that it has not done.
+        index: u64,
+    } makes CursorBegun, takes NAME, since 2;
+
+    /// Forgets a worker's cursor: the worker is to come no more.
+    EndCursor {
+        /// Whose record it followed.
+        of: ShardId,
+    } makes CursorEnded, takes NAME, since 2;
+
+    /// Erases contents for good, on a legal ground.
+    Erase(room) {
+        /// The revision of the holds that were looked at; if others are heeded by now, nothing is erased.
+        holds: u64,
+        /// The seq of the newest change of these messages that was looked at; if one was changed since, nothing is erased.
+        changed: u64,
+    } makes Erased, takes ERASED, since 2;
+
+    /// Erases contents for good whose time is over.
+    Expire(room) {
+        /// As of [`Action::Erase`].
+        holds: u64,
+        /// Likewise.
+        changed: u64,
+    } makes Expired, takes EXPIRED, since 2;
+
+    /// Erases texts for good that were held and never said: rejected, or judged by nobody. On a legal ground, or as their time is over.
+    EraseUnsaid {
+        /// As of [`Action::Erase`].
+        holds: u64,
+    } makes UnsaidErased, takes UNSAID, since 2;
+
+    /// Says what a scanner has found in a file of a message. The worker is the actor.
+    JudgeFile(room) {
+        /// The message's seq.
+        target: u64,
+    } makes FileJudged, takes VERDICT, since 2;
+
+    /// A reviewer rejects something that is held, or has seen what was let pass.
+    Review(room) {
+        /// Its number in the shard's queue.
+        item: u64,
+        /// It was held, and stays unsaid.
+        rejected: bool,
+    } makes Reviewed, takes MAYBE_REASON, since 2;
+
+    /// Releases a file that no scanner can look into, so that people can open it.
+    ReleaseFile(room) {
+        /// The message's seq.
+        target: u64,
+    } makes FileReleased, takes VERDICT, since 2;
+
+    /// The shard heeds these holds from now on: whoever has looked at earlier ones only erases nothing any more.
+    FollowHolds {
+        /// Their revision.
+        revision: u64,
+    } makes HoldsFollowed, takes NOTHING, since 2;
+
+    /// The record goes on after a restore: see [`crate::restored::Statement`], which is its reason.
+    Restore {} makes Restored, takes REASON, since 2;
+
+    /// A room goes on after a restore, at a seq beyond all that may have been given out since.
+    Resume(room) {
+        /// The newest seq that is left.
+        kept: u64,
+        /// The seq that it goes on with.
+        seq: u64,
+    } makes RoomRestored, takes NOTHING, since 2;
+}
+
+impl Action {
+    /// The scope of its request id: the room that it is done in, else the person.
+    pub const fn scope(&self, actor: PersonId) -> [u8; 16] {
+        match self.place() {
+            Some(room) => *room.as_bytes(),
+            None => *actor.as_bytes(),
+        }
+    }
+
+    /// Number, room unless it is that of the command before, fields.
+    pub(crate) fn encode_to(&self, same_room: bool, out: &mut Vec<u8>) {
+        out.put_u16(self.number());
+        if let Some(room) = self.place().filter(|_| !same_room) {
+            out.put_array(room.as_bytes());
+        }
+        self.encode_fields(out);
+    }
+
+    /// Its bytes alone, as routers and nodes tell each other.
+    pub fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(64);
+        self.encode_to(false, &mut out);
+        out
+    }
+
+    /// Reads what `encode` wrote.
+    ///
+    /// # Errors
+    /// It is no action, or one of a release that is newer.
+    pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "action");
+        let action = Self::decode_from(None, &mut r)?;
+        r.end()?;
+        Ok(action)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn actions_come_back_alone_and_have_numbers_of_their_own() {
+        for (at, action) in Action::EXAMPLES.iter().enumerate() {
+            assert_eq!(Action::decode(&action.encode()), Ok(*action));
+            assert!(Action::EXAMPLES[..at].iter().all(|other| other.number() != action.number()), "{action:?}");
+            assert!((1..=crate::level::NEWEST).contains(&action.level()), "{action:?}");
+        }
+    }
+
+    #[test]
+    fn fields_say_what_an_action_is_about() {
+        let (room, person) = (RoomId::from_bytes([7; 16]), PersonId::from_bytes([8; 16]));
+        let about = |action: Action| (action.room(), action.place(), action.person(), action.target());
+        assert_eq!(about(Action::Remove { room, person }), (Some(room), Some(room), Some(person), None));
+        assert_eq!(about(Action::EditMessage { room, target: 3 }), (Some(room), Some(room), None, Some(3)));
+        let direct = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(person) };
+        assert_eq!((about(direct).2, direct.visibility()), (Some(person), Some(Visibility::Direct)));
+        let refused = Action::Refused { room: Some(room), reason: 1, count: 1, first_us: 0, last_us: 0 };
+        assert_eq!(about(refused), (Some(room), None, None, None));
+        assert_eq!(refused.scope(person), *person.as_bytes());
+    }
+}

@@ -1,0 +1,4 @@
+//! Authorization in rooms: who may do what, and by which rule.
+
+pub mod authorize;
+pub(crate) mod meeting;

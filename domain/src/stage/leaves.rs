@@ -1,0 +1,62 @@
+//! The leaves that batches add to the record's tree: hashed when their batch ends, together.
+
+use crate::audit_log::record::Header;
+use crate::base::wire::Write;
+use crate::crypto::hash::sha256_all;
+use crate::crypto::sealed::Commitment;
+use crate::crypto::tree::{Frontier, Hash, LEAF};
+use crate::limits::LEAVES_PER_ROW;
+use crate::read::subtrees::{STORED_EVERY, key};
+use crate::store::changes::Changes;
+use crate::store::rows::Table;
+
+/// Leaves on their way into the tree and into rows.
+#[derive(Default)]
+pub(crate) struct Leaves {
+    /// The hashes since the last full row of them.
+    tail: Vec<Hash>,
+    /// What those of the batch under way are hashes of, one behind the other, and where each ends.
+    unhashed: Vec<u8>,
+    ends: Vec<usize>,
+    /// Empty between batches: its memory is used again.
+    hashes: Vec<Hash>,
+}
+
+impl Leaves {
+    /// Those since the last full row of them are known.
+    pub(crate) fn new(tail: Vec<Hash>) -> Self {
+        Self { tail, ..Self::default() }
+    }
+
+    /// Adds an entry of the batch under way.
+    pub(crate) fn push(&mut self, header: &Header, commitment: &Commitment) {
+        self.unhashed.put_u8(LEAF);
+        header.encode_to(&mut self.unhashed);
+        self.unhashed.put_array(&commitment.0);
+        self.ends.push(self.unhashed.len());
+    }
+
+    /// Ends a batch: its entries become leaves of the tree, and full rows; `provable`: with what proofs are made of.
+    pub(crate) fn end_batch(&mut self, tree: &mut Frontier, changes: &mut Changes, provable: bool) {
+        let mut start = 0;
+        let entries = self.ends.iter().map(|end| &self.unhashed[std::mem::replace(&mut start, *end)..*end]);
+        sha256_all(entries, |entry, out| out.extend_from_slice(entry), &mut self.hashes);
+        self.unhashed.clear();
+        self.ends.clear();
+        for (leaf, size) in self.hashes.iter().zip(tree.size() + 1..) {
+            self.tail.push(*leaf);
+            if size % LEAVES_PER_ROW == 0 {
+                let row = size / LEAVES_PER_ROW - 1;
+                changes.put_long(Table::Leaves, &row.to_be_bytes(), self.tail.concat());
+                self.tail.clear();
+            }
+        }
+        tree.extend_telling(&mut self.hashes, |height, first, hashes| {
+            if provable && height % STORED_EVERY == 0 {
+                for (hash, at) in hashes.iter().zip(first..) {
+                    changes.put_new(Table::Subtree, &key(height, at), |out| out.extend_from_slice(hash));
+                }
+            }
+        });
+    }
+}

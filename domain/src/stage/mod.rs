@@ -1,0 +1,427 @@
+//! What batches do, before they are committed together: the rows that they have read, and those that they will change.
+//!
+//! Entries stand in blocks that end with their batch: so replicas that commit other batches together write the same rows.
+
+mod leaves;
+pub(crate) mod news;
+pub(crate) mod room_blocks;
+
+use std::collections::HashSet;
+
+use bytes::Bytes;
+
+use crate::audit_log::event::EventRow;
+use crate::audit_log::head::Head;
+use crate::audit_log::record::Header;
+use crate::audit_log::record_block::RecordBlock;
+use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
+use crate::base::wire::CodecError;
+use crate::crypto::sealed::{Commitment, Salt, Sealed, commit_all};
+use crate::crypto::tree::Hash;
+use crate::dedup::DedupRow;
+use crate::dedup::requests::{Newest, Owner, Requests};
+use crate::level::PROOFS;
+use crate::lookup::events;
+use crate::meta::book::{BookHead, HEAD};
+use crate::model::member::Member;
+use crate::model::room::Room;
+use crate::proposal::command::Command;
+use crate::stage::leaves::Leaves;
+use crate::stage::news::News;
+use crate::stage::room_blocks::RoomBlocks;
+use crate::store::cache::{Cache, Place};
+use crate::store::changes::Changes;
+use crate::store::dyn_rows::{Erased, Unread};
+use crate::store::keys;
+use crate::store::rows::{Change, Key, Rows, Table};
+
+/// A row that was lately used, or the knowledge that there is none.
+pub(crate) struct Held<T> {
+    value: Option<T>,
+    /// The batches under way have changed it.
+    dirty: bool,
+}
+
+/// A room, and the number of its blocks while batches under way add to them or change them.
+pub(crate) struct HeldRoom {
+    row: Held<Room>,
+    blocks: Option<u32>,
+}
+
+/// A room that was loaded, be it there or not; until the stage is finished. Only [`Stage::load_room`] makes one.
+#[derive(Clone, Copy)]
+pub(crate) struct RoomAt {
+    id: RoomId,
+    place: Place,
+}
+
+impl RoomAt {
+    pub(crate) fn id(self) -> RoomId {
+        self.id
+    }
+}
+
+/// A person's membership of a room, likewise. Only [`Stage::load_member`] makes one.
+#[derive(Clone, Copy)]
+pub(crate) struct MemberAt {
+    person: PersonId,
+    place: Place,
+}
+
+impl MemberAt {
+    pub(crate) fn person(self) -> PersonId {
+        self.person
+    }
+}
+
+/// What stays in memory from batch to batch.
+pub(crate) struct Warm {
+    pub(crate) head: Head,
+    /// The version of the rule book that the shard goes by; 0 without one.
+    pub(crate) book: u64,
+    leaves: Leaves,
+    rooms: Cache<RoomId, HeldRoom>,
+    members: Cache<(RoomId, PersonId), Held<Member>>,
+    newest: Newest,
+    /// Empty between batches: their memory is used again.
+    blocks: RoomBlocks,
+    requests: Requests,
+    record: RecordBlock,
+    /// To the contents of those commands of the batch under way that make an entry.
+    commitments: Vec<Commitment>,
+    /// Where answers to requests are made.
+    scratch: Vec<u8>,
+}
+
+impl Warm {
+    /// Nothing but a shard's head is known; so many rooms and members will be remembered.
+    pub(crate) fn new(head: Head, tail: Vec<Hash>, rooms: usize, members: usize) -> Self {
+        let (rooms, newest, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
+        Self {
+            head,
+            book: 0,
+            leaves: Leaves::new(tail),
+            rooms,
+            members,
+            newest,
+            blocks: RoomBlocks::default(),
+            requests: Requests::default(),
+            record: RecordBlock::default(),
+            commitments: Vec::new(),
+            scratch: Vec::new(),
+        }
+    }
+}
+
+/// Batches under way.
+pub(crate) struct Stage<'a> {
+    pub(crate) shard: ShardId,
+    pub(crate) rows: Erased<'a>,
+    pub(crate) warm: &'a mut Warm,
+    dirty_rooms: Vec<Place>,
+    dirty_members: Vec<Place>,
+    changes: Changes,
+    /// The batch under way and the command in it.
+    at: (u32, u32),
+    /// Commitments of the batch up to this command's.
+    committed: usize,
+    news: News,
+    /// Rows from which something was erased.
+    erased: Vec<(Table, Key)>,
+    /// Blocks of requests that are to be lighter, or gone.
+    forgotten: Vec<(Key, Option<Vec<u8>>)>,
+}
+
+/// A row that was read, decoded. Damage that storage's checksums let through can't be repaired here, and going on would
+/// make this replica differ from the others: it stops.
+pub(crate) fn sound<T>(decoded: Result<T, CodecError>, table: Table) -> T {
+    decoded.unwrap_or_else(|error| {
+        panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")
+    })
+}
+
+impl<'a> Stage<'a> {
+    pub(crate) fn new(shard: ShardId, rows: Erased<'a>, warm: &'a mut Warm, commands: usize) -> Self {
+        Self {
+            shard,
+            rows,
+            warm,
+            dirty_rooms: Vec::new(),
+            dirty_members: Vec::new(),
+            changes: Changes::with_capacity(commands),
+            at: (0, 0),
+            committed: 0,
+            news: News::with_capacity(commands),
+            erased: Vec::new(),
+            forgotten: Vec::new(),
+        }
+    }
+
+    /// Begins a batch, the last one having been ended: what can be hashed already is hashed, together.
+    pub(crate) fn begin_batch(&mut self, number: u32, commands: &[Command]) {
+        let commitments = &mut self.warm.commitments;
+        commitments.clear();
+        let surely = commands.iter().filter(|command| is_recorded(command));
+        commit_all(surely.map(|command| (&command.salt, &command.content.bytes[..])), commitments);
+        (self.at, self.committed) = ((number, 0), 0);
+    }
+
+    /// Begins the next command of a batch, the one at this place.
+    pub(crate) fn begin(&mut self, at: u32, command: &Command) {
+        self.at.1 = at;
+        self.committed += usize::from(is_recorded(command));
+    }
+
+    /// The commitment to the content of the command under way.
+    pub(crate) fn commitment(&self, command: &Command) -> Commitment {
+        match is_recorded(command) {
+            true => self.warm.commitments[self.committed - 1],
+            false => command.salt.commit(&command.content.bytes),
+        }
+    }
+
+    /// Loads a room. By what is returned, and by nothing else, it is read and changed.
+    pub(crate) fn load_room(&mut self, id: RoomId) -> Result<RoomAt, Unread> {
+        let rooms = &mut self.warm.rooms;
+        let place = match rooms.find(&id) {
+            Some(place) => place,
+            None => {
+                let row = self.rows.get(Table::Room, id.as_bytes())?;
+                let value = row.map(|row| sound(Room::decode(&row), Table::Room));
+                rooms.put(id, HeldRoom { row: Held { value, dirty: false }, blocks: None })
+            }
+        };
+        Ok(RoomAt { id, place })
+    }
+
+    /// Loads a membership, which is read and changed likewise.
+    pub(crate) fn load_member(&mut self, room: RoomAt, person: PersonId) -> Result<MemberAt, Unread> {
+        let members = &mut self.warm.members;
+        let place = match members.find(&(room.id, person)) {
+            Some(place) => place,
+            None => {
+                let row = self.rows.get(Table::Member, &keys::member(room.id, person))?;
+                let value = row.map(|row| sound(Member::decode(&row), Table::Member));
+                members.put((room.id, person), Held { value, dirty: false })
+            }
+        };
+        Ok(MemberAt { person, place })
+    }
+
+    /// The room, if there is one.
+    pub(crate) fn room(&self, at: RoomAt) -> Option<&Room> {
+        self.warm.rooms.at(at.place).row.value.as_ref()
+    }
+
+    /// The room, to be changed by a command that the rules allow only where it is.
+    pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
+        let held = change(&mut self.warm.rooms.at_mut(at.place).row, at.place, &mut self.dirty_rooms);
+        held.as_mut().expect("the rules have seen the room")
+    }
+
+    /// Puts a room where none is.
+    pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
+        *change(&mut self.warm.rooms.at_mut(at.place).row, at.place, &mut self.dirty_rooms) = Some(room);
+    }
+
+    /// The membership, past or present, if there is one.
+    pub(crate) fn member(&self, at: MemberAt) -> Option<&Member> {
+        self.warm.members.at(at.place).value.as_ref()
+    }
+
+    /// The membership, to be changed by a command that the rules allow only where it is.
+    pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
+        let held = change(self.warm.members.at_mut(at.place), at.place, &mut self.dirty_members);
+        held.as_mut().expect("the rules have seen the member")
+    }
+
+    /// Puts a membership where none is.
+    pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
+        *change(self.warm.members.at_mut(at.place), at.place, &mut self.dirty_members) = Some(member);
+    }
+
+    /// A row of any other table, as these batches have left it.
+    pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+        match self.changes.get(table, key) {
+            Some(value) => Ok(value),
+            None => self.rows.get(table, key),
+        }
+    }
+
+    /// The keys of such rows that these batches change, in no order. Whoever scans a table has to look at them, too: other replicas may have
+    /// committed the batches before one by one.
+    pub(crate) fn changed(&self, table: Table) -> impl Iterator<Item = &[u8]> {
+        self.changes.keys(table)
+    }
+
+    /// Changes such a row; the last value of a batch counts.
+    pub(crate) fn put(&mut self, table: Table, key: &[u8], value: Option<Vec<u8>>) {
+        self.changes.put(table, key, value);
+    }
+
+    /// Goes by another version of the rule book. It never goes back to an earlier one.
+    pub(crate) fn take_book(&mut self, version: u64) {
+        self.warm.book = version;
+        let row = BookHead { in_force: version, ..BookHead::default() };
+        self.put(Table::Book, &HEAD, Some(row.encode()));
+    }
+
+    /// The first answer to a request, if there was one.
+    pub(crate) fn first_answer(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, Unread> {
+        let Warm { newest, requests, .. } = &mut *self.warm;
+        requests.find(&self.rows, newest, owner, id)
+    }
+
+    /// Keeps the first answer to a request that has none yet.
+    pub(crate) fn keep_answer(
+        &mut self,
+        owner: &Owner,
+        id: RequestId,
+        write: impl FnOnce(&mut Vec<u8>),
+    ) -> Result<(), Unread> {
+        let Warm { scratch, newest, requests, .. } = &mut *self.warm;
+        scratch.clear();
+        write(scratch);
+        requests.keep(&self.rows, newest, owner, id, scratch)
+    }
+
+    /// The entry at a seq.
+    pub(crate) fn event(&self, room: RoomAt, seq: u64) -> Result<Option<EventRow>, Unread> {
+        let number = self.warm.rooms.at(room.place).blocks;
+        match number.and_then(|number| self.warm.blocks.near(number, seq)) {
+            Some(row) => Ok(Some(row)),
+            None => events::event(&self.rows, room.id, seq),
+        }
+    }
+
+    /// Puts another row in the place of an entry that is there.
+    pub(crate) fn replace_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+        let number = self.blocks_of(room);
+        self.warm.blocks.replace(&self.rows, number, seq, row).map(drop)
+    }
+
+    /// The entries of a room from this seq on that stand in one block with it, as the batches have left them; none where the
+    /// room has no such seq.
+    pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, Unread> {
+        let number = self.warm.rooms.at(room.place).blocks;
+        let block = match number.and_then(|number| self.warm.blocks.near_block(number, seq)) {
+            Some(block) => block,
+            None => events::decoded(&self.rows, room.id, seq)?,
+        };
+        Ok(block.into_iter().skip_while(|(at, _)| *at < seq).collect())
+    }
+
+    /// Puts a row in the place of an entry from which something was erased: what the disk has of it must go.
+    pub(crate) fn erase_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+        let number = self.blocks_of(room);
+        let last = self.warm.blocks.replace(&self.rows, number, seq, row)?;
+        self.erased(Table::Event, &keys::event(room.id, last));
+        Ok(())
+    }
+
+    /// Notes that something was erased from a row, or with it.
+    pub(crate) fn erased(&mut self, table: Table, key: &[u8]) {
+        self.erased.push((table, Key::new(key)));
+    }
+
+    fn blocks_of(&mut self, room: RoomAt) -> u32 {
+        let Warm { rooms, blocks, .. } = &mut *self.warm;
+        *rooms.at_mut(room.place).blocks.get_or_insert_with(|| blocks.begin(room.id, room.place))
+    }
+
+    /// Adds a room's next entry; it is the record's next entry too.
+    pub(crate) fn add_event(&mut self, room: RoomAt, seq: u64, row: &EventRow, commitment: &Commitment) {
+        let number = self.blocks_of(room);
+        let Warm { blocks, record, .. } = &mut *self.warm;
+        let listed = blocks.push(number, seq, row, |room| record.add_room(room));
+        record.push_in_room(listed, seq);
+        self.push_leaf(&row.header(self.shard, room.id, seq), commitment);
+        self.news.push(self.at, seq, row);
+    }
+
+    /// Adds the next entry to the record: one that is in no room.
+    pub(crate) fn record(&mut self, header: &Header, commitment: &Commitment, salt: &Salt, content: &Sealed) {
+        self.warm.record.push_whole(header, salt, content);
+        self.push_leaf(header, commitment);
+    }
+
+    /// The same, of whose content the commitment alone is kept.
+    pub(crate) fn record_withheld(&mut self, header: &Header, commitment: &Commitment) {
+        self.warm.record.push_withheld(header, commitment);
+        self.push_leaf(header, commitment);
+    }
+
+    fn push_leaf(&mut self, header: &Header, commitment: &Commitment) {
+        let Warm { head, leaves, .. } = &mut *self.warm;
+        head.last_us = header.time_us;
+        head.size += 1;
+        leaves.push(header, commitment);
+    }
+
+    /// Changes a committed block of requests, unless the batch under way adds a late one to it.
+    pub(crate) fn forget_requests(&mut self, key: Key, lighter: Option<Vec<u8>>) {
+        self.forgotten.push((key, lighter));
+    }
+
+    /// Ends a batch, and with it the blocks of its entries, but for what `finish` will do.
+    pub(crate) fn end_batch(&mut self) {
+        self.warm.blocks.end_batch();
+        self.warm.requests.end_batch();
+        self.end_record();
+    }
+
+    fn end_record(&mut self) {
+        let Warm { head, leaves, record, .. } = &mut *self.warm;
+        leaves.end_batch(&mut head.frontier, &mut self.changes, head.level >= PROOFS);
+        assert_eq!(head.frontier.size(), head.size, "each entry is a leaf");
+        if !record.is_empty() {
+            let last = head.size - 1;
+            self.changes.put_new(Table::Record, &last.to_be_bytes(), |out| record.take(out));
+        }
+    }
+
+    /// Ends the last batch. All changes, one for each row; and the rows from which something was erased.
+    pub(crate) fn finish(mut self) -> (Vec<Change>, News, Vec<(Table, Key)>) {
+        self.end_record();
+        let Self { warm, mut changes, forgotten, .. } = self;
+        warm.blocks.finish(&mut changes, |place| warm.rooms.at_mut(place).blocks = None);
+        warm.requests.finish(&mut warm.newest, &mut changes);
+        if !forgotten.is_empty() {
+            let added_to: HashSet<Vec<u8>> = changes.keys(Table::Dedup).map(<[u8]>::to_vec).collect();
+            for (key, lighter) in forgotten.into_iter().filter(|(key, _)| !added_to.contains(&key[..])) {
+                changes.put(Table::Dedup, &key, lighter);
+            }
+        }
+        for place in self.dirty_rooms {
+            let (id, HeldRoom { row, .. }) = warm.rooms.entry_mut(place);
+            row.dirty = false;
+            if let Some(room) = &row.value {
+                changes.put_new(Table::Room, id.as_bytes(), |out| room.encode_to(out));
+            }
+        }
+        for place in self.dirty_members {
+            let ((room, person), held) = warm.members.entry_mut(place);
+            held.dirty = false;
+            if let Some(member) = &held.value {
+                changes.put_new(Table::Member, &keys::member(*room, *person), |out| member.encode_to(out));
+            }
+        }
+        warm.rooms.trim();
+        warm.members.trim();
+        changes.put_new(Table::Head, keys::SINGLE, |out| warm.head.encode_to(out));
+        (changes.finish(), self.news, self.erased)
+    }
+}
+
+/// Whether a command makes an entry of the record whether or not it is refused.
+fn is_recorded(command: &Command) -> bool {
+    command.action.kind().is_some()
+}
+
+/// Notes that a row will be changed.
+fn change<'a, T>(held: &'a mut Held<T>, place: Place, dirty: &mut Vec<Place>) -> &'a mut Option<T> {
+    if !std::mem::replace(&mut held.dirty, true) {
+        dirty.push(place);
+    }
+    &mut held.value
+}

@@ -1,0 +1,120 @@
+//! Row keys. Every key of a table has the same length, so that one table's keys never are each other's prefixes. Where a table has several
+//! kinds of rows, their keys begin with the kind, and this is so of each.
+
+use crate::base::ids::{PersonId, RequestId, RoomId};
+
+/// The key of the only row of its table.
+pub(crate) const SINGLE: &[u8] = &[];
+
+pub(crate) fn pair(a: &[u8; 16], b: &[u8; 16]) -> [u8; 32] {
+    let mut key = [0; 32];
+    key[..16].copy_from_slice(a);
+    key[16..].copy_from_slice(b);
+    key
+}
+
+pub(crate) fn member(room: RoomId, person: PersonId) -> [u8; 32] {
+    pair(room.as_bytes(), person.as_bytes())
+}
+
+/// Of `PersonRoom` and `ReadMark`.
+pub(crate) fn person_room(person: PersonId, room: RoomId) -> [u8; 32] {
+    pair(person.as_bytes(), room.as_bytes())
+}
+
+/// Of the block whose last entry has this seq.
+pub(crate) fn event(room: RoomId, seq: u64) -> [u8; 24] {
+    let mut key = [0; 24];
+    key[..16].copy_from_slice(room.as_bytes());
+    key[16..].copy_from_slice(&seq.to_be_bytes());
+    key
+}
+
+/// Of a person's reactions to a message.
+pub(crate) fn reacted(room: RoomId, person: PersonId, seq: u64) -> [u8; 40] {
+    let mut key = [0; 40];
+    key[..32].copy_from_slice(&member(room, person));
+    key[32..].copy_from_slice(&seq.to_be_bytes());
+    key
+}
+
+/// Of a reply in a thread.
+pub(crate) fn reply(room: RoomId, root: u64, seq: u64) -> [u8; 32] {
+    let mut key = [0; 32];
+    key[..24].copy_from_slice(&event(room, root));
+    key[24..].copy_from_slice(&seq.to_be_bytes());
+    key
+}
+
+/// Of something that reviewers look at.
+pub(crate) fn review(decided: bool, item: u64) -> [u8; 9] {
+    let mut key = [u8::from(decided); 9];
+    key[1..].copy_from_slice(&item.to_be_bytes());
+    key
+}
+
+/// Of a file of a message, by its place.
+pub(crate) fn file(room: RoomId, seq: u64, place: usize) -> [u8; 25] {
+    let mut key = [0; 25];
+    key[..24].copy_from_slice(&event(room, seq));
+    key[24] = place as u8;
+    key
+}
+
+/// What [`file`] was given.
+pub(crate) fn file_of(key: &[u8]) -> (RoomId, u64, usize) {
+    let room = *key.first_chunk().expect("file keys begin with a room");
+    (RoomId::from_bytes(room), last_seq(&key[..24]), usize::from(key[24]))
+}
+
+/// The seq of the last entry of an event block, or of a message with reactions; or of a reply.
+pub(crate) fn last_seq(key: &[u8]) -> u64 {
+    u64::from_be_bytes(*key.last_chunk().expect("event keys end with a seq"))
+}
+
+/// Of the block of a person's and scope's requests that ends with this one.
+pub(crate) fn dedup(owner: &[u8; 32], request: RequestId) -> [u8; 48] {
+    let mut key = [0; 48];
+    key[..32].copy_from_slice(owner);
+    key[32..].copy_from_slice(request.as_bytes());
+    key
+}
+
+/// The last request of such a block.
+pub(crate) fn last_request(key: &[u8]) -> RequestId {
+    RequestId::from_bytes(*key.last_chunk().expect("they end with a request"))
+}
+
+/// The key right after this one, and after no other: where a scan goes on after a page.
+pub(crate) fn after(key: &[u8]) -> Vec<u8> {
+    let mut next = Vec::with_capacity(key.len() + 1);
+    next.extend_from_slice(key);
+    next.push(0);
+    next
+}
+
+/// The first key after all that begin with `prefix`.
+pub(crate) fn end_of(prefix: &[u8]) -> Vec<u8> {
+    let mut end = prefix.to_vec();
+    while let Some(last) = end.last_mut() {
+        if *last < 0xff {
+            *last += 1;
+            return end;
+        }
+        end.pop();
+    }
+    // All ones: no key of ours is longer than this.
+    vec![0xff; 65]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn ends_are_after_all_keys_with_the_prefix() {
+        assert_eq!(end_of(&[1, 2]), [1, 3]);
+        assert_eq!(end_of(&[1, 0xff]), [2]);
+        assert!(end_of(&[0xff; 16]) > [0xff; 48].to_vec());
+    }
+}

@@ -1,0 +1,115 @@
+//! Rows as they will be once some changes are committed: for batches that have to see what those before them did, row by row, on every
+//! replica, whichever of them it commits together.
+
+use std::collections::BTreeMap;
+use std::ops::Bound;
+
+use bytes::Bytes;
+
+use crate::store::dyn_rows::{Erased, Unread, Visit};
+use crate::store::rows::{Change, Key, Rows, Table};
+
+pub(crate) struct Ahead<'a> {
+    rows: Erased<'a>,
+    changes: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,
+}
+
+impl<'a> Ahead<'a> {
+    pub(crate) fn new(rows: Erased<'a>) -> Self {
+        Self { rows, changes: BTreeMap::new() }
+    }
+
+    /// Makes further changes.
+    pub(crate) fn add(&mut self, changes: Vec<Change>) {
+        self.changes.extend(changes.into_iter().map(|Change { table, key, value }| ((table, key.to_vec()), value)));
+    }
+
+    /// All of them, one for each row.
+    pub(crate) fn finish(self) -> Vec<Change> {
+        let change = |((table, key), value): ((Table, Vec<u8>), _)| Change { table, key: Key::new(&key), value };
+        self.changes.into_iter().map(change).collect()
+    }
+}
+
+impl Rows for Ahead<'_> {
+    type Error = Unread;
+
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+        match self.changes.get(&(table, key.to_vec())) {
+            Some(value) => Ok(value.clone()),
+            None => self.rows.get(table, key),
+        }
+    }
+
+    fn scan(&self, table: Table, from: &[u8], to: &[u8], reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread> {
+        if from >= to {
+            return Ok(());
+        }
+        let range = (Bound::Included((table, from.to_vec())), Bound::Excluded((table, to.to_vec())));
+        let mut changed: Vec<_> = self.changes.range(range).map(|((_, key), value)| (key, value)).collect();
+        if !reverse {
+            changed.reverse();
+        }
+        let mut go_on = true;
+        self.rows.scan(table, from, to, reverse, &mut |key, value| {
+            let comes_first = |other: &[u8]| if reverse { other > key } else { other < key };
+            while let Some((other, value)) = changed.pop_if(|(other, _)| comes_first(other)) {
+                go_on = value.as_ref().is_none_or(|value| visit(other, value));
+                if !go_on {
+                    return false;
+                }
+            }
+            go_on = match changed.pop_if(|(other, _)| **other == key) {
+                Some((_, value)) => value.as_ref().is_none_or(|value| visit(key, value)),
+                None => visit(key, value),
+            };
+            go_on
+        })?;
+        while let Some((key, value)) = changed.pop().filter(|_| go_on) {
+            go_on = value.as_ref().is_none_or(|value| visit(key, value));
+        }
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::store::dyn_rows::Guard;
+    use crate::store::rows::MemRows;
+
+    fn change(key: u8, value: Option<u8>) -> Change {
+        Change { table: Table::Dedup, key: Key::new(&[key]), value: value.map(|value| vec![value].into()) }
+    }
+
+    /// Up to `count` keys with their values.
+    fn scanned(rows: &impl Rows, reverse: bool, count: usize) -> Vec<(u8, u8)> {
+        let mut found = Vec::new();
+        let scanned = rows.scan(Table::Dedup, &[2], &[9], reverse, &mut |key, value| {
+            found.push((key[0], value[0]));
+            found.len() < count
+        });
+        assert!(scanned.is_ok());
+        found
+    }
+
+    #[test]
+    fn rows_ahead_are_those_that_will_be_committed() {
+        let mut rows = MemRows::default();
+        rows.commit(&[1, 3, 4, 6, 8, 9].map(|key| change(key, Some(0))));
+        let changes =
+            vec![change(2, Some(1)), change(4, None), change(5, Some(1)), change(6, Some(1)), change(7, None)];
+        let guard = Guard::new(&rows);
+        let mut ahead = Ahead::new(Erased::new(&guard));
+        ahead.add(vec![change(5, Some(7)), change(8, None), change(8, Some(0))]);
+        ahead.add(changes.clone());
+        let mut committed = rows.clone();
+        committed.commit(&changes);
+        for (reverse, count) in [(false, 99), (true, 99), (false, 1), (true, 1), (false, 3), (true, 3)] {
+            assert_eq!(scanned(&ahead, reverse, count), scanned(&committed, reverse, count), "{reverse} {count}");
+        }
+        for key in 0..10 {
+            assert_eq!(ahead.get(Table::Dedup, &[key]).ok(), committed.get(Table::Dedup, &[key]).ok(), "{key}");
+        }
+    }
+}
