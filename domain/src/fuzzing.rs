@@ -5,21 +5,20 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 
-use crate::audit_log::event::Body;
 use crate::audit_log::event_block::{EventBlock, decode_events};
 use crate::audit_log::head::Head;
 use crate::audit_log::record_block::{RecordBlock, Recorded, decode_record};
 use crate::base::wire::CodecError;
+use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::{RequestBlock, items};
 use crate::lookup::mark::Mark;
 use crate::meta;
 use crate::model::member::Member;
-use crate::model::mentions;
-use crate::model::pins;
 use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::model::room::Room;
 use crate::model::thread::Thread;
+use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
 use crate::quota::Day;
 use crate::store::keys;

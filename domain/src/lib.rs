@@ -34,7 +34,7 @@ pub use proposal::{command, outcome};
 pub use rules::authorize;
 pub use store::rows;
 
-pub use audit_log::event::{Body, ContentState, EventRow};
+pub use audit_log::event::{ContentState, EventRow};
 pub use audit_log::event_block::{Secret, decode_events, secrets};
 pub use audit_log::record::Header;
 pub use base::bug::Bug;
@@ -45,7 +45,7 @@ pub use base::ids::{
 pub use base::kind::Kind;
 pub use base::refusal::{Refusal, RefusalKind};
 pub use base::wire::CodecError;
-pub use crypto::sealed::{Commitment, Salt, Sealed};
+pub use crypto::sealed::{Body, Commitment, Salt, Sealed};
 pub use model::content::Content;
 pub use model::cursor::Cursor;
 pub use model::entry::{Entry, Gap, GapReason, RoomEvent};
@@ -57,8 +57,9 @@ pub use proposal::batch::Batch;
 pub use proposal::command::{Action, Command};
 pub use proposal::outcome::Outcome;
 pub use proposal::review::{Decided, Decision, Review, ReviewItem, Why};
-pub use rules::authorize::{Facts, LoadedFacts, RuleId, Target, authorize};
+pub use rules::authorize::{Facts, LoadedFacts, Target, authorize};
 pub use rules::meeting::Meeting;
+pub use rules::rule_id::RuleId;
 pub use shard::{Applied, Shard};
 pub use stage::news::News;
 pub use store::rows::{Change, Key, MemRows, Rows, Table};

@@ -6,9 +6,9 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::DAILY_BOUNDS;
 use crate::limits::{MAX_HELD_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_ROOMS_A_DAY};
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 const VERSION: u8 = 1;
 /// Microseconds of a day. Days are those of UTC.

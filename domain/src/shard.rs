@@ -1,27 +1,24 @@
 //! The state machine of a room shard. [`Shard::apply`] is its sole transition.
 
-use crate::audit_log::event::{ContentState, EventRow};
-use crate::audit_log::head::Head;
+use crate::audit_log::event::{ContentState, target_of};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::commands::erase_contents;
-use crate::commands::{self, Allowed, Done, Loaded};
-use crate::crypto::tree::{Frontier, Hash};
-use crate::dedup::DedupRow;
-use crate::dedup::requests;
+use crate::commands::{self, Allowed, Done, Loaded, erase_contents};
+use crate::crypto::tree::Frontier;
+use crate::dedup::{DedupRow, requests};
 use crate::level::FIRST;
-use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS, LEAVES_PER_ROW};
+use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
+use crate::lookup::head::load_head;
 use crate::meta::book;
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
-use crate::read;
-use crate::rules::authorize::{Facts, RuleId, Target, authorize};
+use crate::rules::authorize::{Facts, authorize};
 use crate::rules::meeting::Meeting;
+use crate::rules::rule_id::RuleId;
 use crate::stage::news::News;
-use crate::stage::{Stage, Warm, sound};
+use crate::stage::{Stage, Warm};
 use crate::store::dyn_rows::{Erased, Guard, Unread};
-use crate::store::keys;
 use crate::store::overlay::Ahead;
 use crate::store::rows::{Change, Key, Rows, Table};
 
@@ -112,7 +109,7 @@ impl Shard {
     fn apply_one_by_one(&mut self, rows: Erased<'_>, batches: &[&Batch]) -> Result<Applied, Unread> {
         let (mut ahead, mut all) = (Ahead::new(rows), Applied::default());
         for (batch, number) in batches.iter().zip(0..) {
-            let applied = self.apply_together(Erased::ahead(&ahead), &[batch], number)?;
+            let applied = self.apply_together(ahead.as_dyn(), &[batch], number)?;
             ahead.add(applied.changes);
             all.outcomes.extend(applied.outcomes);
             all.news.append(applied.news);
@@ -255,36 +252,4 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
         Ok(rule) => RuleId::refuses(command.rule).map_or(Ok(rule), Err),
         refused => refused,
     })
-}
-
-pub(crate) fn target_of(row: &EventRow) -> Target {
-    Target { author: row.actor, kind: row.kind, redacted: row.state.is_hidden() }
-}
-
-/// Reads a shard's head, and makes the leaf hashes again that no full row holds yet; they must be those of the tree.
-pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Hash>), R::Error> {
-    let head = match rows.get(Table::Head, keys::SINGLE)? {
-        Some(row) => sound(Head::decode(&row), Table::Head),
-        None => Head::default(),
-    };
-    let size = head.frontier.size();
-    let full = size - size % LEAVES_PER_ROW;
-    let mut tail = Vec::with_capacity(LEAVES_PER_ROW as usize);
-    let mut again = Frontier::default();
-    for index in full..size {
-        let leaf = read::leaf(rows, id, index)?;
-        let leaf = leaf.unwrap_or_else(|| {
-            panic!("record entry {index} of shard {id} is lost: wipe this node and let it join again")
-        });
-        tail.push(leaf.hash());
-        again.push(leaf.hash());
-    }
-    let nodes = head.frontier.nodes();
-    let partial = &nodes[nodes.len() - again.nodes().len()..];
-    assert_eq!(
-        partial,
-        again.nodes(),
-        "the record of shard {id} does not fit its tree: wipe this node and let it join again"
-    );
-    Ok((head, tail))
 }

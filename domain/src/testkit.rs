@@ -1,10 +1,10 @@
 //! A room shard on rows in memory, for the tests beneath the commands.
 
-use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::{Salt, Sealed};
+use crate::crypto::sealed::{Body, Salt, Sealed};
 use crate::model::content::Content;
 use crate::model::entry::{Entry, RoomEvent};
 use crate::model::file::FileStates;
@@ -13,7 +13,7 @@ use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::read::{HistoryRequest, Page, history};
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::shard::Shard;
 use crate::store::rows::MemRows;
 

@@ -7,11 +7,12 @@ use crate::base::bug::{self, Bug};
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Commitment, Salt, Sealed};
+use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
 use crate::model::entry::{Entry, GapReason};
 use crate::model::file::FileStates;
 use crate::model::room::{Role, Visibility};
 use crate::proposal::command::Command;
+use crate::rules::authorize::Target;
 
 /// Of an encoded entry, at most: kind, bits, state, time, actor, request.
 const FIXED_BYTES: usize = 2 + 1 + 1 + 8 + 16 + 16;
@@ -85,30 +86,6 @@ impl ContentState {
             Self::Erased => Some(GapReason::Erased),
             Self::Expired => Some(GapReason::Retention),
             Self::Shown | Self::Edited | Self::Redacted => None,
-        }
-    }
-}
-
-/// What is stored with an entry so that its commitment can be known.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Body {
-    /// The content, and the salt of its commitment.
-    Kept {
-        /// The salt.
-        salt: Salt,
-        /// The content.
-        content: Sealed,
-    },
-    /// Erased, salt and all; only the commitment is left.
-    Erased(Commitment),
-}
-
-impl Body {
-    /// The commitment, made again where salt and content are kept.
-    pub fn commitment(&self) -> Commitment {
-        match self {
-            Self::Kept { salt, content } => salt.commit(&content.bytes),
-            Self::Erased(commitment) => *commitment,
         }
     }
 }
@@ -334,4 +311,9 @@ impl EventRow {
             body,
         })
     }
+}
+
+/// What authorization needs to know of the entry that an action is about.
+pub(crate) fn target_of(row: &EventRow) -> Target {
+    Target { author: row.actor, kind: row.kind, redacted: row.state.is_hidden() }
 }

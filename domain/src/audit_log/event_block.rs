@@ -171,8 +171,8 @@ fn ranges(bytes: &[u8]) -> Result<Vec<Range<usize>>, CodecError> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audit_log::event::Body;
     use crate::base::ids::PersonId;
+    use crate::crypto::sealed::Body;
     use crate::model::content::Content;
     use crate::testkit::{BOB, row};
 

@@ -6,3 +6,4 @@ pub(crate) mod head;
 pub mod record;
 pub(crate) mod record_block;
 pub mod restored;
+pub(crate) mod subtree;

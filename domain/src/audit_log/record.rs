@@ -6,12 +6,11 @@
 //! bit 6 refused (action u16, reason u16, count u64, first i64, last i64), bit 7 node u64, bit 8 subject shard 16, bit
 //! 9 epoch u64. All integers are big-endian.
 
-use crate::audit_log::event::Body;
 use crate::base::ids::{NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::hash::sha256_all;
-use crate::crypto::sealed::{Commitment, commit_all};
+use crate::crypto::sealed::{Body, Commitment, commit_all};
 use crate::crypto::tree::{Hash, LEAF, leaf_hash};
 use crate::model::room::{Role, Visibility};
 

@@ -7,11 +7,10 @@
 
 use bytes::Bytes;
 
-use crate::audit_log::event::Body;
 use crate::audit_log::record::Header;
 use crate::base::ids::RoomId;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Commitment, Salt, Sealed};
+use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES};
 
 const VERSION: u8 = 2;

@@ -27,7 +27,7 @@ mod tests {
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
     use crate::read::{RoomFilter, list_rooms, room_view, unread_all};
-    use crate::rules::authorize::RuleId;
+    use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     /// A command that was permitted by a version of the book; `rule` says what it found, if it speaks of it.

@@ -9,9 +9,9 @@ use crate::dedup::Proof;
 use crate::model::content::Content;
 use crate::model::cursor::{Cursor, key};
 use crate::proposal::outcome::Outcome;
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId, index: u64) -> Result<Done, Unread> {
     let command = allowed.command;

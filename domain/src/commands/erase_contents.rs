@@ -5,9 +5,10 @@
 
 use std::collections::BTreeSet;
 
-use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::kind::Kind;
 use crate::commands::{mention, pin, react, reply};
+use crate::crypto::sealed::Body;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
 

@@ -9,9 +9,9 @@ use crate::dedup::request_block::{RequestBlock, items};
 use crate::meta::accounts::audit::marks_key;
 use crate::proposal::command::MARK_READ;
 use crate::proposal::outcome::Outcome;
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table};
+use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, sound};
 
 /// Blocks of requests that one command looks at. A thousand: some milliseconds in which the shard applies nothing else.
 const LOOKED_AT: usize = 1_000;

@@ -5,7 +5,7 @@ use crate::base::kind::Kind;
 use crate::level::SECOND_PEOPLE;
 use crate::model::member::Member;
 use crate::model::room::{Role, Visibility};
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {

@@ -3,9 +3,10 @@
 //! Scanners say what they have found. A records officer can release a file that no scanner can look into.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::audit_log::event::{Body, EventRow};
+use crate::audit_log::event::EventRow;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
 use crate::model::content::Content;
 use crate::model::file::{FileState, Verdict};
 use crate::proposal::outcome::Outcome;

@@ -5,10 +5,10 @@ use crate::dedup::Proof;
 use crate::level::LIGHT_MARKS;
 use crate::lookup::mark::Mark;
 use crate::proposal::outcome::Outcome;
-use crate::stage::{RoomAt, Stage, sound};
+use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, Unread> {
     let key = keys::person_room(allowed.command.actor, room.id());

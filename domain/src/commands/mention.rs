@@ -7,10 +7,10 @@ use crate::limits::MAX_MENTIONS_KEPT;
 use crate::model::member::Member;
 use crate::model::mentions::{self, Mention, decode_people, encode_people};
 use crate::proposal::command::Command;
-use crate::stage::{RoomAt, Stage, sound};
+use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Notes whom a message mentions that was just added.
 pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), Unread> {

@@ -1,12 +1,12 @@
 //! What commands do once they are allowed: one file each.
 
-use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::event::{ContentState, EventRow};
 use crate::audit_log::record::Header;
 use crate::base::bug::{self, Bug};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::crypto::sealed::{Commitment, Sealed};
+use crate::crypto::sealed::{Body, Commitment, Sealed};
 use crate::dedup::Proof;
 use crate::level::COMMITMENTS_ALONE;
 use crate::model::content::Content;
@@ -35,14 +35,14 @@ mod judge_file;
 mod leave;
 mod level;
 mod mark_read;
-pub(crate) mod mention;
+mod mention;
 mod notify;
-pub(crate) mod pin;
-pub(crate) mod react;
+mod pin;
+mod react;
 mod redact;
 pub(crate) mod refused;
 mod remove;
-pub(crate) mod reply;
+mod reply;
 mod restore;
 pub(crate) mod review;
 mod role;

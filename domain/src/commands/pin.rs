@@ -5,9 +5,9 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_PINS;
 use crate::model::pins;
-use crate::stage::{RoomAt, Stage, sound};
+use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
     let mut pins = of(stage, room)?;

@@ -5,10 +5,10 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::MAX_REACTION_KINDS;
 use crate::model::reactions::{ReactionKind, decode_kinds, decode_own, encode_kinds, encode_own};
-use crate::stage::{RoomAt, Stage, sound};
+use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// The reactions to a message, and those of the actor among them.
 struct Reactions {

@@ -19,8 +19,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 #[cfg(test)]
 mod tests {
-    use crate::audit_log::event::Body;
     use crate::base::refusal::Refusal;
+    use crate::crypto::sealed::Body;
     use crate::model::content::Content;
     use crate::model::room::Role;
     use crate::proposal::command::Action;

@@ -46,10 +46,10 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
 
 #[cfg(test)]
 mod tests {
-    use crate::audit_log::event::Body;
     use crate::audit_log::record::RefusedCount;
     use crate::base::kind::Kind;
     use crate::base::refusal::Refusal;
+    use crate::crypto::sealed::Body;
     use crate::lookup::leaf::leaf;
     use crate::model::content::Content;
     use crate::model::room::Visibility;

@@ -5,15 +5,11 @@ use super::{Allowed, Done, Draft, add_entry, mention};
 use crate::audit_log::event::EventRow;
 use crate::base::kind::Kind;
 use crate::limits::MAX_LATEST_REPLIES;
-use crate::model::thread::{Reply, Thread};
-use crate::stage::{RoomAt, Stage, sound};
+use crate::model::thread::{REDACTED, Reply, SHOWN, Thread};
+use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
-
-/// A row of [`Table::Reply`] that says that the reply is shown, or redacted.
-pub(crate) const SHOWN: &[u8] = &[1];
-const REDACTED: &[u8] = &[2];
+use crate::store::rows::{Table, sound};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
     let replied_to = stage.event(room, target)?.expect("the rules have seen the target");

@@ -12,11 +12,11 @@ use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
 use crate::proposal::review::{Decided, Decision, Review, ReviewItem, Why};
 use crate::quota::{self, Made};
-use crate::rules::authorize::RuleId;
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// The refusal that a content rule has decided on.
 fn refusal_of(rule: u16) -> Option<Refusal> {
@@ -173,7 +173,7 @@ mod tests {
     use crate::proposal::outcome::Outcome;
     use crate::proposal::review::{Decision, Review, ReviewItem, Why};
     use crate::read::{is_about, review, reviewed_content, reviews, unsaid};
-    use crate::rules::authorize::RuleId;
+    use crate::rules::rule_id::RuleId;
     use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 

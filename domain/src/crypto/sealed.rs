@@ -121,6 +121,30 @@ impl fmt::Debug for Salt {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Hash)]
 pub struct Commitment(pub [u8; 32]);
 
+/// What is stored with an entry so that its commitment can be known.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Body {
+    /// The content, and the salt of its commitment.
+    Kept {
+        /// The salt.
+        salt: Salt,
+        /// The content.
+        content: Sealed,
+    },
+    /// Erased, salt and all; only the commitment is left.
+    Erased(Commitment),
+}
+
+impl Body {
+    /// The commitment, made again where salt and content are kept.
+    pub fn commitment(&self) -> Commitment {
+        match self {
+            Self::Kept { salt, content } => salt.commit(&content.bytes),
+            Self::Erased(commitment) => *commitment,
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,12 +5,10 @@ use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::RequestBlock;
 use crate::proposal::command::Command;
-use crate::stage::room_blocks::KEPT;
-use crate::stage::sound;
 use crate::store::cache::{Cache, Place};
-use crate::store::changes::Changes;
+use crate::store::changes::{Changes, KEPT};
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 const LOWEST: RequestId = RequestId::from_bytes([0; 16]);
 const HIGHEST: RequestId = RequestId::from_bytes([0xff; 16]);

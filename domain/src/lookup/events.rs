@@ -5,9 +5,8 @@ use bytes::Bytes;
 use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::{EventBlock, decode_events};
 use crate::base::ids::RoomId;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Called with each seq and entry; `false` stops.
 type Visit<'a> = dyn FnMut(u64, EventRow) -> bool + 'a;

@@ -2,15 +2,13 @@
 
 use bytes::Bytes;
 
-use crate::audit_log::event::Body;
 use crate::audit_log::record::{Header, entry_hash};
 use crate::audit_log::record_block::{Recorded, decode_record};
 use crate::base::ids::ShardId;
-use crate::crypto::sealed::Commitment;
+use crate::crypto::sealed::{Body, Commitment};
 use crate::crypto::tree::Hash;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// What a leaf is made of.
 #[derive(Clone, PartialEq, Eq, Debug)]

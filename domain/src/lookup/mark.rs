@@ -3,9 +3,8 @@
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Without a time.
 const BARE: u8 = 1;

@@ -4,21 +4,20 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 
-use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::event::{ContentState, EventRow};
 use crate::audit_log::head::Head;
 use crate::audit_log::record::Header;
 use crate::audit_log::record_block::{Recorded, decode_record};
 use crate::base::ids::{RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::crypto::sealed::{Commitment, Salt, Sealed};
+use crate::crypto::sealed::{Body, Commitment, Salt, Sealed};
 use crate::crypto::tree::Hash;
 use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
 use crate::model::cursor::Cursor;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 const VERSION: u8 = 1;
 

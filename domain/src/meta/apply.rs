@@ -17,10 +17,10 @@ use crate::dedup::{DedupRow, Proof};
 use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, SECOND_PEOPLE};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Made};
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCommand) -> Result<MetaOutcome, Unread> {
     if let MetaAction::NoteTime(noted) = &command.action {

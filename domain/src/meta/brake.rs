@@ -17,10 +17,10 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::Sealed;
 use crate::level::ACCOUNTS;
 use crate::limits::{MAX_HOST_BYTES, MAX_STOPPED, STOP_LIFE_US};
-use crate::read::Listing;
-use crate::stage::{Stage, sound};
+use crate::lookup::listing::Listing;
+use crate::stage::Stage;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 const VERSION: u8 = 1;
 /// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.

@@ -8,9 +8,9 @@ use super::view::MetaView;
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_REVOKED_TOKENS, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Tokens that one revocation forgets at most: keeps every command short, and still forgets faster than it learns.
 const FORGET_AT_ONCE: usize = 16;

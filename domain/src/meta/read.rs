@@ -6,9 +6,8 @@ use super::rows::{decode_epoch, decode_person, decode_subject, subject_key};
 use super::view::PersonEpoch;
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
-use crate::read::{Listing, ids_after};
-use crate::stage::sound;
-use crate::store::rows::{Rows, Table};
+use crate::lookup::listing::{Listing, ids_after};
+use crate::store::rows::{Rows, Table, sound};
 
 /// A person.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -1,15 +1,14 @@
 //! From when on a person's tokens are good again after a revocation.
 
 use super::command::MetaAction;
-use crate::audit_log::event::Body;
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RequestId, ShardId};
+use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
 use crate::lookup::leaf::{Leaf, leaf};
 use crate::proposal::outcome::Outcome;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// What [`MetaAction::RevokePerson`] should say as `not_before_s`, given who asks, the request, and the time of day.
 ///

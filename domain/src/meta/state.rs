@@ -15,11 +15,11 @@ use super::rows::{
 use super::view::{MetaView, NoticeHead};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::crypto::tree::Frontier;
-use crate::shard::load_head;
-use crate::stage::{Stage, Warm, sound};
+use crate::lookup::head::load_head;
+use crate::stage::{Stage, Warm};
 use crate::store::dyn_rows::{Erased, Guard, Unread};
 use crate::store::keys;
-use crate::store::rows::{Change, Rows, Table};
+use crate::store::rows::{Change, Rows, Table, sound};
 
 /// The meta group's state: its view in memory, its people in rows.
 pub struct Meta {

@@ -286,6 +286,6 @@ fn a_node_says_what_it_signs_with_and_the_next_key_is_signed_with_the_one_before
     assert_eq!(world.refusal(MetaAction::RegisterNode(NodeInfo { address: "elsewhere:1".into(), ..node(1) })), None);
     assert_eq!(world.meta.view().nodes[&1].key, Some([2; 32]), "it moves with its key");
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, world.meta.record_size() - 2) else { panic!("recorded") };
-    let crate::audit_log::event::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
+    let crate::crypto::sealed::Body::Kept { content, .. } = &entry.body else { panic!("kept") };
     assert_eq!(MetaAction::of_entry(entry.header.kind, &content.open()), Ok(set(2, Some(7))));
 }

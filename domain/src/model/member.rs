@@ -5,7 +5,6 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::MAX_INTERVALS;
 use crate::model::field::Field;
 use crate::model::room::{Notify, Role};
-use crate::model::sight;
 
 const VERSION: u8 = 1;
 
@@ -85,7 +84,7 @@ impl Member {
 
     /// Whether the person may see this seq.
     pub fn sees(&self, seq: u64) -> bool {
-        sight::within(&self.intervals, seq, seq)
+        within(&self.intervals, seq, seq)
     }
 
     /// The newest seq that the person may know of, in a room with this head.
@@ -194,6 +193,11 @@ impl Member {
         r.end()?;
         Ok(Self { role, since, removed, hidden, invited, notify, notified_by, intervals })
     }
+}
+
+/// The one rule of sight: entries are seen that lie within a stretch of the membership.
+pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
+    intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }
 
 #[cfg(test)]

@@ -1,5 +1,6 @@
 //! The data of rooms: rooms, members, contents and the state beside messages, each with its encoding.
 
+pub(crate) mod book_head;
 pub mod content;
 pub(crate) mod cursor;
 pub mod entry;

@@ -2,7 +2,7 @@
 //! what is told live.
 
 use crate::model::entry::{Entry, GapReason};
-use crate::model::member::{Interval, Member};
+use crate::model::member::{Interval, Member, within};
 
 /// The stretches of a room that a person may see.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -54,11 +54,6 @@ impl Sight {
     fn covers(&self, seq: u64) -> bool {
         self.covers_all(seq, seq)
     }
-}
-
-/// The one rule of sight: entries are seen that lie within a stretch of the membership.
-pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
-    intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }
 
 impl From<&Member> for Sight {

@@ -8,6 +8,11 @@ use crate::limits::MAX_LATEST_REPLIES;
 
 const VERSION: u8 = 1;
 
+/// The value in [`crate::Table::Reply`] of a reply that is shown.
+pub(crate) const SHOWN: &[u8] = &[1];
+/// The value in [`crate::Table::Reply`] of a reply that is redacted.
+pub(crate) const REDACTED: &[u8] = &[2];
+
 /// A thread.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(crate) struct Thread {

@@ -19,7 +19,7 @@ use crate::model::room::{Notify, Role, Visibility};
 use crate::proposal::batch::Batch;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command, named};
 

@@ -4,17 +4,16 @@ use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use crate::audit_log::event::Body;
 use crate::base::ids::{FileId, PersonId, RoomId};
 use crate::base::kind::Kind;
+use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
 use crate::dedup::request_block::items;
 use crate::lookup::events;
 use crate::model::content::Content;
 use crate::proposal::outcome::Outcome;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// A person's requests that one look visits; it ends with the row that reaches as many.
 const VISITED: usize = 2_000;

@@ -3,8 +3,8 @@
 use std::collections::HashMap;
 
 use super::last_us;
-use crate::audit_log::event::Body;
 use crate::base::ids::{PersonId, ShardId};
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_PAGE_BYTES;
 use crate::lookup::leaf::leaf;
 use crate::lookup::record::{record, record_size};

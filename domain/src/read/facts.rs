@@ -1,12 +1,12 @@
 //! What policy must know before it decides.
 
+use crate::audit_log::event::target_of;
 use crate::base::ids::{PersonId, RoomId};
 use crate::dedup::requests;
 use crate::model::member::Member;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::rules::authorize::LoadedFacts;
-use crate::shard::target_of;
 use crate::store::rows::Rows;
 
 /// The facts that the rules ask about, as of these rows.

@@ -2,9 +2,9 @@
 
 use super::current;
 use crate::base::ids::{PersonId, RoomId};
+use crate::lookup::listing::Listing;
 use crate::model::entry::Entry;
 use crate::model::sight::Sight;
-use crate::read::Listing;
 use crate::store::rows::{Rows, Table};
 
 /// A room, and what a person may read of it.

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 
 use super::audit::{Views, is_held, versions, views};
-use super::{Listing, ids_after};
-use crate::audit_log::event::{Body, EventRow};
+use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RequestId, RoomId};
 use crate::base::kind::Kind;
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_GONE;
 use crate::lookup::events;
+use crate::lookup::listing::{Listing, ids_after};
 use crate::meta::accounts::audit::{self, Reach};
 use crate::store::rows::{Rows, Table};
 

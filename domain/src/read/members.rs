@@ -6,9 +6,8 @@ use crate::limits::MAX_PAGE;
 use crate::model::member::Member;
 use crate::model::room::Role;
 use crate::rules::authorize::outside;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Rows that one call visits, those of former members included, who are passed over: a room may have had many.
 const MAX_VISITED: usize = 2 * MAX_PAGE;

@@ -2,17 +2,17 @@
 
 use bytes::Bytes;
 
-use super::{Listing, current};
+use super::current;
 use crate::base::ids::{PersonId, RoomId};
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use crate::lookup::listing::Listing;
 use crate::lookup::mark;
 use crate::model::entry::Entry;
 use crate::model::member::Member;
 use crate::model::mentions::{Mention, decode};
 use crate::model::sight::Sight;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Rooms of one person in this shard whose mentions are looked at.
 const ROOMS: usize = 10_000;

@@ -47,26 +47,18 @@ pub use unread::{Unread, unread, unread_all};
 pub use waiting::{Waiting, WaitingRoom, waiting};
 
 pub use crate::lookup::leaf::{self, Leaf, leaf};
+pub use crate::lookup::listing::Listing;
 pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root, record_size};
 
 use crate::audit_log::head::Head;
 use crate::base::ids::{PersonId, RoomId};
 use crate::level::FIRST;
 use crate::lookup::events::event;
+use crate::lookup::listing::ids_after;
 use crate::model::member::Member;
 use crate::model::room::Room;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
-
-/// A part of a list, ascending by id.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Listing<T> {
-    /// The items.
-    pub items: Vec<T>,
-    /// There may be more after the last one.
-    pub more: bool,
-}
+use crate::store::rows::{Rows, Table, sound};
 
 /// The feature level that a shard's record has come to; none if the record is empty.
 pub fn level<R: Rows>(rows: &R) -> Result<Option<u64>, R::Error> {
@@ -87,28 +79,4 @@ pub(crate) fn room<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Err
 pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
     let row = rows.get(Table::Member, &keys::member(room, person))?;
     Ok(row.map(|row| sound(Member::decode(&row), Table::Member)))
-}
-
-/// Ids that follow `prefix` in a table's keys, above `after`: at most `limit`, and whether there are more.
-pub(crate) fn ids_after<R: Rows>(
-    rows: &R,
-    table: Table,
-    prefix: &[u8],
-    after: Option<&[u8; 16]>,
-    limit: usize,
-) -> Result<Listing<[u8; 16]>, R::Error> {
-    let from = match after {
-        Some(after) => keys::after(&[prefix, after].concat()),
-        None => prefix.to_vec(),
-    };
-    let mut listing = Listing { items: Vec::new(), more: false };
-    rows.scan(table, &from, &keys::end_of(prefix), false, &mut |key, _| {
-        if listing.items.len() == limit {
-            listing.more = true;
-            return false;
-        }
-        listing.items.push(*key.last_chunk().expect("keys of this table end with an id"));
-        true
-    })?;
-    Ok(listing)
 }

@@ -8,8 +8,7 @@ use crate::model::member::Member;
 use crate::model::pins::decode;
 use crate::model::sight::Sight;
 use crate::rules::authorize::outside;
-use crate::stage::sound;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// What is pinned in a room, for its members: those that they may see, as they read now, the last one first.
 pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Vec<Entry>, Refusal>, R::Error> {

@@ -1,7 +1,7 @@
 //! Files that nobody can open, since something was found in them, or no scanner can look into them.
 
-use crate::audit_log::event::Body;
 use crate::base::ids::RoomId;
+use crate::crypto::sealed::Body;
 use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::file::File;

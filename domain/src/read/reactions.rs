@@ -9,9 +9,8 @@ use crate::model::content::Content;
 use crate::model::entry::Entry;
 use crate::model::reactions::{decode_kinds, decode_own};
 use crate::model::sight::Sight;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]

@@ -2,18 +2,17 @@
 
 use bytes::Bytes;
 
-use super::Listing;
 use super::rooms;
-use crate::audit_log::event::Body;
 use crate::base::ids::PersonId;
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_PAGE;
 use crate::lookup::events;
+use crate::lookup::listing::Listing;
 use crate::meta::accounts::audit::Reach;
 use crate::model::content::Content;
 use crate::proposal::review::ReviewItem;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Rows that one read looks at.
 const LOOKED_AT: usize = 5_000;

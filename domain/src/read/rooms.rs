@@ -1,10 +1,10 @@
 //! Rooms as a person may see them.
 
-use super::Listing;
-use crate::audit_log::event::Body;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_PAGE;
+use crate::lookup::listing::Listing;
 use crate::model::content::Content;
 use crate::model::member::Member;
 use crate::model::room::{Notify, Role, Room, Visibility};

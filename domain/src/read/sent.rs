@@ -113,7 +113,7 @@ mod tests {
     use crate::model::room::{Role, Visibility};
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
-    use crate::rules::authorize::RuleId;
+    use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]

@@ -4,22 +4,12 @@
 //! hundred hashes away. Where a record is older than the second feature level, the subtrees of its first part are made again from leaves.
 
 use crate::audit_log::record::leaf_hashes;
+use crate::audit_log::subtree::{STORED_EVERY, key};
 use crate::base::ids::ShardId;
 use crate::crypto::tree::{Frontier, Hash, level_above};
 use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
 use crate::lookup::record::record;
 use crate::store::rows::{Rows, Table};
-
-/// Heights whose subtrees are stored: as far apart as the levels of C2SP tiles.
-pub(crate) const STORED_EVERY: u32 = 8;
-
-/// The key of a subtree that is stored.
-pub(crate) fn key(height: u32, index: u64) -> [u8; 9] {
-    let mut key = [0; 9];
-    key[0] = height as u8;
-    key[1..].copy_from_slice(&index.to_be_bytes());
-    key
-}
 
 /// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them from the one at place
 /// `first`, or as many as there are.

@@ -4,16 +4,14 @@ use super::reactions::{self, Reactions};
 use super::{HistoryRequest, current};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
-use crate::commands::reply::SHOWN;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
 use crate::lookup::mark;
 use crate::model::entry::Entry;
 use crate::model::sight::Sight;
-use crate::model::thread::{Reply, Thread};
+use crate::model::thread::{Reply, SHOWN, Thread};
 use crate::rules::authorize::outside;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// A thread as a person sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]

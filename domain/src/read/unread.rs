@@ -3,11 +3,12 @@
 //! A row knows how many messages a room has up to an entry, so the difference to the head costs two reads. Whose they are and what
 //! became of them, their own rows tell alone; those are looked at, within bounds.
 
-use super::{Listing, mentions};
+use super::mentions;
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
+use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
 use crate::store::rows::{Rows, Table};
 

@@ -1,6 +1,6 @@
 //! What the company's rule book says of people whom an action would bring together.
 
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 
 /// Whether people may meet. Whoever proposes finds it in the rule book; replicas go by the rule that the command names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

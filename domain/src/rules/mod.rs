@@ -2,3 +2,4 @@
 
 pub mod authorize;
 pub(crate) mod meeting;
+pub(crate) mod rule_id;

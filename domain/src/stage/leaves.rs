@@ -1,12 +1,12 @@
 //! The leaves that batches add to the record's tree: hashed when their batch ends, together.
 
 use crate::audit_log::record::Header;
+use crate::audit_log::subtree::{STORED_EVERY, key};
 use crate::base::wire::Write;
 use crate::crypto::hash::sha256_all;
 use crate::crypto::sealed::Commitment;
 use crate::crypto::tree::{Frontier, Hash, LEAF};
 use crate::limits::LEAVES_PER_ROW;
-use crate::read::subtrees::{STORED_EVERY, key};
 use crate::store::changes::Changes;
 use crate::store::rows::Table;
 

@@ -4,7 +4,7 @@
 
 mod leaves;
 pub(crate) mod news;
-pub(crate) mod room_blocks;
+mod room_blocks;
 
 use std::collections::HashSet;
 
@@ -15,14 +15,13 @@ use crate::audit_log::head::Head;
 use crate::audit_log::record::Header;
 use crate::audit_log::record_block::RecordBlock;
 use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
-use crate::base::wire::CodecError;
 use crate::crypto::sealed::{Commitment, Salt, Sealed, commit_all};
 use crate::crypto::tree::Hash;
 use crate::dedup::DedupRow;
 use crate::dedup::requests::{Newest, Owner, Requests};
 use crate::level::PROOFS;
 use crate::lookup::events;
-use crate::meta::book::{BookHead, HEAD};
+use crate::model::book_head::{BookHead, HEAD};
 use crate::model::member::Member;
 use crate::model::room::Room;
 use crate::proposal::command::Command;
@@ -33,7 +32,7 @@ use crate::store::cache::{Cache, Place};
 use crate::store::changes::Changes;
 use crate::store::dyn_rows::{Erased, Unread};
 use crate::store::keys;
-use crate::store::rows::{Change, Key, Rows, Table};
+use crate::store::rows::{Change, Key, Rows, Table, sound};
 
 /// A row that was lately used, or the knowledge that there is none.
 pub(crate) struct Held<T> {
@@ -130,14 +129,6 @@ pub(crate) struct Stage<'a> {
     erased: Vec<(Table, Key)>,
     /// Blocks of requests that are to be lighter, or gone.
     forgotten: Vec<(Key, Option<Vec<u8>>)>,
-}
-
-/// A row that was read, decoded. Damage that storage's checksums let through can't be repaired here, and going on would
-/// make this replica differ from the others: it stops.
-pub(crate) fn sound<T>(decoded: Result<T, CodecError>, table: Table) -> T {
-    decoded.unwrap_or_else(|error| {
-        panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")
-    })
 }
 
 impl<'a> Stage<'a> {

@@ -4,11 +4,10 @@ use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::EventBlock;
 use crate::base::ids::RoomId;
 use crate::lookup::events;
-use crate::stage::sound;
 use crate::store::cache::Place;
-use crate::store::changes::Changes;
+use crate::store::changes::{Changes, KEPT};
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// See the module.
 #[derive(Default)]
@@ -24,8 +23,6 @@ pub(crate) struct RoomBlocks {
 const SPARE: usize = 32;
 /// Of a buffer that is kept: a full block's, but for the entry that crosses its bound.
 const SPARE_BYTES: usize = 64 * 1_024;
-/// Rooms and owners that memory is kept for from one commit to the next.
-pub(crate) const KEPT: usize = 1_024;
 
 /// A room's blocks.
 struct UnderWay {

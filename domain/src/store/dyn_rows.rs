@@ -5,7 +5,6 @@ use std::cell::OnceCell;
 
 use bytes::Bytes;
 
-use crate::store::overlay::Ahead;
 use crate::store::rows::{Rows, Table};
 
 /// Rows can't be read; the reason is with [`Guard`].
@@ -38,7 +37,8 @@ impl<'a, R: Rows> Guard<'a, R> {
     }
 }
 
-trait Readable {
+/// [`Rows`] without its error type, so that it can be a trait object.
+pub(super) trait Readable {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread>;
     fn scan(&self, table: Table, range: (&[u8], &[u8]), reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread>;
 }
@@ -55,28 +55,13 @@ impl<R: Rows> Readable for Guard<'_, R> {
     }
 }
 
-impl Readable for Ahead<'_> {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
-        Rows::get(self, table, key)
-    }
-
-    fn scan(&self, table: Table, range: (&[u8], &[u8]), reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread> {
-        Rows::scan(self, table, range.0, range.1, reverse, visit)
-    }
-}
-
 /// See the module.
 #[derive(Clone, Copy)]
-pub(crate) struct Erased<'a>(&'a dyn Readable);
+pub(crate) struct Erased<'a>(pub(super) &'a dyn Readable);
 
 impl<'a> Erased<'a> {
     pub(crate) fn new<R: Rows>(guard: &'a Guard<'a, R>) -> Self {
         Self(guard)
-    }
-
-    /// The same rows, and what will be committed to them.
-    pub(crate) fn ahead(rows: &'a Ahead<'a>) -> Self {
-        Self(rows)
     }
 }
 

@@ -19,6 +19,11 @@ impl<'a> Ahead<'a> {
         Self { rows, changes: BTreeMap::new() }
     }
 
+    /// The same rows with their type erased, as a state machine takes them.
+    pub(crate) fn as_dyn(&self) -> Erased<'_> {
+        Erased(self)
+    }
+
     /// Makes further changes.
     pub(crate) fn add(&mut self, changes: Vec<Change>) {
         self.changes.extend(changes.into_iter().map(|Change { table, key, value }| ((table, key.to_vec()), value)));
@@ -69,6 +74,16 @@ impl Rows for Ahead<'_> {
             go_on = value.as_ref().is_none_or(|value| visit(key, value));
         }
         Ok(())
+    }
+}
+
+impl super::dyn_rows::Readable for Ahead<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+        Rows::get(self, table, key)
+    }
+
+    fn scan(&self, table: Table, range: (&[u8], &[u8]), reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread> {
+        Rows::scan(self, table, range.0, range.1, reverse, visit)
     }
 }
 

@@ -7,6 +7,8 @@ use std::ops::{Bound, Deref};
 
 use bytes::Bytes;
 
+use crate::base::wire::CodecError;
+
 macro_rules! tables {
     ($($(#[$doc:meta])* $name:ident = $number:literal),* $(,)?) => {
         /// A table of a shard. The numbers are part of storage's keys.
@@ -311,4 +313,12 @@ impl Rows for MemRows {
         }
         Ok(())
     }
+}
+
+/// A row that was read, decoded. Damage that storage's checksums let through can't be repaired here, and going on would
+/// make this replica differ from the others: it stops.
+pub(crate) fn sound<T>(decoded: Result<T, CodecError>, table: Table) -> T {
+    decoded.unwrap_or_else(|error| {
+        panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")
+    })
 }

@@ -10,11 +10,11 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
 use crate::meta::{book, people as revocations};
-use crate::rules::authorize::RuleId;
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// How an act stands; the numbers are those of `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -13,10 +13,10 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::people as revocations;
-use crate::rules::authorize::RuleId;
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
 pub const OWN_ISSUER: &str = "hansard";

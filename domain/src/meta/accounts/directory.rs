@@ -14,7 +14,7 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::Unread;
 use crate::store::rows::Table;
 

@@ -5,10 +5,9 @@ use super::rows::Account;
 use super::{Cx, people};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
-use crate::rules::authorize::RuleId;
-use crate::stage::sound;
+use crate::rules::rule_id::RuleId;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 fn is_over(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)

@@ -10,10 +10,10 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_GROUP_MEMBERS, MAX_PAGE};
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Who brought somebody into a group, and when. Of the levels before it is not known.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -2,13 +2,12 @@
 
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;
-use crate::audit_log::event::Body;
 use crate::base::ids::{RequestId, ShardId};
-use crate::crypto::sealed::Salt;
+use crate::crypto::sealed::{Body, Salt};
 use crate::level::ACCOUNTS_NAME_HOLDERS;
 use crate::lookup::leaf::leaf;
 use crate::meta::{MetaAction, MetaBatch, MetaOutcome};
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 
 const OPERATE: RuleId = RuleId::OperatorsOperate;
 

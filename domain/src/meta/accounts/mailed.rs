@@ -11,8 +11,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
-use crate::stage::sound;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the link. Of an address that is
 /// as it was when the feature level came it is known since then.

@@ -54,7 +54,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, OPERATORS_TOLD};
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 

@@ -12,11 +12,11 @@ use crate::meta::book::Zone;
 use crate::meta::people;
 use crate::meta::rows::subject_key;
 use crate::quota::{self, Made};
-use crate::rules::authorize::RuleId;
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// What an account can have.
 pub(super) const OF_PERSON: &[Attribute] = &[

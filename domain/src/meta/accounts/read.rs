@@ -10,11 +10,10 @@ use super::people::notes_key;
 use super::rows::{Account, Board, decode_keyring, decode_notes, decode_owner};
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::limits::MAX_PAGE;
+use crate::lookup::listing::{Listing, ids_after};
 use crate::meta::read::{PersonView, person};
-use crate::read::{Listing, ids_after};
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
 const LOOKED_AT: usize = 4 * MAX_PAGE;

@@ -11,10 +11,9 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{END_TOKENS_AGAIN_S, MAX_PAGE, RESET_LIFE_US};
 use crate::meta::people as revocations;
-use crate::rules::authorize::RuleId;
-use crate::stage::sound;
+use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Whether the actor may say yes or no to an act. Who asked for it may always take it back.
 pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {

@@ -6,7 +6,7 @@ use super::*;
 use crate::base::ids::{GroupId, HoldId, ScopeId};
 use crate::limits::{ALONE_US, EMAIL_SETTLED_S, END_TOKENS_AGAIN_S, RESET_LIFE_US};
 use crate::meta::MetaAction;
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 
 const OPERATE: RuleId = RuleId::OperatorsOperate;
 const GROUP: GroupId = GroupId::from_bytes([6; 16]);

@@ -7,7 +7,7 @@ use crate::crypto::sealed::Salt;
 use crate::limits::{ALONE_US, MAX_CREDENTIALS};
 use crate::lookup::leaf::leaf;
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo, find_person, person};
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::store::rows::MemRows;
 
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);

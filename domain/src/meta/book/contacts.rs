@@ -9,11 +9,10 @@ use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_OPEN_ASKS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, voice};
 use crate::quota::{self, Made};
-use crate::rules::authorize::RuleId;
-use crate::stage::sound;
+use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// An approved contact, past or present.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -3,15 +3,16 @@
 
 use super::contacts::Contact;
 use super::read::pair_of;
-use super::rows::{Indexed, contact_key, head, put_head};
+use super::rows::{contact_key, head, put_head};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::CONTACTS_AT_ONCE;
 use crate::meta::accounts::{Checked, Cx};
-use crate::stage::{Stage, sound};
+use crate::model::book_head::Indexed;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// By when a contact is to end, and between whom it is.
 pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
@@ -92,11 +93,11 @@ mod tests {
     use super::*;
     use crate::base::ids::RequestId;
     use crate::crypto::sealed::Salt;
-    use crate::meta::book::rows::{BookHead, HEAD};
     use crate::meta::book::tests::{ANN, BEN, CID, OLGA, OPERATE, START_US, World};
     use crate::meta::book::{BookAction, are_indexed, contacts, overdue};
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand};
-    use crate::rules::authorize::RuleId;
+    use crate::model::book_head::{BookHead, HEAD};
+    use crate::rules::rule_id::RuleId;
     use crate::store::rows::{Change, Key};
 
     const LATER_US: i64 = START_US + 500;

@@ -34,7 +34,7 @@ pub use rules::{Book, BookError, Chapters, Effect, Rule, Segment, Verdict};
 pub use segments::{Segments, Zone};
 pub use speaks::{EndingRule, ended, ending};
 
-pub(crate) use rows::{BookHead, HEAD, row};
+pub(crate) use rows::row;
 
 use std::sync::Arc;
 
@@ -45,9 +45,10 @@ use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, SECOND_PEOPLE};
 use crate::limits::MAX_BOOKS_KEPT;
-use crate::stage::{Stage, sound};
+use crate::model::book_head::BookHead;
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::Table;
+use crate::store::rows::{Table, sound};
 
 /// Changes the state, or not at all.
 pub(super) fn apply(

@@ -2,20 +2,20 @@
 
 use super::contacts::{Ask, AskState, Contact, as_contact};
 use super::index::end_key;
-use super::rows::{BookHead, BookRow, HEAD, Indexed, contact_key};
+use super::rows::{BookRow, contact_key};
 use super::rules::{Book, Verdict};
 use super::segments::{Segments, Zone};
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::limits::MAX_PAGE;
+use crate::lookup::listing::{Listing, ids_after};
 use crate::lookup::record::RecordEntry;
 use crate::meta::accounts::{Account, AccountAction, Attribute, Attributes, groups_of};
 use crate::meta::book::BookAction;
 use crate::meta::{MetaAction, find_person};
-use crate::read::{Listing, ids_after};
+use crate::model::book_head::{BookHead, HEAD, Indexed};
 use crate::rules::meeting::Meeting;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// The book in force, with its version; none if there never was one.
 pub fn in_force<R: Rows>(rows: &R) -> Result<Option<(u64, BookRow)>, R::Error> {

@@ -11,8 +11,7 @@ use crate::limits::MAX_PAGE;
 use crate::meta::accounts::audit::{Listed, RecordFilter, Scope, list, reach};
 use crate::meta::accounts::voice_of;
 use crate::meta::list_people;
-use crate::stage::sound;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Whoever reviews, and whose messages: none are everybody's.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);

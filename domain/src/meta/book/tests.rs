@@ -6,8 +6,8 @@ use crate::crypto::sealed::Salt;
 use crate::lookup::record::record;
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash, open_acts};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo};
-use crate::rules::authorize::RuleId;
 use crate::rules::meeting::Meeting;
+use crate::rules::rule_id::RuleId;
 use crate::store::rows::MemRows;
 
 pub(super) const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);

@@ -9,10 +9,11 @@ use bytes::Bytes;
 pub use places::{is_own_case, recorded, speaks_of, written};
 
 use super::rooms::{RoomView, said};
-use crate::audit_log::event::{Body, ContentState, EventRow};
+use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
 use crate::level::OWN_WISH;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
@@ -21,9 +22,8 @@ use crate::model::content::Content;
 use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::room::{Role, Room, Visibility};
 use crate::model::sight::Sight;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Rows that one read visits, at most: the next one goes on.
 const VISITED: usize = 20_000;

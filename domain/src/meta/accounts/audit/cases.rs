@@ -13,10 +13,10 @@ use crate::limits::{MAX_CASE_BYTES, MAX_CASE_SCOPES, MAX_REASON_BYTES, MAX_TITLE
 use crate::meta::accounts::people::is_known;
 use crate::meta::accounts::{Checked, Cx, Deed, acts, second};
 use crate::model::field::Field;
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// A case's key: its number, filled up, so that cases are listed by their numbers.
 pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {

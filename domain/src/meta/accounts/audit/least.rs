@@ -10,9 +10,8 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
 use crate::model::field::Field;
-use crate::stage::sound;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 coded! {
     /// For how long something must be kept.

@@ -45,7 +45,7 @@ use super::{Attribute, Checked, Cx, Deed};
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_REASON_BYTES;
-use crate::rules::authorize::RuleId;
+use crate::rules::rule_id::RuleId;
 use crate::store::dyn_rows::Unread;
 
 /// Changes the state, or not at all.

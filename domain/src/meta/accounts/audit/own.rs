@@ -6,9 +6,8 @@ use super::{Listed, Reach, RecordFilter, list};
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::voice_of;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// What scopes show that are asked for or in force.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]

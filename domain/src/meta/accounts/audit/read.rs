@@ -17,9 +17,8 @@ use crate::limits::{MAX_EXTENT_PEOPLE, MAX_PAGE};
 use crate::meta::accounts::groups::Added;
 use crate::meta::accounts::{Account, Attribute, members_of, voice_of};
 use crate::model::field::Field;
-use crate::stage::sound;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 /// Rows that one page looks at: it ends in milliseconds, whatever is wanted.
 const LOOKED_AT: usize = 4 * MAX_PAGE;

@@ -12,9 +12,9 @@ use crate::level::BELIEVED_TIME;
 use crate::limits::BELIEVED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
 use crate::model::field::Field;
-use crate::stage::{Stage, sound};
+use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Rows, Table};
+use crate::store::rows::{Rows, Table, sound};
 
 coded! {
     /// See the module.

@@ -1,0 +1,37 @@
+//! Loads the head of a shard, from which its state machine continues.
+
+use crate::audit_log::head::Head;
+use crate::base::ids::ShardId;
+use crate::crypto::tree::{Frontier, Hash};
+use crate::limits::LEAVES_PER_ROW;
+use crate::lookup::leaf::leaf;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, sound};
+
+/// Reads a shard's head, and makes the leaf hashes again that no full row holds yet; they must be those of the tree.
+pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Hash>), R::Error> {
+    let head = match rows.get(Table::Head, keys::SINGLE)? {
+        Some(row) => sound(Head::decode(&row), Table::Head),
+        None => Head::default(),
+    };
+    let size = head.frontier.size();
+    let full = size - size % LEAVES_PER_ROW;
+    let mut tail = Vec::with_capacity(LEAVES_PER_ROW as usize);
+    let mut again = Frontier::default();
+    for index in full..size {
+        let leaf = leaf(rows, id, index)?;
+        let leaf = leaf.unwrap_or_else(|| {
+            panic!("record entry {index} of shard {id} is lost: wipe this node and let it join again")
+        });
+        tail.push(leaf.hash());
+        again.push(leaf.hash());
+    }
+    let nodes = head.frontier.nodes();
+    let partial = &nodes[nodes.len() - again.nodes().len()..];
+    assert_eq!(
+        partial,
+        again.nodes(),
+        "the record of shard {id} does not fit its tree: wipe this node and let it join again"
+    );
+    Ok((head, tail))
+}
