@@ -4,7 +4,7 @@ use super::attributes::Attribute;
 use super::deed::Deed;
 use super::people::{account, is_claimed, is_known, joined, set_role};
 use super::rows::{Account, Board};
-use super::{Checked, Cx, audit, credentials, directory, second};
+use super::{Checked, Cx, audit, credentials, directory, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -220,10 +220,10 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     if !act.deed.is_of_record() && cx.rule == RuleId::OfficersKeepRecords.number() {
         return Ok(Err(Refusal::NotOperator));
     }
-    if let Err(refusal) = second::check_decides(cx, &act, yes)? {
+    if let Err(refusal) = two_person::check_decides(cx, &act, yes)? {
         return Ok(Err(refusal));
     }
-    let counts = !yes || second::still_counts(cx, &act)?;
+    let counts = !yes || two_person::still_counts(cx, &act)?;
     if !counts && !alone {
         return Ok(Err(Refusal::AskerGone));
     }

@@ -7,7 +7,7 @@ use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
-use super::{Checked, Cx, acts, audit, directory, second};
+use super::{Checked, Cx, acts, audit, directory, two_person};
 use crate::base::ids::{CredentialId, PersonId};
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
@@ -217,7 +217,7 @@ pub(super) fn make(
     let over: Keyring = ring.extract_if(.., |one| one.2 <= over_s).collect();
     if let Some(guest) = attributes.id(Attribute::Guest)
         && ring.len() < MAX_CREDENTIALS
-        && let Err(refusal) = second::check_reset(cx, guest)?
+        && let Err(refusal) = two_person::check_reset(cx, guest)?
     {
         return Ok(Err(refusal));
     }
@@ -257,7 +257,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
         return Ok(Err(Refusal::CredentialUnknown));
     }
     if cx.rule == RuleId::OperatorsOperate.number()
-        && let Err(refusal) = second::check_ends(cx, &id.to_string())?
+        && let Err(refusal) = two_person::check_ends(cx, &id.to_string())?
     {
         return Ok(Err(refusal));
     }
@@ -317,7 +317,7 @@ pub(super) fn accept(
         return Ok(Err(Refusal::CredentialUnknown));
     };
     let host = account(cx.stage, found.person)?.attributes;
-    let invites = found.person == PersonId::SYSTEM || second::is_operator(&host, cx.time_us);
+    let invites = found.person == PersonId::SYSTEM || two_person::is_operator(&host, cx.time_us);
     if host.has(Attribute::Inactive) || (cx.level >= SECOND_PEOPLE && !invites) {
         // Nobody comes by the word of who has left, or is no operator any more.
         return Ok(Err(Refusal::CredentialUnknown));

@@ -7,7 +7,7 @@ use super::credentials::{self, password_id};
 use super::deed::Deed;
 use super::people::{self, account};
 use super::rows::Account;
-use super::{Checked, Cx, acts, audit, second};
+use super::{Checked, Cx, acts, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -81,7 +81,7 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
 /// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking
 /// the name away by which their password is found.
 pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes, after: &Attributes) -> Checked {
-    if before.has(Attribute::Inactive) || !is_token(cx)? || !second::is_protected(cx, person)? {
+    if before.has(Attribute::Inactive) || !is_token(cx)? || !two_person::is_protected(cx, person)? {
         return Ok(Ok(()));
     }
     if after.has(Attribute::Inactive) {
@@ -100,7 +100,7 @@ pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attribute
 pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
     let is_needed = match deed {
         Deed::LockOut(person) => {
-            second::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
+            two_person::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
         }
         _ => deed == Deed::ChangeSignIns(cx.actor),
     };
@@ -110,7 +110,7 @@ pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
 /// Ends the tokens of somebody who waits to be locked out. Who has really left can't sign in at the company any more,
 /// and is out by this; anybody else signs in again. It is done once a day, as by any single operator.
 pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
-    if second::were_ended_lately(cx, person) {
+    if two_person::were_ended_lately(cx, person) {
         return Ok(Ok(()));
     }
     revoke(cx.stage, cx.view, person, 0, cx.time_us)

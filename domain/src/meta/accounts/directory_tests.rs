@@ -2,8 +2,8 @@
 
 use super::audit::{AuditAction, Extent, Grant};
 use super::directory::SIGN_INS_OPEN_US;
-use super::second_tests::two_operators;
 use super::tests::{ANN, BEN, CID, OLGA, World};
+use super::two_person_tests::two_operators;
 use super::*;
 use crate::base::ids::ScopeId;
 use crate::limits::EMAIL_SETTLED_S;

@@ -13,20 +13,20 @@ mod digest;
 mod directory;
 #[cfg(test)]
 mod directory_tests;
-mod ends;
+mod expiry;
 mod groups;
 #[cfg(test)]
 mod joined_tests;
-mod mailed;
+mod mailed_reset;
 mod names;
 mod people;
 mod read;
 mod rows;
-mod second;
-#[cfg(test)]
-mod second_tests;
 #[cfg(test)]
 mod tests;
+mod two_person;
+#[cfg(test)]
+mod two_person_tests;
 
 pub use action::{AccountAction, NotesKind};
 pub use acts::{Act, ActState, voice_of};
@@ -35,7 +35,7 @@ pub use credentials::{Credential, CredentialKind, OWN_ISSUER, id_of_hash, passke
 pub use deed::Deed;
 pub use digest::{DigestWish, MAX_AFTER_HOURS};
 pub use directory::arrival;
-pub use ends::overdue_accounts;
+pub use expiry::overdue_accounts;
 pub use read::{
     Found, Group, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of, find_group,
     find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, person_by_external_id,
@@ -46,7 +46,7 @@ pub use rows::Account;
 pub(super) use acts::{enter as enter_act, voice};
 pub(super) use people::{account, is_known};
 pub(super) use rows::row;
-pub(super) use second::{check_ends, end_tokens};
+pub(super) use two_person::{check_ends, end_tokens};
 
 use super::command::MetaCommand;
 use super::view::MetaView;
@@ -124,7 +124,7 @@ pub(super) fn apply(
         AccountAction::AskAct(deed) => acts::ask(cx, actor, *deed),
         AccountAction::ConfirmAct(act) => acts::end(cx, *act, true),
         AccountAction::RefuseAct(act) => acts::end(cx, *act, false),
-        AccountAction::MailReset { act, hash } => mailed::reset(cx, *act, hash),
+        AccountAction::MailReset { act, hash } => mailed_reset::reset(cx, *act, hash),
         AccountAction::Audit(action) => audit::apply(cx, action),
     }
 }

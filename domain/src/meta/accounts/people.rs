@@ -3,7 +3,7 @@
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, directory, ends, second};
+use super::{Checked, Cx, NotesKind, acts, directory, expiry, two_person};
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
@@ -169,7 +169,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
         return Ok(Err(Refusal::NotOperator));
     }
     if cx.level >= SECOND_PEOPLE
-        && let Err(refusal) = second::check_owner(cx, &before.attributes, changes)?
+        && let Err(refusal) = two_person::check_owner(cx, &before.attributes, changes)?
     {
         return Ok(Err(refusal));
     }
@@ -189,12 +189,12 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
     }
-    if let Err(refusal) = ends::settle(cx, changes, is_operator, &mut after) {
+    if let Err(refusal) = expiry::settle(cx, changes, is_operator, &mut after) {
         return Ok(Err(refusal));
     }
     // People from outside sign in at the routers of the DMZ alone, which a company need not have.
     let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);
-    if is_outside(&after) && !is_outside(&before.attributes) && second::is_protected(cx, person)? {
+    if is_outside(&after) && !is_outside(&before.attributes) && two_person::is_protected(cx, person)? {
         return Ok(Err(Refusal::IsOperator));
     }
     if let Err(refusal) = check_unique(cx.stage, person, &after)? {

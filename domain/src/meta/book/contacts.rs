@@ -1,6 +1,6 @@
 //! Approved contacts: pairs of people who may talk though a rule asks for somebody's yes, and who asks for one.
 
-use super::index;
+use super::contact_index;
 use super::rows::{contact_key, head, put_head};
 use super::segments::Zone;
 use crate::base::ids::{PersonId, RoomId};
@@ -123,10 +123,10 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
     {
         return Ok(Err(refusal));
     }
-    index::begin(cx)?;
+    contact_index::begin(cx)?;
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: None };
     let before = known(cx, pair)?;
-    index::put(cx.stage, pair, before.as_ref(), &contact);
+    contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
@@ -144,11 +144,11 @@ pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId,
     if person == PersonId::SYSTEM || !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
     }
-    index::begin(cx)?;
+    contact_index::begin(cx)?;
     let pair = [person, as_contact(room)];
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: Some(room) };
     let before = known(cx, pair)?;
-    index::put(cx.stage, pair, before.as_ref(), &contact);
+    contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
@@ -187,7 +187,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, pair: [PersonId; 2]) -> Checked {
     if cx.actor == PersonId::SYSTEM && contact.holds(cx.time_us) {
         return Ok(Err(Refusal::InvalidAction));
     }
-    index::put(cx.stage, pair, Some(&contact), &Contact { ended_us: cx.time_us, ..contact });
+    contact_index::put(cx.stage, pair, Some(&contact), &Contact { ended_us: cx.time_us, ..contact });
     Ok(Ok(()))
 }
 

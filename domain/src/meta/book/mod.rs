@@ -6,23 +6,24 @@
 //! looked for in their texts. Without a book all is free, and nobody is asked.
 
 mod action;
+mod contact_index;
 mod contacts;
 mod content;
+mod coverage;
 mod files;
-mod index;
 mod read;
 mod reviewers;
 mod rows;
+mod rule_index;
 mod rules;
 mod segments;
-mod sides;
-mod speaks;
 #[cfg(test)]
 mod tests;
 
 pub use action::BookAction;
 pub use contacts::{Ask, AskState, Contact, as_contact};
 pub use content::{Answer, ContentRule, Share};
+pub use coverage::{EndingRule, ended, ending};
 pub use files::{FileRule, is_type};
 pub use read::{
     Pair, are_indexed, asks, book, concerned, contact, contacts, in_force, is_approved_for, is_open, may_meet,
@@ -32,7 +33,6 @@ pub use reviewers::unreviewed;
 pub use rows::BookRow;
 pub use rules::{Book, BookError, Chapters, Effect, Rule, Segment, Verdict};
 pub use segments::{Segments, Zone};
-pub use speaks::{EndingRule, ended, ending};
 
 pub(crate) use rows::row;
 
@@ -70,7 +70,7 @@ pub(super) fn apply(
         BookAction::RefuseContact(ask) => contacts::refuse(cx, *ask),
         BookAction::EndContact(pair) => contacts::end(cx, *pair),
         BookAction::IndexContacts => match cx.actor {
-            PersonId::SYSTEM => index::go_on(cx),
+            PersonId::SYSTEM => contact_index::go_on(cx),
             _ => Ok(Err(Refusal::NotAllowed)),
         },
     }

@@ -1,7 +1,7 @@
 //! What the rule book says of people, by the rows of `meta`.
 
+use super::contact_index::end_key;
 use super::contacts::{Ask, AskState, Contact, as_contact};
-use super::index::end_key;
 use super::rows::{BookRow, contact_key};
 use super::rules::{Book, Verdict};
 use super::segments::{Segments, Zone};

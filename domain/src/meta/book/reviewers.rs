@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use super::content::Answer;
+use super::coverage::EndingRule;
 use super::read::standing;
 use super::rules::Book;
-use super::speaks::EndingRule;
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::audit::{Listed, RecordFilter, Scope, list, reach};

@@ -2,8 +2,8 @@
 
 use super::content::{Answer, ContentRule, Share};
 use super::files::{self, FileRule};
+use super::rule_index::{Sides, place};
 use super::segments::{Segments, Zone};
-use super::sides::{Sides, place};
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{

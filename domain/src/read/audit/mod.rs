@@ -1,12 +1,12 @@
 //! A room as an auditor sees it: what the scopes cover, as its people saw it at a moment, or all that was written.
 
-mod places;
+mod by_seq;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-pub use places::{is_own_case, recorded, speaks_of, written};
+pub use by_seq::{is_own_case, recorded, speaks_of, written};
 
 use super::rooms::{RoomView, said};
 use crate::audit_log::event::{ContentState, EventRow};

@@ -11,7 +11,7 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_CASE_BYTES, MAX_CASE_SCOPES, MAX_REASON_BYTES, MAX_TITLE_BYTES, SCOPE_LIFE_US};
 use crate::meta::accounts::people::is_known;
-use crate::meta::accounts::{Checked, Cx, Deed, acts, second};
+use crate::meta::accounts::{Checked, Cx, Deed, acts, two_person};
 use crate::model::field::Field;
 use crate::stage::Stage;
 use crate::store::dyn_rows::Unread;
@@ -153,7 +153,7 @@ pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -
 /// take it back, whomever it is about.
 pub(in crate::meta::accounts) fn is_about_actor(cx: &Cx<'_, '_>, id: ScopeId, agrees: bool) -> Result<bool, Unread> {
     let Some(scope) = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())? else { return Ok(false) };
-    Ok(!second::is_same(cx, scope.asked_by)? && names_actor(cx, &scope.extent, !agrees)?)
+    Ok(!two_person::is_same(cx, scope.asked_by)? && names_actor(cx, &scope.extent, !agrees)?)
 }
 
 /// Whether what a hold keeps is about the actor.
@@ -166,7 +166,7 @@ pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> 
 
 fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool, Unread> {
     for person in &extent.people {
-        if second::is_same(cx, *person)? {
+        if two_person::is_same(cx, *person)? {
             return Ok(true);
         }
     }

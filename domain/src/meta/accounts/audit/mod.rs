@@ -8,8 +8,8 @@ mod collections;
 mod deeds;
 mod extent;
 mod keeping;
-mod least;
-mod own;
+mod min_retention;
+mod own_scopes;
 mod read;
 mod rows;
 #[cfg(test)]
@@ -21,8 +21,8 @@ pub use cases::may_look;
 pub use collections::{Collected, Collection, MessageAt};
 pub use deeds::RecordDeed;
 pub use extent::{Extent, Reach, in_scope};
-pub use least::{EarlyErasure, LeastTime, LeftGroup, erased_early, least_times, left_group, read_least};
-pub use own::{LookedFor, looked_for};
+pub use min_retention::{EarlyErasure, LeastTime, LeftGroup, erased_early, least_times, left_group, read_least};
+pub use own_scopes::{LookedFor, looked_for};
 pub use read::{
     Listed, Listing, RecordFilter, case_of, collection, holds, is_officer, list, may_count, newest_notice, reach,
     retention, scope, scope_about, scopes,
@@ -33,7 +33,7 @@ pub use time::{BelievedTime, believed};
 pub(super) use cases::{holds_of_actor, is_about_actor, is_auditor};
 pub(super) use deeds::note;
 pub(crate) use keeping::{count_erasure, holds_row, marks_key, put_expired, put_holds_row};
-pub(super) use least::left;
+pub(super) use min_retention::left;
 pub(in crate::meta) use read::accepted;
 pub(crate) use read::{erasures, expired, heeded};
 pub(super) use rows::row;
@@ -79,9 +79,9 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
         }
         AuditAction::PlaceHold { hold, case, reason, extent } => keeping::hold(cx, *hold, case, reason, extent),
         AuditAction::SetRetention { of, rule } => keeping::retain(cx, *of, *rule),
-        AuditAction::SetLeast { of, least } => least::set(cx, *of, *least),
+        AuditAction::SetLeast { of, least } => min_retention::set(cx, *of, *least),
         AuditAction::AskErasure { case, ground, room, person, what } => {
-            least::ask(cx, (case, ground), *room, *person, what)
+            min_retention::ask(cx, (case, ground), *room, *person, what)
         }
         AuditAction::NoteErasure { case, ground, .. } => keeping::erase(cx, case, ground),
         AuditAction::PublishNotice { text, address, programs_until_us } => {
@@ -131,8 +131,8 @@ pub(super) fn settle(cx: &mut Cx<'_, '_>, deed: &Deed, yes: bool) -> Checked {
             keeping::set(cx.stage, of, rule);
             Ok(Ok(()))
         }
-        Deed::SetLeast { of, least } if yes => least::settle_rule(cx, of, least),
-        Deed::EraseEarly(erasure) => least::settle_erasure(cx, erasure, yes),
+        Deed::SetLeast { of, least } if yes => min_retention::settle_rule(cx, of, least),
+        Deed::EraseEarly(erasure) => min_retention::settle_erasure(cx, erasure, yes),
         _ => Ok(Ok(())),
     }
 }

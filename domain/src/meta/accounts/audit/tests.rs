@@ -1,6 +1,6 @@
 //! Auditors see what they were given by two people, for a case and with a reason; records officers keep what must be kept.
 
-mod alone;
+mod single_operator;
 
 use super::*;
 use crate::base::ids::{CollectionId, GroupId, HoldId, PersonId, RoomId, ScopeId};

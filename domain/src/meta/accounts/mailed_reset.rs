@@ -5,7 +5,7 @@ use super::attributes::{Attribute, Attributes};
 use super::credentials::{CredentialKind, check_guest, id_of_hash, make};
 use super::deed::Deed;
 use super::people::account;
-use super::{Checked, Cx, audit, second};
+use super::{Checked, Cx, audit, two_person};
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
@@ -33,7 +33,7 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
     if act.state != ActState::Open {
         return Ok(Err(Refusal::ActEnded));
     }
-    if !second::still_counts(cx, &act)? {
+    if !two_person::still_counts(cx, &act)? {
         return Ok(Err(Refusal::AskerGone));
     }
     let known = account(cx.stage, guest)?;
