@@ -20,7 +20,7 @@ use crate::model::room::Room;
 use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
-use crate::quota::Day;
+use crate::quota::DailyCounts;
 use crate::store::keys;
 use crate::store::rows::Table;
 
@@ -85,7 +85,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::ReadMark => Mark::decode(bytes)?.encode(),
         Table::Reaction => encode_kinds(&decode_kinds(bytes)?),
         Table::Reacted => encode_own(&decode_own(bytes)?),
-        Table::Made => Day::decode(bytes)?.encode(),
+        Table::Made => DailyCounts::decode(bytes)?.encode(),
         Table::Thread => Thread::decode(bytes)?.encode(),
         Table::Mentioned => mentions::encode(&mentions::decode(bytes)?),
         Table::Mentions => mentions::encode_people(&mentions::decode_people(bytes)?),
@@ -118,5 +118,5 @@ fn written(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 /// The reader's.
 pub fn answer(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     let row = DedupRow::decode(bytes)?;
-    Ok(DedupRow::encode(row.action, &row.outcome, &row.proof, |out| out.extend_from_slice(&row.fields)))
+    Ok(DedupRow::encode(row.action, &row.outcome, &row.fingerprint, |out| out.extend_from_slice(&row.fields)))
 }

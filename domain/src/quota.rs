@@ -7,8 +7,8 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::DAILY_BOUNDS;
 use crate::limits::{MAX_HELD_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_ROOMS_A_DAY};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 const VERSION: u8 = 1;
 /// Microseconds of a day. Days are those of UTC.
@@ -16,7 +16,7 @@ const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// What is counted; its number is its place in the row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Made {
+pub(crate) enum Quota {
     Room = 0,
     Invitation = 1,
     Person = 2,
@@ -25,16 +25,16 @@ pub(crate) enum Made {
 }
 
 /// The most of each in a day.
-const MOST: [u64; 4] = [MAX_ROOMS_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_HELD_A_DAY];
+const DAILY_LIMITS: [u64; 4] = [MAX_ROOMS_A_DAY, MAX_INVITATIONS_A_DAY, MAX_PEOPLE_A_DAY, MAX_HELD_A_DAY];
 
 /// A row of [`Table::Made`]: the day on which the person last made something, and how much of each.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Day {
+pub(crate) struct DailyCounts {
     number: i64,
     counts: [u64; 4],
 }
 
-impl Day {
+impl DailyCounts {
     pub(crate) fn encode(&self) -> Vec<u8> {
         let mut out = vec![VERSION];
         out.put_i64(self.number);
@@ -56,17 +56,18 @@ impl Day {
 pub(crate) fn count(
     stage: &mut Stage<'_>,
     person: PersonId,
-    made: Made,
+    quota: Quota,
     stamp_us: i64,
-) -> Result<Result<(), Refusal>, Unread> {
+) -> Result<Result<(), Refusal>, ReadFailed> {
     if stage.warm.head.level < DAILY_BOUNDS {
         return Ok(Ok(()));
     }
     let number = stage.warm.head.next_time(stamp_us).div_euclid(DAY_US);
-    let before = stage.get(Table::Made, person.as_bytes())?.map(|row| sound(Day::decode(&row), Table::Made));
-    let mut day = before.filter(|day| day.number == number).unwrap_or(Day { number, ..Day::default() });
-    let count = &mut day.counts[made as usize];
-    if *count >= MOST[made as usize] {
+    let before =
+        stage.get(Table::Made, person.as_bytes())?.map(|row| expect_intact(DailyCounts::decode(&row), Table::Made));
+    let mut day = before.filter(|day| day.number == number).unwrap_or(DailyCounts { number, ..DailyCounts::default() });
+    let count = &mut day.counts[quota as usize];
+    if *count >= DAILY_LIMITS[quota as usize] {
         return Ok(Err(Refusal::TooManyToday));
     }
     *count += 1;
@@ -96,8 +97,8 @@ mod tests {
     fn the_room_after_the_last_of_a_day_is_refused_until_the_next_day_to_this_person_alone() {
         let mut world = World::empty();
         let outcomes = world.apply((0..=MAX_ROOMS_A_DAY).map(|number| claim(number, 2, ANN)).collect());
-        let (last, made) = outcomes.split_last().expect("some");
-        assert!(made.iter().all(|outcome| matches!(outcome, Outcome::Committed { .. })));
+        let (last, quota) = outcomes.split_last().expect("some");
+        assert!(quota.iter().all(|outcome| matches!(outcome, Outcome::Committed { .. })));
         assert_eq!(*last, Outcome::Refused(Refusal::TooManyToday));
         world.reload();
         let refused = claim(MAX_ROOMS_A_DAY, 2, ANN);
@@ -111,7 +112,7 @@ mod tests {
     fn who_has_invited_as_many_as_one_may_begins_no_direct_talk_either_and_still_speaks() {
         let mut world = World::with_bob(Role::Member);
         let number = command(1, ANN, CLAIM, &Content::default()).stamp_us.div_euclid(DAY_US);
-        let full = Day { number, counts: [0, MAX_INVITATIONS_A_DAY, 0, 0] };
+        let full = DailyCounts { number, counts: [0, MAX_INVITATIONS_A_DAY, 0, 0] };
         let key = Key::new(ANN.as_bytes());
         world.rows.commit(&[Change { table: Table::Made, key, value: Some(full.encode().into()) }]);
         let talk = RoomId::from_bytes([9; 16]);

@@ -17,15 +17,15 @@ use crate::rules::authorize::{Facts, authorize};
 use crate::rules::meeting::Meeting;
 use crate::rules::rule_id::RuleId;
 use crate::stage::news::News;
-use crate::stage::{Stage, Warm};
-use crate::store::dyn_rows::{Erased, Guard, Unread};
-use crate::store::overlay::Ahead;
+use crate::stage::{Stage, WarmState};
+use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
+use crate::store::overlay::Overlay;
 use crate::store::rows::{Change, Key, Rows, Table};
 
 /// A room shard: its head, its record's tree, and the rooms and members that were lately used.
 pub struct Shard {
     id: ShardId,
-    warm: Warm,
+    warm: WarmState,
     /// A batch failed half-way: the memory may be ahead of the rows.
     torn: bool,
 }
@@ -52,7 +52,7 @@ impl Shard {
     /// The same, with other bounds on what it remembers, in rows.
     pub fn load_with_caches<R: Rows>(id: ShardId, rows: &R, rooms: usize, members: usize) -> Result<Self, R::Error> {
         let (head, tail) = load_head(id, rows)?;
-        let mut warm = Warm::new(head, tail, rooms, members);
+        let mut warm = WarmState::new(head, tail, rooms, members);
         warm.book = book::version_of_shard(rows)?;
         Ok(Self { id, warm, torn: false })
     }
@@ -94,11 +94,11 @@ impl Shard {
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&Batch]) -> Result<Applied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the shard again");
         self.torn = true;
-        let guard = Guard::new(rows);
+        let guard = ErrorTrap::new(rows);
         let forgets = |batch: &&Batch| batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {}));
         let applied = match batches {
-            [_, _, ..] if batches.iter().any(forgets) => self.apply_one_by_one(Erased::new(&guard), batches),
-            _ => self.apply_together(Erased::new(&guard), batches, 0),
+            [_, _, ..] if batches.iter().any(forgets) => self.apply_one_by_one(DynRows::new(&guard), batches),
+            _ => self.apply_together(DynRows::new(&guard), batches, 0),
         };
         let applied = guard.release(applied)?;
         self.torn = false;
@@ -106,20 +106,20 @@ impl Shard {
     }
 
     /// What is forgotten depends on how requests stand in blocks: each batch sees those before it as if they were committed.
-    fn apply_one_by_one(&mut self, rows: Erased<'_>, batches: &[&Batch]) -> Result<Applied, Unread> {
-        let (mut ahead, mut all) = (Ahead::new(rows), Applied::default());
+    fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[&Batch]) -> Result<Applied, ReadFailed> {
+        let (mut overlay, mut all) = (Overlay::new(rows), Applied::default());
         for (batch, number) in batches.iter().zip(0..) {
-            let applied = self.apply_together(ahead.as_dyn(), &[batch], number)?;
-            ahead.add(applied.changes);
+            let applied = self.apply_together(overlay.as_dyn(), &[batch], number)?;
+            overlay.add(applied.changes);
             all.outcomes.extend(applied.outcomes);
             all.news.append(applied.news);
             all.erased.extend(applied.erased);
         }
-        Ok(Applied { changes: ahead.finish(), ..all })
+        Ok(Applied { changes: overlay.finish(), ..all })
     }
 
     /// `first`: the number of the first batch among those that are committed together.
-    fn apply_together(&mut self, rows: Erased<'_>, batches: &[&Batch], first: u32) -> Result<Applied, Unread> {
+    fn apply_together(&mut self, rows: DynRows<'_>, batches: &[&Batch], first: u32) -> Result<Applied, ReadFailed> {
         let commands = batches.iter().map(|batch| batch.commands.len()).sum();
         let mut stage = Stage::new(self.id, rows, &mut self.warm, commands);
         let mut outcomes = Vec::with_capacity(commands);
@@ -140,9 +140,9 @@ impl Shard {
     /// Erases what was said at a seq, outside of any command: for tests of what forgets it. Replicas do it by one.
     #[doc(hidden)]
     pub fn erase_for_tests<R: Rows>(&mut self, rows: &R, room: RoomId, seq: u64) -> Result<Applied, R::Error> {
-        let guard = Guard::new(rows);
+        let guard = ErrorTrap::new(rows);
         let mut erase = || {
-            let mut stage = Stage::new(self.id, Erased::new(&guard), &mut self.warm, 1);
+            let mut stage = Stage::new(self.id, DynRows::new(&guard), &mut self.warm, 1);
             let room = stage.load_room(room)?;
             erase_contents::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
             let (changes, news, erased) = stage.finish();
@@ -153,7 +153,7 @@ impl Shard {
     }
 }
 
-fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, Unread> {
+fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {
     let owner = requests::owner(command);
     if let Some(row) = stage.first_answer(&owner, command.request)? {
         let outcome = row.settle(command, |seq| match command.action.place() {
@@ -181,26 +181,28 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, Unread
         },
         Err(refusal) => Done::Refused(refusal),
     };
-    let (outcome, proof) = match done {
-        Done::New(outcome, proof) => (outcome, proof),
+    let (outcome, fingerprint) = match done {
+        Done::New(outcome, fingerprint) => (outcome, fingerprint),
         Done::Already(outcome) => return Ok(outcome),
         Done::Refused(refusal) => {
-            let proof = commands::refused::record(stage, command, refusal);
+            let fingerprint = commands::refused::record(stage, command, refusal);
             if !refusal.is_final() {
                 return Ok(Outcome::Refused(refusal));
             }
-            (Outcome::Refused(refusal), proof)
+            (Outcome::Refused(refusal), fingerprint)
         }
     };
     commands::review::note(stage, command, &outcome)?;
     stage.keep_answer(&owner, command.request, |out| {
-        DedupRow::encode_to(out, command.action.number(), &outcome, &proof, |out| command.action.encode_fields(out));
+        DedupRow::encode_to(out, command.action.number(), &outcome, &fingerprint, |out| {
+            command.action.encode_fields(out)
+        });
     })?;
     Ok(outcome)
 }
 
 /// Loads what a command in a room is about.
-fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Unread> {
+fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, ReadFailed> {
     let Some(room) = command.action.place() else { return Ok(None) };
     let room = stage.load_room(room)?;
     let actor = stage.load_member(room, command.actor)?;
@@ -212,7 +214,7 @@ fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Unre
 }
 
 /// Checks again what may have changed since the permit; says by which rule it is still allowed.
-fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, Unread> {
+fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, ReadFailed> {
     let level = stage.warm.head.level;
     let Some(Loaded { room, actor, subject }) = loaded else {
         return Ok(authorize(command.actor, &command.action, &Facts { level, ..Facts::default() }));

@@ -2,18 +2,18 @@
 
 use super::{Allowed, Done, add_withheld};
 use crate::base::kind::Kind;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -> Result<Done, Unread> {
+pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -> Result<Done, ReadFailed> {
     let Command { actor, stamp_us, .. } = *allowed.command;
     // Each creation of a room begins here, in the one shard that all ids of the person are taken in.
     if method == Kind::RoomCreated.number()
-        && let Err(refusal) = quota::count(stage, actor, Made::Room, stamp_us)?
+        && let Err(refusal) = quota::count(stage, actor, Quota::Room, stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }
@@ -22,8 +22,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -
         header.rule = allowed.rule;
         header.target = Some(u64::from(method));
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof))
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
 #[cfg(test)]

@@ -5,9 +5,9 @@ use crate::base::kind::Kind;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::outcome::Outcome;
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::stage::{MemberAt, RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
 /// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants to see it.
@@ -17,7 +17,7 @@ pub(super) fn apply(
     at: RoomAt,
     people: (MemberAt, Option<MemberAt>),
     visibility: Visibility,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let has_ended = |member| stage.member(member).is_some_and(|member| !member.is_current());
     if stage.room(at).is_some() && [Some(people.0), people.1].into_iter().flatten().any(has_ended) {
         return Ok(reopen(stage, allowed, at, people));
@@ -25,8 +25,8 @@ pub(super) fn apply(
     if let Some(room) = stage.room(at) {
         let time_us = room.created_us;
         if stage.member(people.0).is_some_and(|member| member.hidden) {
-            let (_, proof) = hide::show(stage, allowed, at, people.0);
-            return Ok(Done::New(Outcome::Committed { seq: 1, time_us, repeated: false }, proof));
+            let (_, fingerprint) = hide::show(stage, allowed, at, people.0);
+            return Ok(Done::New(Outcome::Committed { seq: 1, time_us, repeated: false }, fingerprint));
         }
         return Ok(Done::Already(Outcome::Committed { seq: 1, time_us, repeated: true }));
     }
@@ -34,7 +34,7 @@ pub(super) fn apply(
     let peer = people.1.map(MemberAt::person);
     // It is in somebody else's list from now on.
     if peer.is_some()
-        && let Err(refusal) = quota::count(stage, actor, Made::Invitation, allowed.command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, actor, Quota::Invitation, allowed.command.stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }

@@ -5,21 +5,26 @@ use super::{Allowed, Done, add_whole};
 use crate::base::ids::ShardId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::model::content::Content;
 use crate::model::cursor::{Cursor, key};
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId, index: u64) -> Result<Done, Unread> {
+pub(super) fn advance(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    of: ShardId,
+    index: u64,
+) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     let Some(name) = Content::decode(&command.content.open()).ok().and_then(|content| content.name) else {
         return Ok(Done::Refused(Refusal::InvalidContent));
     };
     let key = key(command.actor, of);
-    let before = stage.get(Table::Cursor, &key)?.map(|row| sound(Cursor::decode(&key, &row), Table::Cursor));
+    let before = stage.get(Table::Cursor, &key)?.map(|row| expect_intact(Cursor::decode(&key, &row), Table::Cursor));
     // One that says more than there is would skip what comes.
     let index = if of == stage.shard { index.min(stage.warm.head.size) } else { index };
     let time_us = command.stamp_us.max(stage.warm.head.last_us);
@@ -30,7 +35,7 @@ pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId,
             header.target = Some(index);
             header.subject_shard = Some(of);
         });
-        return Ok(Done::New(Outcome::Committed { seq: index, time_us, repeated: false }, Proof::Nothing));
+        return Ok(Done::New(Outcome::Committed { seq: index, time_us, repeated: false }, Fingerprint::Nothing));
     };
     let index = index.max(before.index);
     if index > before.index {
@@ -39,7 +44,7 @@ pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId,
     Ok(Done::Already(Outcome::Committed { seq: index, time_us, repeated: false }))
 }
 
-pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> Result<Done, Unread> {
+pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> Result<Done, ReadFailed> {
     let key = key(allowed.command.actor, of);
     if stage.get(Table::Cursor, &key)?.is_none() {
         let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
@@ -50,7 +55,7 @@ pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> 
         header.rule = allowed.rule;
         header.subject_shard = Some(of);
     });
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Proof::Nothing))
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Fingerprint::Nothing))
 }
 
 #[cfg(test)]

@@ -6,9 +6,14 @@ use crate::base::bug::{self, Bug};
 use crate::base::kind::Kind;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     if bug::is(Bug::EditWithoutEntry) {
         return Ok(Done::Already(Outcome::Committed { seq: target, time_us: 0, repeated: false }));
     }
@@ -25,7 +30,7 @@ pub(super) fn change(
     room: RoomAt,
     target: u64,
     state: ContentState,
-) -> Result<EventRow, Unread> {
+) -> Result<EventRow, ReadFailed> {
     let mut row = stage.event(room, target)?.expect("authorize has seen the target");
     row.changed_by = stage.room(room).expect("the rules have seen the room").head;
     row.state = state;

@@ -8,12 +8,12 @@ use super::{Allowed, Done, Draft, add_entry, add_whole, review};
 use crate::audit_log::event::ContentState;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
 use crate::model::content::{Content, seqs};
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
 /// `judged`: by which holds, and up to which change of the messages.
 pub(super) fn apply(
@@ -21,7 +21,7 @@ pub(super) fn apply(
     allowed: &Allowed<'_>,
     room: RoomAt,
     judged: (u64, u64),
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let (holds, changed) = judged;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
@@ -52,7 +52,7 @@ pub(super) fn apply(
 }
 
 /// The same of texts that were held and never said. No room has them, so that none is told.
-pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, Unread> {
+pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
@@ -66,12 +66,12 @@ pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -
     }
     count_erasure(stage)?;
     let (time_us, commitment) = add_whole(stage, command, Kind::UnsaidErased, |header| header.rule = allowed.rule);
-    let proof = Proof::Salted(command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof))
+    let fingerprint = Fingerprint::Salted(command.salt, commitment);
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
 /// From now on nothing is erased here that was judged by earlier holds. They never go back.
-pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, Unread> {
+pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 >= revision {
         let time_us = command.stamp_us.max(stage.warm.head.last_us);
@@ -82,7 +82,7 @@ pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64
         header.rule = allowed.rule;
         header.epoch = Some(revision);
     });
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Proof::Nothing))
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Fingerprint::Nothing))
 }
 
 #[cfg(test)]

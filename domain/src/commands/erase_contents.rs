@@ -10,7 +10,7 @@ use crate::base::kind::Kind;
 use crate::commands::{mention, pin, react, reply};
 use crate::crypto::sealed::Body;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
 /// Erases the contents of a room's entries, and with messages those of all their edits; what was erased before stays as it is. A message
 /// is hidden for good, like a redacted one: pins, mentions and counts lose it, and its thread stays.
@@ -23,7 +23,7 @@ pub(crate) fn entries(
     seqs: &[u64],
     by: u64,
     why: ContentState,
-) -> Result<(), Unread> {
+) -> Result<(), ReadFailed> {
     // Each message that may have edits, and the last entry that may be one.
     let (mut changed, mut last_change) = (BTreeSet::new(), 0);
     for &seq in seqs {
@@ -67,7 +67,13 @@ pub(crate) fn entries(
 }
 
 /// Leaves the commitment of an entry's content.
-fn blank(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &mut EventRow, why: ContentState) -> Result<(), Unread> {
+fn blank(
+    stage: &mut Stage<'_>,
+    room: RoomAt,
+    seq: u64,
+    row: &mut EventRow,
+    why: ContentState,
+) -> Result<(), ReadFailed> {
     row.state = why;
     row.body = Body::Erased(row.commitment());
     stage.erase_event(room, seq, row)

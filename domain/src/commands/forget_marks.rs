@@ -10,8 +10,8 @@ use crate::meta::accounts::audit::marks_key;
 use crate::proposal::command::MARK_READ;
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, expect_intact};
 
 /// Blocks of requests that one command looks at. A thousand: some milliseconds in which the shard applies nothing else.
 const LOOKED_AT: usize = 1_000;
@@ -20,7 +20,7 @@ const LOOKED_AT: usize = 1_000;
 const OWNER: usize = 32;
 
 /// A block that was looked at.
-struct Seen {
+struct ScannedBlock {
     key: Key,
     /// It holds nothing but marks.
     bare: bool,
@@ -28,11 +28,11 @@ struct Seen {
     lighter: Option<Vec<u8>>,
 }
 
-impl Seen {
+impl ScannedBlock {
     fn new(key: &[u8], block: &[u8]) -> Self {
-        let all = sound(items(block), Table::Dedup);
+        let all = expect_intact(items(block), Table::Dedup);
         let is_mark = |(_, row): &(RequestId, &[u8])| {
-            let row = sound(DedupRow::decode(&bytes::Bytes::copy_from_slice(row)), Table::Dedup);
+            let row = expect_intact(DedupRow::decode(&bytes::Bytes::copy_from_slice(row)), Table::Dedup);
             // What was refused once is refused for ever.
             row.action == MARK_READ && matches!(row.outcome, Outcome::Committed { .. })
         };
@@ -54,21 +54,21 @@ impl Seen {
     }
 }
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, Unread> {
+pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, ReadFailed> {
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     let done = Done::Already(Outcome::Committed { seq: 0, time_us, repeated: false });
     let from = stage.get(Table::Keeping, &marks_key())?;
     if from.as_ref().is_some_and(|from| from.is_empty()) {
         return Ok(done);
     }
-    let mut seen: Vec<Seen> = Vec::new();
+    let mut seen: Vec<ScannedBlock> = Vec::new();
     stage.rows.scan(
         Table::Dedup,
         &from.unwrap_or_default(),
         &[0xff; MAX_KEY_BYTES + 1],
         false,
         &mut |key, block| {
-            seen.push(Seen::new(key, block));
+            seen.push(ScannedBlock::new(key, block));
             seen.len() < LOOKED_AT
         },
     )?;

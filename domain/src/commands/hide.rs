@@ -3,27 +3,33 @@
 
 use super::{Allowed, Done, add_whole, list};
 use crate::base::kind::Kind;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
-    let (time_us, proof) = mark(stage, allowed, room, actor, true);
-    done(stage, room, time_us, proof)
+    let (time_us, fingerprint) = mark(stage, allowed, room, actor, true);
+    done(stage, room, time_us, fingerprint)
 }
 
 /// Shows the room again, as its own request.
 pub(super) fn undo(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
-    let (time_us, proof) = show(stage, allowed, room, actor);
-    done(stage, room, time_us, proof)
+    let (time_us, fingerprint) = show(stage, allowed, room, actor);
+    done(stage, room, time_us, fingerprint)
 }
 
 /// Shows the room again; says when, and how the request is known again.
-pub(super) fn show(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> (i64, Proof) {
+pub(super) fn show(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> (i64, Fingerprint) {
     mark(stage, allowed, room, actor, false)
 }
 
-fn mark(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt, hidden: bool) -> (i64, Proof) {
+fn mark(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    actor: MemberAt,
+    hidden: bool,
+) -> (i64, Fingerprint) {
     stage.member_mut(actor).hidden = hidden;
     list(stage, actor, room, !hidden);
     let kind = if hidden { Kind::Left } else { Kind::Joined };
@@ -31,13 +37,13 @@ fn mark(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: Membe
         header.rule = allowed.rule;
         header.room = Some(room.id());
     });
-    (time_us, Proof::Salted(allowed.command.salt, commitment))
+    (time_us, Fingerprint::Salted(allowed.command.salt, commitment))
 }
 
 /// The seq is the newest that the room has.
-fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, proof: Proof) -> Done {
+fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, fingerprint: Fingerprint) -> Done {
     let seq = stage.room(room).expect("the rules have seen the room").head;
-    Done::New(Outcome::Committed { seq, time_us, repeated: false }, proof)
+    Done::New(Outcome::Committed { seq, time_us, repeated: false }, fingerprint)
 }
 
 #[cfg(test)]

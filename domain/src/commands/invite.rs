@@ -6,9 +6,9 @@ use crate::level::OWN_WISH;
 use crate::model::member::Member;
 use crate::model::room::Role;
 use crate::proposal::command::Command;
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::stage::{MemberAt, RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
@@ -18,9 +18,9 @@ pub(super) fn apply(
     room: RoomAt,
     subject: MemberAt,
     role: Role,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let Command { actor, stamp_us, .. } = *allowed.command;
-    if let Err(refusal) = quota::count(stage, actor, Made::Invitation, stamp_us)? {
+    if let Err(refusal) = quota::count(stage, actor, Quota::Invitation, stamp_us)? {
         return Ok(Done::Refused(refusal));
     }
     let draft = Draft { person: Some(subject.person()), role: Some(role), ..Draft::default() };

@@ -11,12 +11,17 @@ use crate::model::content::Content;
 use crate::model::file::{FileState, Verdict};
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
 /// A scanner says it.
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let (row, said) = match about(stage, allowed, room, target)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Done::Refused(refusal)),
@@ -30,7 +35,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 }
 
 /// A records officer releases it.
-pub(super) fn release(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn release(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let (row, said) = match about(stage, allowed, room, target)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Done::Refused(refusal)),
@@ -50,7 +60,7 @@ fn about(
     allowed: &Allowed<'_>,
     room: RoomAt,
     target: u64,
-) -> Result<Result<(EventRow, Verdict), Refusal>, Unread> {
+) -> Result<Result<(EventRow, Verdict), Refusal>, ReadFailed> {
     let said = Content::decode(&allowed.command.content.open()).unwrap_or_default();
     let Some(said) = said.verdict.as_deref().and_then(Verdict::read) else { return Ok(Err(Refusal::InvalidContent)) };
     let row = stage.event(room, target)?.expect("the rules have seen the target");
@@ -72,7 +82,7 @@ fn become_known(
     (room, target): (RoomAt, u64),
     mut row: EventRow,
     said: &Verdict,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let done = add_entry(stage, allowed, kind, room, Draft { target: Some(target), ..Draft::default() });
     let seq = stage.room(room).map_or(0, |room| room.head);
     row.files = row.files.with(said.file, said.state);

@@ -3,7 +3,7 @@
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
@@ -12,8 +12,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, level: u64) ->
         header.rule = allowed.rule;
         header.epoch = Some(level);
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
 #[cfg(test)]

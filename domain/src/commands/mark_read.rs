@@ -1,18 +1,19 @@
 //! A read mark moves forward. Replicated state, but nothing that the record tells.
 
 use super::{Allowed, Done};
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::level::LIGHT_MARKS;
 use crate::lookup::mark::Mark;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, Unread> {
+pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
     let key = keys::person_room(allowed.command.actor, room.id());
-    let before = stage.get(Table::ReadMark, &key)?.map_or(0, |row| sound(Mark::decode(&row), Table::ReadMark).seq);
+    let before =
+        stage.get(Table::ReadMark, &key)?.map_or(0, |row| expect_intact(Mark::decode(&row), Table::ReadMark).seq);
     let wanted = seq.min(stage.room(room).expect("the rules have seen the room").head);
     // A mark has no entry, hence no time of its own in the record.
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
@@ -23,7 +24,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     let outcome = Outcome::Committed { seq: wanted.max(before), time_us, repeated: false };
     // It never moves back, so a mark that is set again needs no memory of the first time.
     let remembered = allowed.command.level < LIGHT_MARKS;
-    Ok(if remembered { Done::New(outcome, Proof::Nothing) } else { Done::Already(outcome) })
+    Ok(if remembered { Done::New(outcome, Fingerprint::Nothing) } else { Done::Already(outcome) })
 }
 
 #[cfg(test)]

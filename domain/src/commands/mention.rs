@@ -8,12 +8,12 @@ use crate::model::member::Member;
 use crate::model::mentions::{self, Mention, decode_people, encode_people};
 use crate::proposal::command::Command;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// Notes whom a message mentions that was just added.
-pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), Unread> {
+pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Result<(), ReadFailed> {
     if command.mentioned.is_empty() {
         return Ok(());
     }
@@ -22,7 +22,7 @@ pub(super) fn tell(stage: &mut Stage<'_>, command: &Command, room: RoomAt) -> Re
 }
 
 /// A message mentions others from now on; who stays has read of it already, or not.
-pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, message: u64) -> Result<(), Unread> {
+pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = of(stage, room, message)?;
     match before.is_empty() && allowed.command.mentioned.is_empty() {
         true => Ok(()),
@@ -31,14 +31,14 @@ pub(super) fn edit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, m
 }
 
 /// A message is redacted, and mentions nobody.
-pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), Unread> {
+pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, message: u64) -> Result<(), ReadFailed> {
     let before = of(stage, room, message)?;
     if before.is_empty() { Ok(()) } else { change(stage, room, message, &before, &[], PersonId::SYSTEM) }
 }
 
-fn of(stage: &Stage<'_>, room: RoomAt, message: u64) -> Result<Vec<PersonId>, Unread> {
+fn of(stage: &Stage<'_>, room: RoomAt, message: u64) -> Result<Vec<PersonId>, ReadFailed> {
     let row = stage.get(Table::Mentions, &keys::event(room.id(), message))?;
-    Ok(row.map(|row| sound(decode_people(&row), Table::Mentions)).unwrap_or_default())
+    Ok(row.map(|row| expect_intact(decode_people(&row), Table::Mentions)).unwrap_or_default())
 }
 
 fn change(
@@ -48,7 +48,7 @@ fn change(
     before: &[PersonId],
     wanted: &[PersonId],
     author: PersonId,
-) -> Result<(), Unread> {
+) -> Result<(), ReadFailed> {
     let mention = Mention { message, by: stage.room_mut(room).head, time_us: stage.warm.head.last_us, author };
     let mut now = Vec::with_capacity(wanted.len());
     for person in wanted {
@@ -73,7 +73,7 @@ fn change(
     Ok(())
 }
 
-fn is_inside(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -> Result<bool, Unread> {
+fn is_inside(stage: &mut Stage<'_>, room: RoomAt, person: PersonId) -> Result<bool, ReadFailed> {
     let member = stage.load_member(room, person)?;
     Ok(stage.member(member).is_some_and(Member::is_current))
 }
@@ -84,10 +84,10 @@ fn list(
     room: RoomAt,
     person: PersonId,
     work: impl FnOnce(&mut Vec<Mention>),
-) -> Result<(), Unread> {
+) -> Result<(), ReadFailed> {
     let key = keys::person_room(person, room.id());
     let row = stage.get(Table::Mentioned, &key)?;
-    let mut all = row.map(|row| sound(mentions::decode(&row), Table::Mentioned)).unwrap_or_default();
+    let mut all = row.map(|row| expect_intact(mentions::decode(&row), Table::Mentioned)).unwrap_or_default();
     work(&mut all);
     stage.put(Table::Mentioned, &key, (!all.is_empty()).then(|| mentions::encode(&all)));
     Ok(())

@@ -7,7 +7,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::{Body, Commitment, Sealed};
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::level::COMMITMENTS_ALONE;
 use crate::model::content::Content;
 use crate::model::file::FileStates;
@@ -15,7 +15,7 @@ use crate::model::room::{Role, Visibility};
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::Table;
 
@@ -58,7 +58,7 @@ pub(crate) struct Allowed<'a> {
 /// What a command did.
 pub(crate) enum Done {
     /// Something new, to be remembered with the means to know the request again.
-    New(Outcome, Proof),
+    New(Outcome, Fingerprint),
     /// Nothing: it was so already.
     Already(Outcome),
     /// Nothing: what the rules have not seen forbids it.
@@ -84,7 +84,7 @@ pub(crate) struct Loaded {
 }
 
 /// Does what the command wants. `loaded`: what it is about, if it is done in a room.
-pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option<Loaded>) -> Result<Done, Unread> {
+pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option<Loaded>) -> Result<Done, ReadFailed> {
     let Some(Loaded { room, actor, subject }) = loaded else { return apply_outside(stage, allowed) };
     match (allowed.command.action, subject) {
         (Action::SendMessage { .. }, _) => send::apply(stage, allowed, room),
@@ -119,7 +119,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
     }
 }
 
-fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, Unread> {
+fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, ReadFailed> {
     match allowed.command.action {
         Action::Claim { method } => claim::apply(stage, allowed, method),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
@@ -164,7 +164,7 @@ fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomA
     };
     let commitment = stage.commitment(allowed.command);
     stage.add_event(at, seq, &row, &commitment);
-    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Proof::Event)
+    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Event)
 }
 
 /// Adds an entry that is in no room. `fill` completes the header.

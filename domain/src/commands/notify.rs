@@ -2,7 +2,7 @@
 
 use super::{Allowed, Done};
 use crate::base::refusal::Refusal;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::level::LIGHT_MARKS;
 use crate::model::room::Notify;
 use crate::proposal::outcome::Outcome;
@@ -21,7 +21,7 @@ pub(super) fn apply(
     let request = allowed.command.request;
     if allowed.command.level < LIGHT_MARKS {
         stage.member_mut(actor).set_notify(notify, None);
-        return Done::New(outcome(false), Proof::Nothing);
+        return Done::New(outcome(false), Fingerprint::Nothing);
     }
     let member = stage.member(actor).expect("the rules have seen the member");
     match member.notified_by.iter().find(|(by, _)| *by == request) {

@@ -6,10 +6,10 @@ use crate::base::refusal::Refusal;
 use crate::limits::MAX_PINS;
 use crate::model::pins;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
     let mut pins = of(stage, room)?;
     if pins.contains(&target) {
         return Ok(Done::Refused(Refusal::IsPinned));
@@ -27,7 +27,7 @@ pub(super) fn take_away(
     allowed: &Allowed<'_>,
     room: RoomAt,
     target: u64,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     if !drop(stage, room, target)? {
         return Ok(Done::Refused(Refusal::NotPinned));
     }
@@ -35,7 +35,7 @@ pub(super) fn take_away(
 }
 
 /// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its own.
-pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, Unread> {
+pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, ReadFailed> {
     let mut pins = of(stage, room)?;
     let Some(at) = pins.iter().position(|pin| *pin == target) else { return Ok(false) };
     pins.remove(at);
@@ -43,9 +43,9 @@ pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<b
     Ok(true)
 }
 
-fn of(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, Unread> {
+fn of(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, ReadFailed> {
     let row = stage.get(Table::Pins, room.id().as_bytes())?;
-    Ok(row.map(|row| sound(pins::decode(&row), Table::Pins)).unwrap_or_default())
+    Ok(row.map(|row| expect_intact(pins::decode(&row), Table::Pins)).unwrap_or_default())
 }
 
 fn save(stage: &mut Stage<'_>, room: RoomAt, pins: &[u64]) {

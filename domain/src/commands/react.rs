@@ -6,9 +6,9 @@ use crate::base::refusal::Refusal;
 use crate::limits::MAX_REACTION_KINDS;
 use crate::model::reactions::{ReactionKind, decode_kinds, decode_own, encode_kinds, encode_own};
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// The reactions to a message, and those of the actor among them.
 struct Reactions {
@@ -18,13 +18,13 @@ struct Reactions {
 }
 
 impl Reactions {
-    fn load(stage: &Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Self, Unread> {
+    fn load(stage: &Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Self, ReadFailed> {
         let keys = (keys::event(room.id(), target), keys::reacted(room.id(), allowed.command.actor, target));
         let kinds = stage.get(Table::Reaction, &keys.0)?;
         let own = stage.get(Table::Reacted, &keys.1)?;
         Ok(Self {
-            kinds: kinds.map(|row| sound(decode_kinds(&row), Table::Reaction)).unwrap_or_default(),
-            own: own.map(|row| sound(decode_own(&row), Table::Reacted)).unwrap_or_default(),
+            kinds: kinds.map(|row| expect_intact(decode_kinds(&row), Table::Reaction)).unwrap_or_default(),
+            own: own.map(|row| expect_intact(decode_own(&row), Table::Reacted)).unwrap_or_default(),
             keys,
         })
     }
@@ -41,7 +41,7 @@ impl Reactions {
     }
 }
 
-pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
     let mut reactions = Reactions::load(stage, allowed, room, target)?;
     let found = reactions.find(allowed);
     match found {
@@ -70,10 +70,10 @@ pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, ta
 }
 
 /// The entry that brought a kind is erased: the kind goes from the message's sums.
-pub(crate) fn forget(stage: &mut Stage<'_>, room: RoomAt, target: u64, first: u64) -> Result<(), Unread> {
+pub(crate) fn forget(stage: &mut Stage<'_>, room: RoomAt, target: u64, first: u64) -> Result<(), ReadFailed> {
     let key = keys::event(room.id(), target);
     let Some(row) = stage.get(Table::Reaction, &key)? else { return Ok(()) };
-    let mut kinds = sound(decode_kinds(&row), Table::Reaction);
+    let mut kinds = expect_intact(decode_kinds(&row), Table::Reaction);
     let before = kinds.len();
     kinds.retain(|kind| kind.first != first);
     if kinds.len() < before {
@@ -88,7 +88,7 @@ pub(super) fn take_away(
     allowed: &Allowed<'_>,
     room: RoomAt,
     target: u64,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let mut reactions = Reactions::load(stage, allowed, room, target)?;
     let found = reactions.find(allowed);
     let Some(at) = found.filter(|at| reactions.own.contains(&reactions.kinds[*at].first)) else {

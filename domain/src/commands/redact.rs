@@ -5,9 +5,14 @@ use super::{Allowed, Done, Draft, add_entry, edit, mention, pin, reply};
 use crate::audit_log::event::ContentState;
 use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let draft = Draft { target: Some(target), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Redaction, room, draft);
     let row = edit::change(stage, room, target, ContentState::Redacted)?;

@@ -4,7 +4,7 @@ use super::{Allowed, Done, add_whole, add_withheld};
 use crate::audit_log::record::{Header, RefusedCount};
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::level::COMMITMENTS_ALONE;
 use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
@@ -20,13 +20,13 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
         header.room = room;
         header.refused = Some(RefusedCount { action: 0, reason, count, first_us, last_us });
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
 /// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not kept:
 /// what waits for a reviewer has a row of its own.
-pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Proof {
+pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Fingerprint {
     let fill = |header: &mut Header| {
         header.room = command.action.room();
         header.person = command.action.person();
@@ -37,11 +37,11 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
     };
     if command.level < COMMITMENTS_ALONE {
         let (_, commitment) = add_whole(stage, command, Kind::Refused, fill);
-        return Proof::Salted(command.salt, commitment);
+        return Fingerprint::Salted(command.salt, commitment);
     }
     add_withheld(stage, command, Kind::Refused, fill);
     // By its salt one could guess what it was. So the request is known again by its id and its action.
-    Proof::Nothing
+    Fingerprint::Nothing
 }
 
 #[cfg(test)]

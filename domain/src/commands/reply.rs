@@ -7,11 +7,16 @@ use crate::base::kind::Kind;
 use crate::limits::MAX_LATEST_REPLIES;
 use crate::model::thread::{REDACTED, Reply, SHOWN, Thread};
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let replied_to = stage.event(room, target)?.expect("the rules have seen the target");
     let root = root_of(&replied_to).unwrap_or(target);
     let done = add_entry(stage, allowed, Kind::Reply, room, Draft { target: Some(root), ..Draft::default() });
@@ -29,7 +34,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 }
 
 /// A message is redacted: if it was a reply, its thread counts it no more.
-pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
     let Some(root) = root_of(row) else { return Ok(()) };
     stage.put(Table::Reply, &keys::reply(room.id(), root, seq), Some(REDACTED.to_vec()));
     change(stage, room, root, |thread| {
@@ -43,10 +48,10 @@ fn root_of(row: &EventRow) -> Option<u64> {
     row.target.filter(|_| row.kind == Kind::Reply)
 }
 
-fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut Thread)) -> Result<(), Unread> {
+fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut Thread)) -> Result<(), ReadFailed> {
     let key = keys::event(room.id(), root);
     let row = stage.get(Table::Thread, &key)?;
-    let mut thread = row.map(|row| sound(Thread::decode(&row), Table::Thread)).unwrap_or_default();
+    let mut thread = row.map(|row| expect_intact(Thread::decode(&row), Table::Thread)).unwrap_or_default();
     work(&mut thread);
     stage.put(Table::Thread, &key, Some(thread.encode()));
     Ok(())

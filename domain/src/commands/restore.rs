@@ -3,14 +3,14 @@
 
 use super::{Allowed, Done, Draft, add_entry, add_whole};
 use crate::base::kind::Kind;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     let (time_us, commitment) = add_whole(stage, allowed.command, Kind::Restored, |header| header.rule = allowed.rule);
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
 /// The rules have seen that `kept` is the room's head, and `seq` above it.

@@ -6,17 +6,17 @@ use super::{Allowed, Done, add_besides, add_whole};
 use crate::audit_log::record::Header;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
-use crate::dedup::Proof;
+use crate::dedup::Fingerprint;
 use crate::model::content::Content;
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
 use crate::proposal::review::{Decided, Decision, Review, ReviewItem, Why};
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// The refusal that a content rule has decided on.
 fn refusal_of(rule: u16) -> Option<Refusal> {
@@ -29,13 +29,13 @@ fn refusal_of(rule: u16) -> Option<Refusal> {
 }
 
 /// Why a command that the rules of rooms allow has no effect all the same.
-pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, Unread> {
+pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
     if let Some(Review::Release { item, .. }) = command.review.as_deref() {
         return Ok(waiting(stage, *item, Why::Held)?.err());
     }
     let refusal = refusal_of(command.rule);
     if refusal == Some(Refusal::HeldForReview)
-        && let Err(refusal) = quota::count(stage, command.actor, Made::Held, command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, command.actor, Quota::Held, command.stamp_us)?
     {
         return Ok(Some(refusal));
     }
@@ -43,9 +43,9 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
 }
 
 /// Something that waits for this reason, or for another one than that it is held.
-fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, Refusal>, Unread> {
+fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
-        let found = sound(ReviewItem::decode(&row), Table::Review);
+        let found = expect_intact(ReviewItem::decode(&row), Table::Review);
         let fits = (found.why == Why::Held) == (why == Why::Held);
         return Ok(if fits { Ok(found) } else { Err(Refusal::InvalidAction) });
     }
@@ -54,7 +54,7 @@ fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, 
 }
 
 /// Notes for reviewers what has become of a command, in the record and in their queue.
-pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), Unread> {
+pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), ReadFailed> {
     let Some(review) = command.review.as_deref() else { return Ok(()) };
     let (seq, time_us) = match *outcome {
         Outcome::Committed { seq, time_us, .. } => (seq, time_us),
@@ -122,11 +122,11 @@ fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided)
 }
 
 /// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a reviewer has decided stays.
-pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), Unread> {
+pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
     for decided in [false, true] {
         let key = keys::review(decided, item);
         let Some(row) = stage.get(Table::Review, &key)? else { continue };
-        let found = sound(ReviewItem::decode(&row), Table::Review);
+        let found = expect_intact(ReviewItem::decode(&row), Table::Review);
         if !found.held.is_empty() {
             let left = ReviewItem { held: "".into(), ..found };
             stage.put(Table::Review, &key, decided.then(|| left.encode()));
@@ -137,7 +137,12 @@ pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), Unread> {
 }
 
 /// A reviewer rejects what is held, or has seen what had passed.
-pub(super) fn decide(stage: &mut Stage<'_>, allowed: &Allowed<'_>, item: u64, rejected: bool) -> Result<Done, Unread> {
+pub(super) fn decide(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    item: u64,
+    rejected: bool,
+) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     let found = match waiting(stage, item, if rejected { Why::Held } else { Why::Found })? {
         Ok(found) if found.action.place() == command.action.place() => found,
@@ -154,8 +159,8 @@ pub(super) fn decide(stage: &mut Stage<'_>, allowed: &Allowed<'_>, item: u64, re
     let note = Content::decode(&command.content.open()).unwrap_or_default().reason.unwrap_or_default();
     let decided = Decided { decision, by: command.actor, request: command.request, time_us, note };
     settle(stage, item, found, decided);
-    let proof = Proof::Salted(command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof))
+    let fingerprint = Fingerprint::Salted(command.salt, commitment);
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
 #[cfg(test)]

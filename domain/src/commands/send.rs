@@ -3,9 +3,9 @@
 use super::{Allowed, Done, Draft, add_entry, mention};
 use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Result<Done, Unread> {
+pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt) -> Result<Done, ReadFailed> {
     let done = add_entry(stage, allowed, Kind::Message, room, Draft::default());
     mention::tell(stage, allowed.command, room)?;
     Ok(done)

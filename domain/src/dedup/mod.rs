@@ -18,7 +18,7 @@ const VERSION: u8 = 1;
 
 /// How the content of the first request can be compared.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) enum Proof {
+pub(crate) enum Fingerprint {
     /// By the event row at the outcome's seq, which holds salt and content, or the commitment.
     Event,
     /// By these.
@@ -37,14 +37,19 @@ pub(crate) struct DedupRow {
     /// The first answer.
     pub(crate) outcome: Outcome,
     /// The first content.
-    pub(crate) proof: Proof,
+    pub(crate) fingerprint: Fingerprint,
 }
 
 impl DedupRow {
     /// A row; `fields` writes the action's fields.
-    pub(crate) fn encode(action: u16, outcome: &Outcome, proof: &Proof, fields: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
+    pub(crate) fn encode(
+        action: u16,
+        outcome: &Outcome,
+        fingerprint: &Fingerprint,
+        fields: impl FnOnce(&mut Vec<u8>),
+    ) -> Vec<u8> {
         let mut out = Vec::with_capacity(96);
-        Self::encode_to(&mut out, action, outcome, proof, fields);
+        Self::encode_to(&mut out, action, outcome, fingerprint, fields);
         out
     }
 
@@ -53,20 +58,20 @@ impl DedupRow {
         out: &mut Vec<u8>,
         action: u16,
         outcome: &Outcome,
-        proof: &Proof,
+        fingerprint: &Fingerprint,
         fields: impl FnOnce(&mut Vec<u8>),
     ) {
         out.put_u8(VERSION);
         out.put_u16(action);
         outcome.encode_to(out);
-        match proof {
-            Proof::Event => out.put_u8(0),
-            Proof::Salted(salt, commitment) => {
+        match fingerprint {
+            Fingerprint::Event => out.put_u8(0),
+            Fingerprint::Salted(salt, commitment) => {
                 out.put_u8(1);
                 out.put_array(&salt.0);
                 out.put_array(&commitment.0);
             }
-            Proof::Nothing => out.put_u8(2),
+            Fingerprint::Nothing => out.put_u8(2),
         }
         fields(out);
     }
@@ -76,13 +81,13 @@ impl DedupRow {
         r.version(VERSION)?;
         let action = r.u16()?;
         let outcome = Outcome::decode_from(&mut r)?;
-        let proof = match r.u8()? {
-            0 => Proof::Event,
-            1 => Proof::Salted(Salt(r.array()?), Commitment(r.array()?)),
-            2 => Proof::Nothing,
+        let fingerprint = match r.u8()? {
+            0 => Fingerprint::Event,
+            1 => Fingerprint::Salted(Salt(r.array()?), Commitment(r.array()?)),
+            2 => Fingerprint::Nothing,
             _ => return Err(r.malformed()),
         };
-        Ok(Self { action, fields: bytes.slice_ref(r.rest()), outcome, proof })
+        Ok(Self { action, fields: bytes.slice_ref(r.rest()), outcome, fingerprint })
     }
 
     /// What to answer to a command with this request id: the first answer, or that the id is taken by another request.
@@ -92,12 +97,12 @@ impl DedupRow {
         command: &Command,
         event: impl FnOnce(u64) -> Result<Option<EventRow>, E>,
     ) -> Result<Outcome, E> {
-        let same_content = match &self.proof {
+        let same_content = match &self.fingerprint {
             _ if !self.same_action(command) => false,
             _ if bug::is(Bug::DedupIgnoresContent) => true,
-            Proof::Nothing => true,
-            Proof::Salted(salt, commitment) => salt.commit(&command.content.bytes) == *commitment,
-            Proof::Event => match self.outcome {
+            Fingerprint::Nothing => true,
+            Fingerprint::Salted(salt, commitment) => salt.commit(&command.content.bytes) == *commitment,
+            Fingerprint::Event => match self.outcome {
                 Outcome::Committed { seq, .. } => event(seq)?.is_some_and(|row| row.has_content(command)),
                 Outcome::Refused(_) => false,
             },

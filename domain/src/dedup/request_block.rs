@@ -10,7 +10,7 @@ use bytes::Bytes;
 use crate::base::ids::RequestId;
 use crate::base::wire::{CodecError, Reader};
 use crate::dedup::DedupRow;
-use crate::dedup::small_bytes::Small;
+use crate::dedup::small_bytes::SmallBytes;
 
 const VERSION: u8 = 2;
 const WHAT: &str = "block of requests";
@@ -25,13 +25,13 @@ pub(crate) struct RequestBlock {
     first: RequestId,
     last: RequestId,
     count: u16,
-    bytes: Small,
+    bytes: SmallBytes,
 }
 
 impl RequestBlock {
     /// A block of one request.
     pub(crate) fn new(id: RequestId, row: &[u8]) -> Self {
-        let mut bytes = Small::default();
+        let mut bytes = SmallBytes::default();
         bytes.extend(&[VERSION, 0, 0]);
         let mut block = Self { first: id, last: id, count: 0, bytes };
         block.add(id, row);
@@ -43,7 +43,7 @@ impl RequestBlock {
         let items = items(bytes)?;
         let ids = items.first().zip(items.last()).map(|((first, _), (last, _))| (*first, *last));
         let (first, last) = ids.ok_or(CodecError::Malformed(WHAT))?;
-        let mut stored = Small::default();
+        let mut stored = SmallBytes::default();
         stored.extend(bytes);
         Ok(Self { first, last, count: items.len() as u16, bytes: stored })
     }
@@ -136,7 +136,7 @@ pub(crate) fn items(bytes: &[u8]) -> Result<Vec<(RequestId, &[u8])>, CodecError>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::dedup::Proof;
+    use crate::dedup::Fingerprint;
     use crate::proposal::outcome::Outcome;
 
     fn id(number: u8) -> RequestId {
@@ -144,7 +144,7 @@ mod tests {
     }
 
     fn answer(seq: u64) -> Vec<u8> {
-        DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Proof::Event, |_| {})
+        DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Fingerprint::Event, |_| {})
     }
 
     fn seq(block: &RequestBlock, number: u8) -> Option<u64> {

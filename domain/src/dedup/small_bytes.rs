@@ -3,24 +3,24 @@
 use std::ops::{Deref, DerefMut};
 
 /// Room in place: for the answer to one message in a block of its own, which is what most blocks of requests are.
-const IN_PLACE: usize = 47;
+const INLINE_BYTES: usize = 47;
 
 #[derive(Clone, Debug)]
-pub(crate) enum Small {
-    Here { len: u8, bytes: [u8; IN_PLACE] },
-    There(Vec<u8>),
+pub(crate) enum SmallBytes {
+    Inline { len: u8, bytes: [u8; INLINE_BYTES] },
+    Heap(Vec<u8>),
 }
 
-impl Default for Small {
+impl Default for SmallBytes {
     fn default() -> Self {
-        Self::Here { len: 0, bytes: [0; IN_PLACE] }
+        Self::Inline { len: 0, bytes: [0; INLINE_BYTES] }
     }
 }
 
-impl Small {
+impl SmallBytes {
     pub(crate) fn extend(&mut self, more: &[u8]) {
         match self {
-            Self::Here { len, bytes } => {
+            Self::Inline { len, bytes } => {
                 let (start, end) = (usize::from(*len), usize::from(*len) + more.len());
                 match bytes.get_mut(start..end) {
                     Some(free) => {
@@ -28,45 +28,45 @@ impl Small {
                         *len = end as u8;
                     }
                     None => {
-                        let mut there = Vec::with_capacity(2 * end);
-                        there.extend_from_slice(&bytes[..start]);
-                        there.extend_from_slice(more);
-                        *self = Self::There(there);
+                        let mut heap = Vec::with_capacity(2 * end);
+                        heap.extend_from_slice(&bytes[..start]);
+                        heap.extend_from_slice(more);
+                        *self = Self::Heap(heap);
                     }
                 }
             }
-            Self::There(bytes) => bytes.extend_from_slice(more),
+            Self::Heap(bytes) => bytes.extend_from_slice(more),
         }
     }
 }
 
-impl Deref for Small {
+impl Deref for SmallBytes {
     type Target = [u8];
 
     fn deref(&self) -> &[u8] {
         match self {
-            Self::Here { len, bytes } => &bytes[..usize::from(*len)],
-            Self::There(bytes) => bytes,
+            Self::Inline { len, bytes } => &bytes[..usize::from(*len)],
+            Self::Heap(bytes) => bytes,
         }
     }
 }
 
-impl DerefMut for Small {
+impl DerefMut for SmallBytes {
     fn deref_mut(&mut self) -> &mut [u8] {
         match self {
-            Self::Here { len, bytes } => &mut bytes[..usize::from(*len)],
-            Self::There(bytes) => bytes,
+            Self::Inline { len, bytes } => &mut bytes[..usize::from(*len)],
+            Self::Heap(bytes) => bytes,
         }
     }
 }
 
-impl PartialEq for Small {
+impl PartialEq for SmallBytes {
     fn eq(&self, other: &Self) -> bool {
         **self == **other
     }
 }
 
-impl Eq for Small {}
+impl Eq for SmallBytes {}
 
 #[cfg(test)]
 mod tests {
@@ -75,7 +75,7 @@ mod tests {
     #[test]
     fn bytes_move_out_when_they_no_longer_fit() {
         for step in 1..60 {
-            let (mut small, mut plain) = (Small::default(), Vec::new());
+            let (mut small, mut plain) = (SmallBytes::default(), Vec::new());
             for n in 0..9_u8 {
                 small.extend(&vec![n; step]);
                 plain.extend(vec![n; step]);
@@ -83,7 +83,7 @@ mod tests {
                 plain[0] = n;
                 assert_eq!(*small, *plain);
             }
-            assert!(small.len() <= IN_PLACE || matches!(small, Small::There(_)));
+            assert!(small.len() <= INLINE_BYTES || matches!(small, SmallBytes::Heap(_)));
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::{EventBlock, decode_events};
 use crate::base::ids::RoomId;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Called with each seq and entry; `false` stops.
 type Visit<'a> = dyn FnMut(u64, EventRow) -> bool + 'a;
@@ -27,7 +27,7 @@ pub(crate) fn visit<R: Rows>(
     let (low, high) = (keys::event(room, from), keys::after(&keys::event(room, end)));
     rows.scan(Table::Event, &low, &high, backwards, &mut |key, value| {
         let last = keys::last_seq(key);
-        let block = sound(decode_events(last, &Bytes::copy_from_slice(value)), Table::Event);
+        let block = expect_intact(decode_events(last, &Bytes::copy_from_slice(value)), Table::Event);
         let mut wanted = block.into_iter().filter(|(seq, _)| (from..=to).contains(seq));
         let mut go_on = |(seq, row)| visit(seq, row);
         match backwards {
@@ -42,7 +42,7 @@ pub(crate) fn decoded<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Vec<(
     let mut found = Vec::new();
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));
     rows.scan(Table::Event, &from, &to, false, &mut |key, value| {
-        found = sound(decode_events(keys::last_seq(key), &Bytes::copy_from_slice(value)), Table::Event);
+        found = expect_intact(decode_events(keys::last_seq(key), &Bytes::copy_from_slice(value)), Table::Event);
         false
     })?;
     Ok(found)
@@ -53,7 +53,7 @@ pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<
     let mut found = None;
     let (from, to) = (keys::event(room, seq), keys::after(&keys::event(room, u64::MAX)));
     rows.scan(Table::Event, &from, &to, false, &mut |key, value| {
-        found = Some(sound(EventBlock::decode(keys::last_seq(key), value), Table::Event));
+        found = Some(expect_intact(EventBlock::decode(keys::last_seq(key), value), Table::Event));
         false
     })?;
     Ok(found.filter(|block| block.holds(seq)))
@@ -61,7 +61,7 @@ pub(crate) fn block<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<
 
 /// The entry with a seq.
 pub(crate) fn event<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<EventRow>, R::Error> {
-    Ok(block(rows, room, seq)?.map(|block| sound(block.get(seq), Table::Event)))
+    Ok(block(rows, room, seq)?.map(|block| expect_intact(block.get(seq), Table::Event)))
 }
 
 fn last_of<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<Option<u64>, R::Error> {

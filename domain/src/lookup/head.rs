@@ -6,12 +6,12 @@ use crate::crypto::tree::{Frontier, Hash};
 use crate::limits::LEAVES_PER_ROW;
 use crate::lookup::leaf::leaf;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Reads a shard's head, and makes the leaf hashes again that no full row holds yet; they must be those of the tree.
 pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Hash>), R::Error> {
     let head = match rows.get(Table::Head, keys::SINGLE)? {
-        Some(row) => sound(Head::decode(&row), Table::Head),
+        Some(row) => expect_intact(Head::decode(&row), Table::Head),
         None => Head::default(),
     };
     let size = head.frontier.size();

@@ -8,7 +8,7 @@ use crate::base::ids::ShardId;
 use crate::crypto::sealed::{Body, Commitment};
 use crate::crypto::tree::Hash;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What a leaf is made of.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -46,7 +46,7 @@ fn recorded<R: Rows>(rows: &R, index: u64) -> Result<Option<Recorded>, R::Error>
     let mut found = None;
     rows.scan(Table::Record, &index.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));
-        let mut entries = sound(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
+        let mut entries = expect_intact(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
         let back = usize::try_from(last - index).unwrap_or(usize::MAX);
         found = (back < entries.len()).then(|| entries.swap_remove(entries.len() - 1 - back));
         false

@@ -4,7 +4,7 @@ use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::FIRST;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Without a time.
 const BARE: u8 = 1;
@@ -27,7 +27,7 @@ pub(crate) fn of<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<u6
 /// A person's mark in a room.
 pub(crate) fn read<R: Rows>(rows: &R, person: PersonId, room: RoomId) -> Result<Mark, R::Error> {
     let row = rows.get(Table::ReadMark, &keys::person_room(person, room))?;
-    Ok(row.map_or(Mark::default(), |row| sound(Mark::decode(&row), Table::ReadMark)))
+    Ok(row.map_or(Mark::default(), |row| expect_intact(Mark::decode(&row), Table::ReadMark)))
 }
 
 impl Mark {

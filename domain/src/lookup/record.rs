@@ -17,7 +17,7 @@ use crate::limits::{MAX_LEAF_BYTES, MAX_META_BYTES, MAX_PAGE, MAX_PAGE_BYTES};
 use crate::lookup::events;
 use crate::model::cursor::Cursor;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
@@ -135,7 +135,7 @@ fn listed<R: Rows>(rows: &R, from: u64, limit: usize) -> Result<Vec<Recorded>, R
     let mut found = Vec::new();
     rows.scan(Table::Record, &from.to_be_bytes(), &keys::end_of(&[]), false, &mut |key, value| {
         let last = u64::from_be_bytes(key.try_into().expect("record keys are indexes"));
-        let block = sound(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
+        let block = expect_intact(decode_record(&Bytes::copy_from_slice(value)), Table::Record);
         let first = last + 1 - block.len() as u64;
         let done = usize::try_from(from.saturating_sub(first)).unwrap_or(usize::MAX);
         found.extend(block.into_iter().skip(done));
@@ -175,13 +175,13 @@ impl<R: Rows> Blocks<'_, R> {
 
 /// How many entries the record has.
 pub fn record_size<R: Rows>(rows: &R) -> Result<u64, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.size))
 }
 
 /// The root of the record's tree, as the shard keeps it.
 pub fn record_root<R: Rows>(rows: &R) -> Result<Hash, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.unwrap_or_default().frontier.root())
 }
 
@@ -189,7 +189,7 @@ pub fn record_root<R: Rows>(rows: &R) -> Result<Hash, R::Error> {
 pub fn cursors<R: Rows>(rows: &R) -> Result<Vec<Cursor>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Cursor, &[], &keys::end_of(&[]), false, &mut |key, value| {
-        found.push(sound(Cursor::decode(key, value), Table::Cursor));
+        found.push(expect_intact(Cursor::decode(key, value), Table::Cursor));
         true
     })?;
     Ok(found)

@@ -13,22 +13,26 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Sealed;
-use crate::dedup::{DedupRow, Proof};
+use crate::dedup::{DedupRow, Fingerprint};
 use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, SECOND_PEOPLE};
 use crate::proposal::outcome::Outcome;
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCommand) -> Result<MetaOutcome, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    view: &mut MetaView,
+    command: &MetaCommand,
+) -> Result<MetaOutcome, ReadFailed> {
     if let MetaAction::NoteTime(noted) = &command.action {
         return accounts::audit::note_time(stage, view, command, noted);
     }
     let key = keys::dedup(&keys::pair(command.actor.as_bytes(), command.actor.as_bytes()), command.request);
     if let Some(row) = stage.get(Table::Dedup, &key)? {
-        let row = sound(DedupRow::decode(&row), Table::Dedup);
+        let row = expect_intact(DedupRow::decode(&row), Table::Dedup);
         return repeat(stage, view, command, &row);
     }
     if let MetaAction::EnrollPerson { issuer, subject, .. } = &command.action
@@ -39,7 +43,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCo
     }
     let time_us = stage.warm.head.next_time(command.stamp_us);
     let result = effect(stage, view, command, time_us)?;
-    let proof = record(stage, command, time_us, result)?;
+    let fingerprint = record(stage, command, time_us, result)?;
     let outcome = match result {
         Ok(()) => {
             stage.warm.head.level = stage.warm.head.level.max(command.level);
@@ -49,7 +53,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, view: &mut MetaView, command: &MetaCo
         Err(refusal) => Outcome::Refused(refusal),
     };
     let number = command.action.kind().number();
-    stage.put(Table::Dedup, &key, Some(DedupRow::encode(number, &outcome, &proof, |_| {})));
+    stage.put(Table::Dedup, &key, Some(DedupRow::encode(number, &outcome, &fingerprint, |_| {})));
     answer(stage, view, command, outcome, false)
 }
 
@@ -59,7 +63,7 @@ fn effect(
     view: &mut MetaView,
     command: &MetaCommand,
     time_us: i64,
-) -> Result<Result<(), Refusal>, Unread> {
+) -> Result<Result<(), Refusal>, ReadFailed> {
     let found = matches!(command.action, MetaAction::Found { .. });
     if view.cluster.is_none() && !found {
         return Ok(Err(Refusal::NotFounded));
@@ -76,7 +80,7 @@ fn effect(
             // Who comes by themselves is enrolled by the system.
             let counted = match command.actor {
                 PersonId::SYSTEM => Ok(()),
-                by => quota::count(stage, by, Made::Person, command.stamp_us)?,
+                by => quota::count(stage, by, Quota::Person, command.stamp_us)?,
             };
             match counted {
                 Ok(()) => people::enroll(stage, *person, issuer, subject)?,
@@ -148,7 +152,7 @@ fn record(
     command: &MetaCommand,
     time_us: i64,
     result: Result<(), Refusal>,
-) -> Result<Proof, Unread> {
+) -> Result<Fingerprint, ReadFailed> {
     let told = told(stage, command)?;
     let kind = if result.is_ok() { command.action.kind() } else { Kind::Refused };
     let index = stage.warm.head.size;
@@ -189,12 +193,12 @@ fn record(
         Cow::Borrowed(_) => commitment,
         Cow::Owned(_) => command.salt.commit(&command.action.recorded()),
     };
-    Ok(Proof::Salted(command.salt, asked))
+    Ok(Fingerprint::Salted(command.salt, asked))
 }
 
 /// What a command's entry says. Whoever makes an account draws an id for somebody new; who was there before keeps theirs, and the entry is
 /// about that one.
-fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, Unread> {
+fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, ReadFailed> {
     if let MetaAction::Account(action) = &command.action
         && command.level >= ACCOUNTS_NAME_HOLDERS
         && let Some((issuer, subject)) = action.subject()
@@ -212,11 +216,11 @@ fn repeat(
     view: &MetaView,
     command: &MetaCommand,
     row: &DedupRow,
-) -> Result<MetaOutcome, Unread> {
+) -> Result<MetaOutcome, ReadFailed> {
     let same = row.action == command.action.kind().number()
-        && match &row.proof {
-            Proof::Salted(salt, commitment) => salt.commit(&command.action.recorded()) == *commitment,
-            Proof::Event | Proof::Nothing => false,
+        && match &row.fingerprint {
+            Fingerprint::Salted(salt, commitment) => salt.commit(&command.action.recorded()) == *commitment,
+            Fingerprint::Event | Fingerprint::Nothing => false,
         };
     // An enrolment offers another id each time; what counts is whom it is for.
     let enrolment =
@@ -235,7 +239,7 @@ fn answer(
     command: &MetaCommand,
     outcome: Outcome,
     repeated: bool,
-) -> Result<MetaOutcome, Unread> {
+) -> Result<MetaOutcome, ReadFailed> {
     let (revision, time_us) = match outcome {
         Outcome::Committed { seq, time_us, .. } => (seq, time_us),
         Outcome::Refused(refusal) => return Ok(MetaOutcome::Refused(refusal)),

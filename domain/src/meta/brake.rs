@@ -20,7 +20,7 @@ use crate::limits::{MAX_HOST_BYTES, MAX_STOPPED, STOP_LIFE_US};
 use crate::lookup::listing::Listing;
 use crate::stage::Stage;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 /// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.
@@ -172,7 +172,8 @@ pub(super) fn apply(
         return Ok(Err(Refusal::LevelTooLow));
     }
     let person = action.person();
-    let before = stage.get(Table::Stopped, person.as_bytes())?.map(|row| sound(Stop::decode(&row), Table::Stopped));
+    let before =
+        stage.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped));
     let after = match action {
         // Only nodes have counted.
         BrakeAction::Stop { .. } if command.actor != PersonId::SYSTEM => return Ok(Err(Refusal::NotAllowed)),
@@ -222,7 +223,7 @@ fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
 pub(super) fn load<R: Rows>(rows: &R) -> Result<BTreeMap<PersonId, i64>, R::Error> {
     let mut found = BTreeMap::new();
     rows.scan(Table::Stopped, &[], &keys::end_of(&[]), false, &mut |key, value| {
-        let stop = sound(Stop::decode(value), Table::Stopped);
+        let stop = expect_intact(Stop::decode(value), Table::Stopped);
         if stop.released_us == 0 {
             found.insert(person_of(key), stop.ends_us());
         }
@@ -237,7 +238,7 @@ fn person_of(key: &[u8]) -> PersonId {
 
 /// What was stopped of somebody last, if anything was.
 pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Stop>, R::Error> {
-    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| sound(Stop::decode(&row), Table::Stopped)))
+    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped)))
 }
 
 /// People above `after`, at most `limit`, with what was stopped of them and goes no further.
@@ -251,7 +252,7 @@ pub fn stops<R: Rows>(
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Stopped, &from, &keys::end_of(&[]), false, &mut |key, value| {
         listing.more = listing.items.len() == limit;
-        let stop = sound(Stop::decode(value), Table::Stopped);
+        let stop = expect_intact(Stop::decode(value), Table::Stopped);
         if !listing.more && stop.holds(now_us) {
             listing.items.push((person_of(key), stop));
         }

@@ -9,16 +9,16 @@ use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_REVOKED_TOKENS, REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// Tokens that one revocation forgets at most: keeps every command short, and still forgets faster than it learns.
 const FORGET_AT_ONCE: usize = 16;
 
 /// The id of an issuer's subject.
-pub(super) fn enrolled(stage: &Stage<'_>, issuer: &str, subject: &str) -> Result<Option<PersonId>, Unread> {
+pub(super) fn enrolled(stage: &Stage<'_>, issuer: &str, subject: &str) -> Result<Option<PersonId>, ReadFailed> {
     let row = stage.get(Table::Subject, &subject_key(issuer, subject))?;
-    Ok(row.map(|row| sound(decode_subject(&row), Table::Subject)))
+    Ok(row.map(|row| expect_intact(decode_subject(&row), Table::Subject)))
 }
 
 pub(super) fn answer(view: &MetaView, person: PersonId, repeated: bool) -> MetaOutcome {
@@ -32,7 +32,7 @@ pub(super) fn enroll(
     person: PersonId,
     issuer: &str,
     subject: &str,
-) -> Result<Result<(), Refusal>, Unread> {
+) -> Result<Result<(), Refusal>, ReadFailed> {
     if person == PersonId::SYSTEM || issuer.is_empty() || subject.is_empty() {
         return Ok(Err(Refusal::InvalidContent));
     }
@@ -84,7 +84,7 @@ pub(super) fn revoke(
     person: PersonId,
     not_before_s: i64,
     time_us: i64,
-) -> Result<Result<(), Refusal>, Unread> {
+) -> Result<Result<(), Refusal>, ReadFailed> {
     if stage.get(Table::Person, person.as_bytes())?.is_none() {
         return Ok(Err(Refusal::PersonUnknown));
     }

@@ -7,7 +7,7 @@ use super::view::PersonEpoch;
 use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A person.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -31,9 +31,9 @@ pub fn person<R: Rows>(rows: &R, person: PersonId) -> Result<Option<PersonView>,
     let Some(row) = rows.get(Table::Person, person.as_bytes())? else {
         return Ok(None);
     };
-    let (issuer, subject) = sound(decode_person(&row), Table::Person);
+    let (issuer, subject) = expect_intact(decode_person(&row), Table::Person);
     let epoch = rows.get(Table::Epoch, person.as_bytes())?;
-    let epoch = epoch.map_or(PersonEpoch::default(), |row| sound(decode_epoch(&row), Table::Epoch));
+    let epoch = epoch.map_or(PersonEpoch::default(), |row| expect_intact(decode_epoch(&row), Table::Epoch));
     let mut account = account(rows, person)?;
     let owner = account.attributes.id(Attribute::Owner);
     if let Some(owner) = owner
@@ -47,13 +47,13 @@ pub fn person<R: Rows>(rows: &R, person: PersonId) -> Result<Option<PersonView>,
 
 fn account<R: Rows>(rows: &R, person: PersonId) -> Result<Account, R::Error> {
     let row = rows.get(Table::Account, person.as_bytes())?;
-    Ok(row.map_or_else(Account::default, |row| sound(Account::decode(&row), Table::Account)))
+    Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
 /// The person who is this issuer's subject.
 pub fn find_person<R: Rows>(rows: &R, issuer: &str, subject: &str) -> Result<Option<PersonView>, R::Error> {
     match rows.get(Table::Subject, &subject_key(issuer, subject))? {
-        Some(row) => person(rows, sound(decode_subject(&row), Table::Subject)),
+        Some(row) => person(rows, expect_intact(decode_subject(&row), Table::Subject)),
         None => Ok(None),
     }
 }

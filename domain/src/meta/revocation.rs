@@ -8,7 +8,7 @@ use crate::dedup::DedupRow;
 use crate::lookup::leaf::{Leaf, leaf};
 use crate::proposal::outcome::Outcome;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What [`MetaAction::RevokePerson`] should say as `not_before_s`, given who asks, the request, and the time of day.
 ///
@@ -17,7 +17,7 @@ use crate::store::rows::{Rows, Table, sound};
 /// request that is repeated must say the same again, to get its first answer.
 pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us: i64) -> Result<i64, R::Error> {
     let Some(head) = rows.get(Table::Head, keys::SINGLE)? else { return Ok(0) };
-    let head = sound(Head::decode(&head), Table::Head);
+    let head = expect_intact(Head::decode(&head), Table::Head);
     Ok(match first_said(rows, head.size, actor, request)? {
         Some(first) => first,
         None if head.last_us > now_us => now_us.div_euclid(1_000_000) + 1,
@@ -29,7 +29,7 @@ pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us
 fn first_said<R: Rows>(rows: &R, size: u64, actor: PersonId, request: RequestId) -> Result<Option<i64>, R::Error> {
     let key = keys::dedup(&keys::pair(actor.as_bytes(), actor.as_bytes()), request);
     let Some(row) = rows.get(Table::Dedup, &key)? else { return Ok(None) };
-    let Outcome::Committed { time_us, .. } = sound(DedupRow::decode(&row), Table::Dedup).outcome else {
+    let Outcome::Committed { time_us, .. } = expect_intact(DedupRow::decode(&row), Table::Dedup).outcome else {
         return Ok(None);
     };
     let Some(Leaf { header, body: Body::Kept { content, .. } }) = at_time(rows, size, time_us)? else {

@@ -16,15 +16,15 @@ use super::view::{MetaView, NoticeHead};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::crypto::tree::Frontier;
 use crate::lookup::head::load_head;
-use crate::stage::{Stage, Warm};
-use crate::store::dyn_rows::{Erased, Guard, Unread};
+use crate::stage::{Stage, WarmState};
+use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
 use crate::store::keys;
-use crate::store::rows::{Change, Rows, Table, sound};
+use crate::store::rows::{Change, Rows, Table, expect_intact};
 
 /// The meta group's state: its view in memory, its people in rows.
 pub struct Meta {
     view: MetaView,
-    warm: Warm,
+    warm: WarmState,
     /// A batch failed half-way: the memory may be ahead of the rows.
     torn: bool,
 }
@@ -42,7 +42,7 @@ impl Meta {
     /// The state as the rows say.
     pub fn load<R: Rows>(rows: &R) -> Result<Self, R::Error> {
         let (head, tail) = load_head(ShardId::META, rows)?;
-        Ok(Self { view: load_view(rows)?, warm: Warm::new(head, tail, 0, 0), torn: false })
+        Ok(Self { view: load_view(rows)?, warm: WarmState::new(head, tail, 0, 0), torn: false })
     }
 
     /// The cluster, as of the last batch.
@@ -75,14 +75,14 @@ impl Meta {
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&MetaBatch]) -> Result<MetaApplied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the meta group again");
         self.torn = true;
-        let guard = Guard::new(rows);
-        let applied = self.apply_erased(Erased::new(&guard), batches);
+        let guard = ErrorTrap::new(rows);
+        let applied = self.apply_erased(DynRows::new(&guard), batches);
         let applied = guard.release(applied)?;
         self.torn = false;
         Ok(applied)
     }
 
-    fn apply_erased(&mut self, rows: Erased<'_>, batches: &[&MetaBatch]) -> Result<MetaApplied, Unread> {
+    fn apply_erased(&mut self, rows: DynRows<'_>, batches: &[&MetaBatch]) -> Result<MetaApplied, ReadFailed> {
         let commands = batches.iter().map(|batch| batch.commands.len()).sum();
         let mut stage = Stage::new(ShardId::META, rows, &mut self.warm, commands);
         let mut outcomes = Vec::with_capacity(commands);
@@ -103,7 +103,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     let mut view = MetaView::default();
     if let Some(row) = rows.get(Table::Cluster, keys::SINGLE)? {
         let ClusterRow { cluster, raised_to, raised_us, revision, before } =
-            sound(decode_cluster(&row), Table::Cluster);
+            expect_intact(decode_cluster(&row), Table::Cluster);
         (view.cluster, view.before) = (Some(cluster), before);
         (view.raised_to, view.raised_us, view.revision) = (raised_to, raised_us, revision);
     }
@@ -111,28 +111,28 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
         (view.book_version, view.book) = (version, Arc::new(row.book));
     }
     if let Some(row) = rows.get(Table::Slot, keys::SINGLE)? {
-        view.slots = sound(decode_slots(&row), Table::Slot);
+        view.slots = expect_intact(decode_slots(&row), Table::Slot);
     }
     each(rows, Table::Node, |_, value| {
-        let node = sound(decode_node_row(value), Table::Node);
+        let node = expect_intact(decode_node_row(value), Table::Node);
         view.nodes.insert(node.info.id, node);
     })?;
     let mut places = Vec::new();
     each(rows, Table::Shard, |key, value| {
-        places.push(sound(decode_shard(ShardId::from_bytes(id(key)), value), Table::Shard));
+        places.push(expect_intact(decode_shard(ShardId::from_bytes(id(key)), value), Table::Shard));
     })?;
     places.sort_by_key(|(ordinal, _)| *ordinal);
     view.meta = places.pop_if(|(ordinal, _)| *ordinal == META_ORDINAL).map(|(_, place)| place);
     view.shards = places.into_iter().map(|(_, place)| place).collect();
     each(rows, Table::Moved, |key, value| {
-        view.moved.insert(RoomId::from_bytes(id(key)), sound(decode_moved(value), Table::Moved));
+        view.moved.insert(RoomId::from_bytes(id(key)), expect_intact(decode_moved(value), Table::Moved));
     })?;
     each(rows, Table::Revoked, |_, value| {
-        let (token, expires_s) = sound(decode_token(value), Table::Revoked);
+        let (token, expires_s) = expect_intact(decode_token(value), Table::Revoked);
         view.tokens.insert(token, expires_s);
     })?;
     each(rows, Table::Epoch, |key, value| {
-        view.people.insert(PersonId::from_bytes(id(key)), sound(decode_epoch(value), Table::Epoch));
+        view.people.insert(PersonId::from_bytes(id(key)), expect_intact(decode_epoch(value), Table::Epoch));
     })?;
     view.notice = newest_notice(rows)?.map(|(version, notice)| NoticeHead::of(version, &notice));
     view.stopped = Arc::new(brake::load(rows)?);

@@ -174,9 +174,9 @@ impl Verdict {
         let (file, name, signatures_s) = (parts.next()?.parse().ok()?, parts.next()?, parts.next()?.parse().ok()?);
         let state = FileState::ALL[1..].iter().copied().find(|state| state.name() == name)?;
         let verdict = Self { file, state, signatures_s, scanner: scanner.to_owned(), found: found.to_owned() };
-        let sound = (1..=MAX_FILES).contains(&file) && !scanner.trim().is_empty();
+        let expect_intact = (1..=MAX_FILES).contains(&file) && !scanner.trim().is_empty();
         let lines = ![scanner, found].iter().any(|line| line.chars().any(char::is_control));
-        (sound && lines && verdict.to_string() == text).then_some(verdict)
+        (expect_intact && lines && verdict.to_string() == text).then_some(verdict)
     }
 }
 

@@ -6,8 +6,8 @@ use proptest::prelude::*;
 
 use crate::base::ids::RequestId;
 use crate::dedup::request_block::RequestBlock;
-use crate::dedup::requests::{Newest, Requests, find};
-use crate::dedup::{DedupRow, Proof};
+use crate::dedup::requests::{OwnerCache, Requests, find};
+use crate::dedup::{DedupRow, Fingerprint};
 use crate::proposal::outcome::Outcome;
 use crate::store::cache::Cache;
 use crate::store::changes::Changes;
@@ -23,7 +23,7 @@ fn id(number: u16) -> RequestId {
 }
 
 fn answer(seq: u64) -> Vec<u8> {
-    DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Proof::Event, |_| {})
+    DedupRow::encode(1, &Outcome::Committed { seq, time_us: 1, repeated: false }, &Fingerprint::Event, |_| {})
 }
 
 /// Requests of two owners, some ids ascending, and where batches and commits end.
@@ -41,7 +41,7 @@ fn any_requests() -> impl Strategy<Value = Vec<(u8, u16, u8)>> {
     })
 }
 
-fn finish(requests: &mut Requests, newest: &mut Newest) -> Vec<Change> {
+fn finish(requests: &mut Requests, newest: &mut OwnerCache) -> Vec<Change> {
     let mut changes = Changes::default();
     requests.finish(newest, &mut changes);
     changes.finish()
@@ -69,7 +69,7 @@ proptest! {
     #[test]
     fn requests_are_a_map(requests in any_requests(), remembered in prop::sample::select(vec![0usize, 1_000])) {
         let (mut rows, mut model) = (MemRows::default(), HashMap::new());
-        let (mut under_way, mut newest) = (Requests::default(), Newest::new(remembered));
+        let (mut under_way, mut newest) = (Requests::default(), OwnerCache::new(remembered));
         for (seq, (owner, number, ends)) in requests.into_iter().enumerate() {
             let (owner, id, seq) = ([owner; 32], id(number), seq as u64);
             let Ok(found) = under_way.find(&rows, &mut newest, &owner, id);

@@ -13,7 +13,7 @@ use crate::lookup::events;
 use crate::model::content::Content;
 use crate::proposal::outcome::Outcome;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A person's requests that one look visits; it ends with the row that reaches as many.
 const VISITED: usize = 2_000;
@@ -44,9 +44,9 @@ pub fn attached<R: Rows>(
     // Each message is the answer to a request of whoever sent it, and requests are remembered as long as the room.
     rows.scan(Table::Dedup, &from, &keys::end_of(person.as_bytes()), false, &mut |key, value| {
         let Ok(room) = RoomId::from_slice(&key[16..32]) else { return true };
-        for (_, answer) in sound(items(value), Table::Dedup) {
+        for (_, answer) in expect_intact(items(value), Table::Dedup) {
             visited += 1;
-            let row = sound(DedupRow::decode(&Bytes::copy_from_slice(answer)), Table::Dedup);
+            let row = expect_intact(DedupRow::decode(&Bytes::copy_from_slice(answer)), Table::Dedup);
             if let Outcome::Committed { seq, .. } = row.outcome
                 && Kind::from_number(row.action).is_some_and(Kind::is_message)
             {

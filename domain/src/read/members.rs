@@ -7,7 +7,7 @@ use crate::model::member::Member;
 use crate::model::room::Role;
 use crate::rules::authorize::outside;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one call visits, those of former members included, who are passed over: a room may have had many.
 const MAX_VISITED: usize = 2 * MAX_PAGE;
@@ -62,7 +62,7 @@ pub fn members<R: Rows>(
         visited += 1;
         let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
         last = Some(person);
-        let found = sound(Member::decode(value), Table::Member);
+        let found = expect_intact(Member::decode(value), Table::Member);
         if found.is_current() {
             page.items.push(MemberView { person, role: found.role, since: found.since });
         }
@@ -76,7 +76,7 @@ pub fn present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Erro
     let mut people = Vec::new();
     rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, value| {
         let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
-        let found = sound(Member::decode(value), Table::Member);
+        let found = expect_intact(Member::decode(value), Table::Member);
         people.extend(found.is_current().then_some(MemberView { person, role: found.role, since: found.since }));
         true
     })?;

@@ -12,7 +12,7 @@ use crate::model::member::Member;
 use crate::model::mentions::{Mention, decode};
 use crate::model::sight::Sight;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rooms of one person in this shard whose mentions are looked at.
 const ROOMS: usize = 10_000;
@@ -72,7 +72,7 @@ pub(super) fn in_room<R: Rows>(
     member: &Member,
 ) -> Result<Vec<Mention>, R::Error> {
     let row = |whom: PersonId| rows.get(Table::Mentioned, &keys::person_room(whom, room));
-    let read = |row: Bytes| sound(decode(&row), Table::Mentioned);
+    let read = |row: Bytes| expect_intact(decode(&row), Table::Mentioned);
     let mut found: Vec<Mention> = row(person)?.map(read).unwrap_or_default();
     let to_all: Vec<Mention> = row(PersonId::SYSTEM)?.map(read).unwrap_or_default();
     // Everybody: who was there. Nobody is told of what they said themselves.

@@ -58,25 +58,25 @@ use crate::lookup::listing::ids_after;
 use crate::model::member::Member;
 use crate::model::room::Room;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The feature level that a shard's record has come to; none if the record is empty.
 pub fn level<R: Rows>(rows: &R) -> Result<Option<u64>, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map(|head| head.level.max(FIRST)))
 }
 
 /// The time of a record's newest entry, microseconds UTC; 0 if it is empty.
 pub fn last_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.last_us))
 }
 
 pub(crate) fn room<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Error> {
-    Ok(rows.get(Table::Room, id.as_bytes())?.map(|row| sound(Room::decode(&row), Table::Room)))
+    Ok(rows.get(Table::Room, id.as_bytes())?.map(|row| expect_intact(Room::decode(&row), Table::Room)))
 }
 
 pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
     let row = rows.get(Table::Member, &keys::member(room, person))?;
-    Ok(row.map(|row| sound(Member::decode(&row), Table::Member)))
+    Ok(row.map(|row| expect_intact(Member::decode(&row), Table::Member)))
 }

@@ -8,7 +8,7 @@ use crate::model::member::Member;
 use crate::model::pins::decode;
 use crate::model::sight::Sight;
 use crate::rules::authorize::outside;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What is pinned in a room, for its members: those that they may see, as they read now, the last one first.
 pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Vec<Entry>, Refusal>, R::Error> {
@@ -19,7 +19,7 @@ pub fn pins<R: Rows>(rows: &R, person: PersonId, id: RoomId) -> Result<Result<Ve
     };
     let (sight, mut shown) = (Sight::from(member), Vec::new());
     let row = rows.get(Table::Pins, id.as_bytes())?;
-    let pins = row.map(|row| sound(decode(&row), Table::Pins)).unwrap_or_default();
+    let pins = row.map(|row| expect_intact(decode(&row), Table::Pins)).unwrap_or_default();
     for seq in pins.into_iter().rev() {
         shown.extend(current::message(rows, id, &sight, seq)?);
     }

@@ -10,7 +10,7 @@ use crate::model::entry::Entry;
 use crate::model::reactions::{decode_kinds, decode_own};
 use crate::model::sight::Sight;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -124,7 +124,7 @@ fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) 
     rows.scan(Table::Reaction, &from, &to, false, &mut |key, value| {
         let seq = keys::last_seq(key);
         if is_shown(entries, seq) {
-            found.push((seq, sound(decode_kinds(value), Table::Reaction)));
+            found.push((seq, expect_intact(decode_kinds(value), Table::Reaction)));
         }
         true
     })?;
@@ -135,7 +135,7 @@ fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) 
     let reacted = |seq| keys::reacted(room, person, seq);
     let (from, to) = (reacted(first.seq), keys::after(&reacted(last.seq)));
     rows.scan(Table::Reacted, &from, &to, false, &mut |key, value| {
-        let kinds = sound(decode_own(value), Table::Reacted);
+        let kinds = expect_intact(decode_own(value), Table::Reacted);
         own.extend(kinds.into_iter().map(|first| (keys::last_seq(key), first)));
         true
     })?;

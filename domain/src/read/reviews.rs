@@ -12,7 +12,7 @@ use crate::meta::accounts::audit::Reach;
 use crate::model::content::Content;
 use crate::proposal::review::ReviewItem;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one read looks at.
 const LOOKED_AT: usize = 5_000;
@@ -41,7 +41,7 @@ pub fn reviews<R: Rows>(
         listing.more = listing.items.len() == limit || looked == LOOKED_AT;
         if !listing.more {
             (looked, last) = (looked + 1, keys::last_seq(key));
-            let item = sound(ReviewItem::decode(value), Table::Review);
+            let item = expect_intact(ReviewItem::decode(value), Table::Review);
             listing.items.extend(Some((last, item)).filter(|(_, item)| wanted(item)));
         }
         !listing.more
@@ -53,7 +53,7 @@ pub fn reviews<R: Rows>(
 pub fn review<R: Rows>(rows: &R, number: u64) -> Result<Option<ReviewItem>, R::Error> {
     for decided in [false, true] {
         if let Some(row) = rows.get(Table::Review, &keys::review(decided, number))? {
-            return Ok(Some(sound(ReviewItem::decode(&row), Table::Review)));
+            return Ok(Some(expect_intact(ReviewItem::decode(&row), Table::Review)));
         }
     }
     Ok(None)

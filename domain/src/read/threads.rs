@@ -11,7 +11,7 @@ use crate::model::sight::Sight;
 use crate::model::thread::{Reply, SHOWN, Thread};
 use crate::rules::authorize::outside;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A thread as a person sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -68,7 +68,7 @@ pub(super) fn of_page<R: Rows>(
     rows.scan(Table::Thread, &from, &to, false, &mut |key, value| {
         let seq = keys::last_seq(key);
         if entries.binary_search_by_key(&seq, |entry| entry.seq).is_ok() {
-            found.push((seq, sound(Thread::decode(value), Table::Thread)));
+            found.push((seq, expect_intact(Thread::decode(value), Table::Thread)));
         }
         true
     })?;
@@ -167,7 +167,8 @@ pub fn thread<R: Rows>(
     let Some(member) = super::member(rows, id, person)? else { return Ok(Err(outside(&room, None))) };
     let (sight, head) = (Sight::from(&member), member.visible_head(room.head));
     let began = current::message(rows, id, &sight, root)?;
-    let row = rows.get(Table::Thread, &keys::event(id, root))?.map(|row| sound(Thread::decode(&row), Table::Thread));
+    let row =
+        rows.get(Table::Thread, &keys::event(id, root))?.map(|row| expect_intact(Thread::decode(&row), Table::Thread));
     let reader = Reader { person, sight: &sight, mark: mark::of(rows, person, id)? };
     let thread = match &row {
         Some(thread) => view(rows, id, &reader, root, thread)?,

@@ -114,7 +114,7 @@ fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::
 
 /// What the entries themselves tell, as far as they are looked at.
 #[derive(Default)]
-struct Seen {
+struct ScanCounts {
     /// Messages that are none to read.
     passed_over: u64,
     /// Replies among those that are.
@@ -129,12 +129,12 @@ fn look<R: Rows>(
     entries: (u64, u64),
     messages: u64,
     budget: &mut Budget,
-) -> Result<Seen, R::Error> {
+) -> Result<ScanCounts, R::Error> {
     let mut left = LOOKED_AT.min(budget.entries);
     if left == 0 || budget.bytes == 0 {
-        return Ok(Seen::default());
+        return Ok(ScanCounts::default());
     }
-    let (mut found, mut seen) = (0, Seen::default());
+    let (mut found, mut seen) = (0, ScanCounts::default());
     events::visit(rows, room, entries, false, &mut |_, row| {
         left -= 1;
         budget.entries -= 1;

@@ -18,7 +18,7 @@ use crate::base::ids::{PersonId, RequestId, RoomId, ShardId};
 use crate::crypto::sealed::{Commitment, Salt, Sealed, commit_all};
 use crate::crypto::tree::Hash;
 use crate::dedup::DedupRow;
-use crate::dedup::requests::{Newest, Owner, Requests};
+use crate::dedup::requests::{Owner, OwnerCache, Requests};
 use crate::level::PROOFS;
 use crate::lookup::events;
 use crate::model::book_head::{BookHead, HEAD};
@@ -28,22 +28,22 @@ use crate::proposal::command::Command;
 use crate::stage::leaves::Leaves;
 use crate::stage::news::News;
 use crate::stage::room_blocks::RoomBlocks;
-use crate::store::cache::{Cache, Place};
+use crate::store::cache::{Cache, CacheIndex};
 use crate::store::changes::Changes;
-use crate::store::dyn_rows::{Erased, Unread};
+use crate::store::dyn_rows::{DynRows, ReadFailed};
 use crate::store::keys;
-use crate::store::rows::{Change, Key, Rows, Table, sound};
+use crate::store::rows::{Change, Key, Rows, Table, expect_intact};
 
 /// A row that was lately used, or the knowledge that there is none.
-pub(crate) struct Held<T> {
+pub(crate) struct CachedRow<T> {
     value: Option<T>,
     /// The batches under way have changed it.
     dirty: bool,
 }
 
 /// A room, and the number of its blocks while batches under way add to them or change them.
-pub(crate) struct HeldRoom {
-    row: Held<Room>,
+pub(crate) struct CachedRoom {
+    row: CachedRow<Room>,
     blocks: Option<u32>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) struct HeldRoom {
 #[derive(Clone, Copy)]
 pub(crate) struct RoomAt {
     id: RoomId,
-    place: Place,
+    index: CacheIndex,
 }
 
 impl RoomAt {
@@ -64,7 +64,7 @@ impl RoomAt {
 #[derive(Clone, Copy)]
 pub(crate) struct MemberAt {
     person: PersonId,
-    place: Place,
+    index: CacheIndex,
 }
 
 impl MemberAt {
@@ -74,14 +74,14 @@ impl MemberAt {
 }
 
 /// What stays in memory from batch to batch.
-pub(crate) struct Warm {
+pub(crate) struct WarmState {
     pub(crate) head: Head,
     /// The version of the rule book that the shard goes by; 0 without one.
     pub(crate) book: u64,
     leaves: Leaves,
-    rooms: Cache<RoomId, HeldRoom>,
-    members: Cache<(RoomId, PersonId), Held<Member>>,
-    newest: Newest,
+    rooms: Cache<RoomId, CachedRoom>,
+    members: Cache<(RoomId, PersonId), CachedRow<Member>>,
+    owner_cache: OwnerCache,
     /// Empty between batches: their memory is used again.
     blocks: RoomBlocks,
     requests: Requests,
@@ -92,17 +92,17 @@ pub(crate) struct Warm {
     scratch: Vec<u8>,
 }
 
-impl Warm {
+impl WarmState {
     /// Nothing but a shard's head is known; so many rooms and members will be remembered.
     pub(crate) fn new(head: Head, tail: Vec<Hash>, rooms: usize, members: usize) -> Self {
-        let (rooms, newest, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
+        let (rooms, owner_cache, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
         Self {
             head,
             book: 0,
             leaves: Leaves::new(tail),
             rooms,
             members,
-            newest,
+            owner_cache,
             blocks: RoomBlocks::default(),
             requests: Requests::default(),
             record: RecordBlock::default(),
@@ -115,10 +115,10 @@ impl Warm {
 /// Batches under way.
 pub(crate) struct Stage<'a> {
     pub(crate) shard: ShardId,
-    pub(crate) rows: Erased<'a>,
-    pub(crate) warm: &'a mut Warm,
-    dirty_rooms: Vec<Place>,
-    dirty_members: Vec<Place>,
+    pub(crate) rows: DynRows<'a>,
+    pub(crate) warm: &'a mut WarmState,
+    dirty_rooms: Vec<CacheIndex>,
+    dirty_members: Vec<CacheIndex>,
     changes: Changes,
     /// The batch under way and the command in it.
     at: (u32, u32),
@@ -132,7 +132,7 @@ pub(crate) struct Stage<'a> {
 }
 
 impl<'a> Stage<'a> {
-    pub(crate) fn new(shard: ShardId, rows: Erased<'a>, warm: &'a mut Warm, commands: usize) -> Self {
+    pub(crate) fn new(shard: ShardId, rows: DynRows<'a>, warm: &'a mut WarmState, commands: usize) -> Self {
         Self {
             shard,
             rows,
@@ -152,8 +152,8 @@ impl<'a> Stage<'a> {
     pub(crate) fn begin_batch(&mut self, number: u32, commands: &[Command]) {
         let commitments = &mut self.warm.commitments;
         commitments.clear();
-        let surely = commands.iter().filter(|command| is_recorded(command));
-        commit_all(surely.map(|command| (&command.salt, &command.content.bytes[..])), commitments);
+        let recorded = commands.iter().filter(|command| is_recorded(command));
+        commit_all(recorded.map(|command| (&command.salt, &command.content.bytes[..])), commitments);
         (self.at, self.committed) = ((number, 0), 0);
     }
 
@@ -172,67 +172,67 @@ impl<'a> Stage<'a> {
     }
 
     /// Loads a room. By what is returned, and by nothing else, it is read and changed.
-    pub(crate) fn load_room(&mut self, id: RoomId) -> Result<RoomAt, Unread> {
+    pub(crate) fn load_room(&mut self, id: RoomId) -> Result<RoomAt, ReadFailed> {
         let rooms = &mut self.warm.rooms;
-        let place = match rooms.find(&id) {
-            Some(place) => place,
+        let index = match rooms.find(&id) {
+            Some(index) => index,
             None => {
                 let row = self.rows.get(Table::Room, id.as_bytes())?;
-                let value = row.map(|row| sound(Room::decode(&row), Table::Room));
-                rooms.put(id, HeldRoom { row: Held { value, dirty: false }, blocks: None })
+                let value = row.map(|row| expect_intact(Room::decode(&row), Table::Room));
+                rooms.put(id, CachedRoom { row: CachedRow { value, dirty: false }, blocks: None })
             }
         };
-        Ok(RoomAt { id, place })
+        Ok(RoomAt { id, index })
     }
 
     /// Loads a membership, which is read and changed likewise.
-    pub(crate) fn load_member(&mut self, room: RoomAt, person: PersonId) -> Result<MemberAt, Unread> {
+    pub(crate) fn load_member(&mut self, room: RoomAt, person: PersonId) -> Result<MemberAt, ReadFailed> {
         let members = &mut self.warm.members;
-        let place = match members.find(&(room.id, person)) {
-            Some(place) => place,
+        let index = match members.find(&(room.id, person)) {
+            Some(index) => index,
             None => {
                 let row = self.rows.get(Table::Member, &keys::member(room.id, person))?;
-                let value = row.map(|row| sound(Member::decode(&row), Table::Member));
-                members.put((room.id, person), Held { value, dirty: false })
+                let value = row.map(|row| expect_intact(Member::decode(&row), Table::Member));
+                members.put((room.id, person), CachedRow { value, dirty: false })
             }
         };
-        Ok(MemberAt { person, place })
+        Ok(MemberAt { person, index })
     }
 
     /// The room, if there is one.
     pub(crate) fn room(&self, at: RoomAt) -> Option<&Room> {
-        self.warm.rooms.at(at.place).row.value.as_ref()
+        self.warm.rooms.at(at.index).row.value.as_ref()
     }
 
     /// The room, to be changed by a command that the rules allow only where it is.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
-        let held = change(&mut self.warm.rooms.at_mut(at.place).row, at.place, &mut self.dirty_rooms);
-        held.as_mut().expect("the rules have seen the room")
+        let cached = change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
+        cached.as_mut().expect("the rules have seen the room")
     }
 
     /// Puts a room where none is.
     pub(crate) fn put_room(&mut self, at: RoomAt, room: Room) {
-        *change(&mut self.warm.rooms.at_mut(at.place).row, at.place, &mut self.dirty_rooms) = Some(room);
+        *change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms) = Some(room);
     }
 
     /// The membership, past or present, if there is one.
     pub(crate) fn member(&self, at: MemberAt) -> Option<&Member> {
-        self.warm.members.at(at.place).value.as_ref()
+        self.warm.members.at(at.index).value.as_ref()
     }
 
     /// The membership, to be changed by a command that the rules allow only where it is.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
-        let held = change(self.warm.members.at_mut(at.place), at.place, &mut self.dirty_members);
-        held.as_mut().expect("the rules have seen the member")
+        let cached = change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
+        cached.as_mut().expect("the rules have seen the member")
     }
 
     /// Puts a membership where none is.
     pub(crate) fn put_member(&mut self, at: MemberAt, member: Member) {
-        *change(self.warm.members.at_mut(at.place), at.place, &mut self.dirty_members) = Some(member);
+        *change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members) = Some(member);
     }
 
     /// A row of any other table, as these batches have left it.
-    pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+    pub(crate) fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
         match self.changes.get(table, key) {
             Some(value) => Ok(value),
             None => self.rows.get(table, key),
@@ -258,9 +258,9 @@ impl<'a> Stage<'a> {
     }
 
     /// The first answer to a request, if there was one.
-    pub(crate) fn first_answer(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, Unread> {
-        let Warm { newest, requests, .. } = &mut *self.warm;
-        requests.find(&self.rows, newest, owner, id)
+    pub(crate) fn first_answer(&mut self, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, ReadFailed> {
+        let WarmState { owner_cache, requests, .. } = &mut *self.warm;
+        requests.find(&self.rows, owner_cache, owner, id)
     }
 
     /// Keeps the first answer to a request that has none yet.
@@ -269,16 +269,16 @@ impl<'a> Stage<'a> {
         owner: &Owner,
         id: RequestId,
         write: impl FnOnce(&mut Vec<u8>),
-    ) -> Result<(), Unread> {
-        let Warm { scratch, newest, requests, .. } = &mut *self.warm;
+    ) -> Result<(), ReadFailed> {
+        let WarmState { scratch, owner_cache, requests, .. } = &mut *self.warm;
         scratch.clear();
         write(scratch);
-        requests.keep(&self.rows, newest, owner, id, scratch)
+        requests.keep(&self.rows, owner_cache, owner, id, scratch)
     }
 
     /// The entry at a seq.
-    pub(crate) fn event(&self, room: RoomAt, seq: u64) -> Result<Option<EventRow>, Unread> {
-        let number = self.warm.rooms.at(room.place).blocks;
+    pub(crate) fn event(&self, room: RoomAt, seq: u64) -> Result<Option<EventRow>, ReadFailed> {
+        let number = self.warm.rooms.at(room.index).blocks;
         match number.and_then(|number| self.warm.blocks.near(number, seq)) {
             Some(row) => Ok(Some(row)),
             None => events::event(&self.rows, room.id, seq),
@@ -286,15 +286,15 @@ impl<'a> Stage<'a> {
     }
 
     /// Puts another row in the place of an entry that is there.
-    pub(crate) fn replace_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+    pub(crate) fn replace_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         self.warm.blocks.replace(&self.rows, number, seq, row).map(drop)
     }
 
     /// The entries of a room from this seq on that stand in one block with it, as the batches have left them; none where the
     /// room has no such seq.
-    pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, Unread> {
-        let number = self.warm.rooms.at(room.place).blocks;
+    pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, ReadFailed> {
+        let number = self.warm.rooms.at(room.index).blocks;
         let block = match number.and_then(|number| self.warm.blocks.near_block(number, seq)) {
             Some(block) => block,
             None => events::decoded(&self.rows, room.id, seq)?,
@@ -303,7 +303,7 @@ impl<'a> Stage<'a> {
     }
 
     /// Puts a row in the place of an entry from which something was erased: what the disk has of it must go.
-    pub(crate) fn erase_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+    pub(crate) fn erase_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         let last = self.warm.blocks.replace(&self.rows, number, seq, row)?;
         self.erased(Table::Event, &keys::event(room.id, last));
@@ -316,14 +316,14 @@ impl<'a> Stage<'a> {
     }
 
     fn blocks_of(&mut self, room: RoomAt) -> u32 {
-        let Warm { rooms, blocks, .. } = &mut *self.warm;
-        *rooms.at_mut(room.place).blocks.get_or_insert_with(|| blocks.begin(room.id, room.place))
+        let WarmState { rooms, blocks, .. } = &mut *self.warm;
+        *rooms.at_mut(room.index).blocks.get_or_insert_with(|| blocks.begin(room.id, room.index))
     }
 
     /// Adds a room's next entry; it is the record's next entry too.
     pub(crate) fn add_event(&mut self, room: RoomAt, seq: u64, row: &EventRow, commitment: &Commitment) {
         let number = self.blocks_of(room);
-        let Warm { blocks, record, .. } = &mut *self.warm;
+        let WarmState { blocks, record, .. } = &mut *self.warm;
         let listed = blocks.push(number, seq, row, |room| record.add_room(room));
         record.push_in_room(listed, seq);
         self.push_leaf(&row.header(self.shard, room.id, seq), commitment);
@@ -343,7 +343,7 @@ impl<'a> Stage<'a> {
     }
 
     fn push_leaf(&mut self, header: &Header, commitment: &Commitment) {
-        let Warm { head, leaves, .. } = &mut *self.warm;
+        let WarmState { head, leaves, .. } = &mut *self.warm;
         head.last_us = header.time_us;
         head.size += 1;
         leaves.push(header, commitment);
@@ -362,7 +362,7 @@ impl<'a> Stage<'a> {
     }
 
     fn end_record(&mut self) {
-        let Warm { head, leaves, record, .. } = &mut *self.warm;
+        let WarmState { head, leaves, record, .. } = &mut *self.warm;
         leaves.end_batch(&mut head.frontier, &mut self.changes, head.level >= PROOFS);
         assert_eq!(head.frontier.size(), head.size, "each entry is a leaf");
         if !record.is_empty() {
@@ -375,25 +375,25 @@ impl<'a> Stage<'a> {
     pub(crate) fn finish(mut self) -> (Vec<Change>, News, Vec<(Table, Key)>) {
         self.end_record();
         let Self { warm, mut changes, forgotten, .. } = self;
-        warm.blocks.finish(&mut changes, |place| warm.rooms.at_mut(place).blocks = None);
-        warm.requests.finish(&mut warm.newest, &mut changes);
+        warm.blocks.finish(&mut changes, |index| warm.rooms.at_mut(index).blocks = None);
+        warm.requests.finish(&mut warm.owner_cache, &mut changes);
         if !forgotten.is_empty() {
             let added_to: HashSet<Vec<u8>> = changes.keys(Table::Dedup).map(<[u8]>::to_vec).collect();
             for (key, lighter) in forgotten.into_iter().filter(|(key, _)| !added_to.contains(&key[..])) {
                 changes.put(Table::Dedup, &key, lighter);
             }
         }
-        for place in self.dirty_rooms {
-            let (id, HeldRoom { row, .. }) = warm.rooms.entry_mut(place);
+        for index in self.dirty_rooms {
+            let (id, CachedRoom { row, .. }) = warm.rooms.entry_mut(index);
             row.dirty = false;
             if let Some(room) = &row.value {
                 changes.put_new(Table::Room, id.as_bytes(), |out| room.encode_to(out));
             }
         }
-        for place in self.dirty_members {
-            let ((room, person), held) = warm.members.entry_mut(place);
-            held.dirty = false;
-            if let Some(member) = &held.value {
+        for index in self.dirty_members {
+            let ((room, person), cached) = warm.members.entry_mut(index);
+            cached.dirty = false;
+            if let Some(member) = &cached.value {
                 changes.put_new(Table::Member, &keys::member(*room, *person), |out| member.encode_to(out));
             }
         }
@@ -410,9 +410,9 @@ fn is_recorded(command: &Command) -> bool {
 }
 
 /// Notes that a row will be changed.
-fn change<'a, T>(held: &'a mut Held<T>, place: Place, dirty: &mut Vec<Place>) -> &'a mut Option<T> {
-    if !std::mem::replace(&mut held.dirty, true) {
-        dirty.push(place);
+fn change<'a, T>(cached: &'a mut CachedRow<T>, index: CacheIndex, dirty: &mut Vec<CacheIndex>) -> &'a mut Option<T> {
+    if !std::mem::replace(&mut cached.dirty, true) {
+        dirty.push(index);
     }
-    &mut held.value
+    &mut cached.value
 }

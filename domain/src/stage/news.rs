@@ -11,12 +11,12 @@ use crate::proposal::command::Command;
 /// The entries that batches added to rooms, in order.
 #[derive(Clone, Debug, Default)]
 pub struct News {
-    entries: Vec<New>,
+    entries: Vec<AddedEntry>,
 }
 
 /// An entry, but for what its command says.
 #[derive(Clone, Copy, Debug)]
-struct New {
+struct AddedEntry {
     batch: u32,
     command: u32,
     seq: u64,
@@ -33,7 +33,7 @@ impl News {
     /// Adds what a command, the `at.1`th of batch `at.0`, has added to its room.
     pub(crate) fn push(&mut self, at: (u32, u32), seq: u64, row: &EventRow) {
         let EventRow { time_us, role, target, .. } = *row;
-        self.entries.push(New { batch: at.0, command: at.1, seq, time_us, role, target });
+        self.entries.push(AddedEntry { batch: at.0, command: at.1, seq, time_us, role, target });
     }
 
     /// Adds what later batches have added.
@@ -48,14 +48,14 @@ impl News {
 
     /// The events, in order, of the batches that were applied.
     pub fn events<B: AsRef<Batch>>(&self, batches: &[B]) -> impl Iterator<Item = RoomEvent> {
-        self.entries.iter().map(|new| {
-            let command = &batches[new.batch as usize].as_ref().commands[new.command as usize];
-            new.event(command)
+        self.entries.iter().map(|added| {
+            let command = &batches[added.batch as usize].as_ref().commands[added.command as usize];
+            added.event(command)
         })
     }
 }
 
-impl New {
+impl AddedEntry {
     fn event(&self, command: &Command) -> RoomEvent {
         let Command { actor, content, action, .. } = command;
         let entry = Entry {

@@ -4,15 +4,15 @@ use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::EventBlock;
 use crate::base::ids::RoomId;
 use crate::lookup::events;
-use crate::store::cache::Place;
-use crate::store::changes::{Changes, KEPT};
+use crate::store::cache::CacheIndex;
+use crate::store::changes::{Changes, RETAINED_CAPACITY};
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// See the module.
 #[derive(Default)]
 pub(crate) struct RoomBlocks {
-    rooms: Vec<UnderWay>,
+    rooms: Vec<PendingRoom>,
     /// Those with entries in the batch under way.
     in_batch: Vec<u32>,
     /// Memory of blocks that are done with.
@@ -25,10 +25,10 @@ const SPARE: usize = 32;
 const SPARE_BYTES: usize = 64 * 1_024;
 
 /// A room's blocks.
-struct UnderWay {
+struct PendingRoom {
     room: RoomId,
     /// Where the room is remembered.
-    place: Place,
+    index: CacheIndex,
     /// Its place in the list of the record's block, if it is there yet.
     listed: Option<u64>,
     /// Entries that the batch under way adds.
@@ -37,7 +37,7 @@ struct UnderWay {
     ended: Vec<EventBlock>,
 }
 
-impl UnderWay {
+impl PendingRoom {
     fn add(&mut self, block: EventBlock) {
         match self.ended.last() {
             Some(last) if last.last() >= block.last() => {
@@ -65,8 +65,8 @@ impl UnderWay {
 
 impl RoomBlocks {
     /// Begins with a room. From now on it is known by this number.
-    pub(crate) fn begin(&mut self, room: RoomId, place: Place) -> u32 {
-        self.rooms.push(UnderWay { room, place, listed: None, fresh: None, ended: Vec::new() });
+    pub(crate) fn begin(&mut self, room: RoomId, index: CacheIndex) -> u32 {
+        self.rooms.push(PendingRoom { room, index, listed: None, fresh: None, ended: Vec::new() });
         self.rooms.len() as u32 - 1
     }
 
@@ -94,12 +94,12 @@ impl RoomBlocks {
 
     /// A room's entry, if a batch under way has added or changed its block.
     pub(crate) fn near(&self, number: u32, seq: u64) -> Option<EventRow> {
-        self.rooms[number as usize].near(seq).map(|block| sound(block.get(seq), Table::Event))
+        self.rooms[number as usize].near(seq).map(|block| expect_intact(block.get(seq), Table::Event))
     }
 
     /// The entries of the block that holds a seq, if a batch under way has added or changed it.
     pub(crate) fn near_block(&self, number: u32, seq: u64) -> Option<Vec<(u64, EventRow)>> {
-        self.rooms[number as usize].near(seq).map(|block| sound(block.entries(), Table::Event))
+        self.rooms[number as usize].near(seq).map(|block| expect_intact(block.entries(), Table::Event))
     }
 
     /// Puts another row in the place of an entry that is there. Says with which seq its block ends for now.
@@ -112,14 +112,14 @@ impl RoomBlocks {
     ) -> Result<u64, R::Error> {
         let room = &mut self.rooms[number as usize];
         if let Some(block) = room.fresh.as_mut().filter(|block| block.holds(seq)) {
-            sound(block.replace(seq, row), Table::Event);
+            expect_intact(block.replace(seq, row), Table::Event);
             return Ok(block.last());
         }
         let mut block = match room.near(seq) {
             Some(block) => block.clone(),
             None => events::block(rows, room.room, seq)?.expect("the entry is there"),
         };
-        sound(block.replace(seq, row), Table::Event);
+        expect_intact(block.replace(seq, row), Table::Event);
         let last = block.last();
         room.add(block);
         Ok(last)
@@ -133,10 +133,10 @@ impl RoomBlocks {
     }
 
     /// The rows to change; the last batch ends. `done` is told where each of the rooms is remembered.
-    pub(crate) fn finish(&mut self, changes: &mut Changes, mut done: impl FnMut(Place)) {
+    pub(crate) fn finish(&mut self, changes: &mut Changes, mut done: impl FnMut(CacheIndex)) {
         self.in_batch.clear();
-        for UnderWay { room, place, fresh, ended, .. } in self.rooms.drain(..) {
-            done(place);
+        for PendingRoom { room, index, fresh, ended, .. } in self.rooms.drain(..) {
+            done(index);
             for block in ended.into_iter().chain(fresh) {
                 let last = block.last();
                 let bytes = block.into_bytes();
@@ -146,7 +146,7 @@ impl RoomBlocks {
                 }
             }
         }
-        self.rooms.shrink_to(KEPT);
-        self.in_batch.shrink_to(KEPT);
+        self.rooms.shrink_to(RETAINED_CAPACITY);
+        self.in_batch.shrink_to(RETAINED_CAPACITY);
     }
 }

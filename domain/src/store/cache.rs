@@ -4,20 +4,20 @@ use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 
 /// Where a value is, until the next [`Cache::trim`].
-pub(crate) type Place = u32;
+pub(crate) type CacheIndex = u32;
 
 /// Values, each at a place of its own. It grows as it is told to keep values; [`Cache::trim`] brings it back to its bound.
 pub(crate) struct Cache<K, V> {
-    places: HashMap<K, Place, Keyed>,
-    kept: Vec<Kept<K, V>>,
+    indexes: HashMap<K, CacheIndex, KeyedHashing>,
+    entries: Vec<CacheEntry<K, V>>,
     capacity: usize,
     /// Counts the uses.
     now: u64,
     /// What was found last: most keys are asked for several times in a row.
-    last: Option<(K, Place)>,
+    last: Option<(K, CacheIndex)>,
 }
 
-struct Kept<K, V> {
+struct CacheEntry<K, V> {
     key: K,
     value: V,
     /// When it was last used.
@@ -26,58 +26,58 @@ struct Kept<K, V> {
 
 impl<K: Hash + Eq + Copy, V> Cache<K, V> {
     pub(crate) fn new(capacity: usize) -> Self {
-        Self { places: HashMap::default(), kept: Vec::new(), capacity, now: 0, last: None }
+        Self { indexes: HashMap::default(), entries: Vec::new(), capacity, now: 0, last: None }
     }
 
     /// Looks a value up, which counts as use.
-    pub(crate) fn find(&mut self, key: &K) -> Option<Place> {
-        if let Some((last, place)) = &self.last
+    pub(crate) fn find(&mut self, key: &K) -> Option<CacheIndex> {
+        if let Some((last, index)) = &self.last
             && last == key
         {
-            return Some(*place);
+            return Some(*index);
         }
-        let place = *self.places.get(key)?;
-        self.last = Some((*key, place));
+        let index = *self.indexes.get(key)?;
+        self.last = Some((*key, index));
         self.now += 1;
-        self.kept[place as usize].used = self.now;
-        Some(place)
+        self.entries[index as usize].used = self.now;
+        Some(index)
     }
 
-    pub(crate) fn at(&self, place: Place) -> &V {
-        &self.kept[place as usize].value
+    pub(crate) fn at(&self, index: CacheIndex) -> &V {
+        &self.entries[index as usize].value
     }
 
-    pub(crate) fn at_mut(&mut self, place: Place) -> &mut V {
-        &mut self.kept[place as usize].value
+    pub(crate) fn at_mut(&mut self, index: CacheIndex) -> &mut V {
+        &mut self.entries[index as usize].value
     }
 
-    pub(crate) fn entry_mut(&mut self, place: Place) -> (&K, &mut V) {
-        let Kept { key, value, .. } = &mut self.kept[place as usize];
+    pub(crate) fn entry_mut(&mut self, index: CacheIndex) -> (&K, &mut V) {
+        let CacheEntry { key, value, .. } = &mut self.entries[index as usize];
         (key, value)
     }
 
     /// Keeps a value whose key is new.
-    pub(crate) fn put(&mut self, key: K, value: V) -> Place {
-        let place = Place::try_from(self.kept.len()).expect("trimmed long before");
+    pub(crate) fn put(&mut self, key: K, value: V) -> CacheIndex {
+        let index = CacheIndex::try_from(self.entries.len()).expect("trimmed long before");
         self.now += 1;
-        self.kept.push(Kept { key, value, used: self.now });
-        let before = self.places.insert(key, place);
+        self.entries.push(CacheEntry { key, value, used: self.now });
+        let before = self.indexes.insert(key, index);
         assert!(before.is_none(), "a key has one place");
-        self.last = Some((key, place));
-        place
+        self.last = Some((key, index));
+        index
     }
 
     /// Forgets values where there are more than its capacity: the half of the capacity that was used last stays.
     pub(crate) fn trim(&mut self) {
-        if self.kept.len() <= self.capacity {
+        if self.entries.len() <= self.capacity {
             return;
         }
-        let mut uses: Vec<u64> = self.kept.iter().map(|kept| kept.used).collect();
-        let gone = self.kept.len() - self.capacity / 2;
+        let mut uses: Vec<u64> = self.entries.iter().map(|entry| entry.used).collect();
+        let gone = self.entries.len() - self.capacity / 2;
         let last_gone = *uses.select_nth_unstable(gone - 1).1;
-        self.kept.retain(|kept| kept.used > last_gone);
-        self.places.clear();
-        self.places.extend(self.kept.iter().zip(0..).map(|(kept, place)| (kept.key, place)));
+        self.entries.retain(|entry| entry.used > last_gone);
+        self.indexes.clear();
+        self.indexes.extend(self.entries.iter().zip(0..).map(|(entry, index)| (entry.key, index)));
         self.last = None;
     }
 }
@@ -85,16 +85,16 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
 /// Hashes keys made of ids: a multiplication for 16 bytes. Ids are drawn or are hashes, but a client can grind for rooms that share
 /// bits; so each map has a key that nobody knows.
 #[derive(Clone)]
-struct Keyed([u64; 2]);
+struct KeyedHashing([u64; 2]);
 
-impl Default for Keyed {
+impl Default for KeyedHashing {
     fn default() -> Self {
         let dice = RandomState::new();
         Self([dice.hash_one(0), dice.hash_one(1)])
     }
 }
 
-impl BuildHasher for Keyed {
+impl BuildHasher for KeyedHashing {
     type Hasher = IdHasher;
 
     fn build_hasher(&self) -> IdHasher {
@@ -149,10 +149,10 @@ mod tests {
             cache.put([n; 16], n);
             assert!(cache.find(&[0; 16]).is_some(), "it is used all the time");
             cache.trim();
-            assert!(cache.kept.len() <= 8 && cache.places.len() == cache.kept.len());
+            assert!(cache.entries.len() <= 8 && cache.indexes.len() == cache.entries.len());
             for recent in n.saturating_sub(2)..=n {
-                let place = cache.find(&[recent; 16]).unwrap();
-                assert_eq!((*cache.at(place), *cache.at_mut(place)), (recent, recent));
+                let index = cache.find(&[recent; 16]).unwrap();
+                assert_eq!((*cache.at(index), *cache.at_mut(index)), (recent, recent));
             }
         }
         assert_eq!(cache.find(&[1; 16]), None);
@@ -169,7 +169,7 @@ mod tests {
 
     #[test]
     fn hashes_depend_on_every_byte_and_on_the_key() {
-        let (one, other) = (Keyed::default(), Keyed::default());
+        let (one, other) = (KeyedHashing::default(), KeyedHashing::default());
         let id = [0x5a_u8; 32];
         let hash = one.hash_one(id);
         assert_ne!(hash, other.hash_one(id));

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use crate::store::rows::{Change, Key, MAX_KEY_BYTES, Table};
 
 /// Rooms and owners that memory is kept for from one commit to the next.
-pub(crate) const KEPT: usize = 1_024;
+pub(crate) const RETAINED_CAPACITY: usize = 1_024;
 
 /// A key, padded with zeros: unambiguous, as all keys of a table are equally long.
 type IndexKey = (Table, [u8; MAX_KEY_BYTES]);

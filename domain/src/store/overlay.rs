@@ -6,22 +6,22 @@ use std::ops::Bound;
 
 use bytes::Bytes;
 
-use crate::store::dyn_rows::{Erased, Unread, Visit};
+use crate::store::dyn_rows::{DynRows, ReadFailed, Visit};
 use crate::store::rows::{Change, Key, Rows, Table};
 
-pub(crate) struct Ahead<'a> {
-    rows: Erased<'a>,
+pub(crate) struct Overlay<'a> {
+    rows: DynRows<'a>,
     changes: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,
 }
 
-impl<'a> Ahead<'a> {
-    pub(crate) fn new(rows: Erased<'a>) -> Self {
+impl<'a> Overlay<'a> {
+    pub(crate) fn new(rows: DynRows<'a>) -> Self {
         Self { rows, changes: BTreeMap::new() }
     }
 
     /// The same rows with their type erased, as a state machine takes them.
-    pub(crate) fn as_dyn(&self) -> Erased<'_> {
-        Erased(self)
+    pub(crate) fn as_dyn(&self) -> DynRows<'_> {
+        DynRows(self)
     }
 
     /// Makes further changes.
@@ -36,17 +36,24 @@ impl<'a> Ahead<'a> {
     }
 }
 
-impl Rows for Ahead<'_> {
-    type Error = Unread;
+impl Rows for Overlay<'_> {
+    type Error = ReadFailed;
 
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
         match self.changes.get(&(table, key.to_vec())) {
             Some(value) => Ok(value.clone()),
             None => self.rows.get(table, key),
         }
     }
 
-    fn scan(&self, table: Table, from: &[u8], to: &[u8], reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread> {
+    fn scan(
+        &self,
+        table: Table,
+        from: &[u8],
+        to: &[u8],
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), ReadFailed> {
         if from >= to {
             return Ok(());
         }
@@ -77,12 +84,18 @@ impl Rows for Ahead<'_> {
     }
 }
 
-impl super::dyn_rows::Readable for Ahead<'_> {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Unread> {
+impl super::dyn_rows::Readable for Overlay<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, ReadFailed> {
         Rows::get(self, table, key)
     }
 
-    fn scan(&self, table: Table, range: (&[u8], &[u8]), reverse: bool, visit: &mut Visit<'_>) -> Result<(), Unread> {
+    fn scan(
+        &self,
+        table: Table,
+        range: (&[u8], &[u8]),
+        reverse: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), ReadFailed> {
         Rows::scan(self, table, range.0, range.1, reverse, visit)
     }
 }
@@ -90,7 +103,7 @@ impl super::dyn_rows::Readable for Ahead<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::store::dyn_rows::Guard;
+    use crate::store::dyn_rows::ErrorTrap;
     use crate::store::rows::MemRows;
 
     fn change(key: u8, value: Option<u8>) -> Change {
@@ -114,17 +127,17 @@ mod tests {
         rows.commit(&[1, 3, 4, 6, 8, 9].map(|key| change(key, Some(0))));
         let changes =
             vec![change(2, Some(1)), change(4, None), change(5, Some(1)), change(6, Some(1)), change(7, None)];
-        let guard = Guard::new(&rows);
-        let mut ahead = Ahead::new(Erased::new(&guard));
-        ahead.add(vec![change(5, Some(7)), change(8, None), change(8, Some(0))]);
-        ahead.add(changes.clone());
+        let guard = ErrorTrap::new(&rows);
+        let mut overlay = Overlay::new(DynRows::new(&guard));
+        overlay.add(vec![change(5, Some(7)), change(8, None), change(8, Some(0))]);
+        overlay.add(changes.clone());
         let mut committed = rows.clone();
         committed.commit(&changes);
         for (reverse, count) in [(false, 99), (true, 99), (false, 1), (true, 1), (false, 3), (true, 3)] {
-            assert_eq!(scanned(&ahead, reverse, count), scanned(&committed, reverse, count), "{reverse} {count}");
+            assert_eq!(scanned(&overlay, reverse, count), scanned(&committed, reverse, count), "{reverse} {count}");
         }
         for key in 0..10 {
-            assert_eq!(ahead.get(Table::Dedup, &[key]).ok(), committed.get(Table::Dedup, &[key]).ok(), "{key}");
+            assert_eq!(overlay.get(Table::Dedup, &[key]).ok(), committed.get(Table::Dedup, &[key]).ok(), "{key}");
         }
     }
 }

@@ -317,7 +317,7 @@ impl Rows for MemRows {
 
 /// A row that was read, decoded. Damage that storage's checksums let through can't be repaired here, and going on would
 /// make this replica differ from the others: it stops.
-pub(crate) fn sound<T>(decoded: Result<T, CodecError>, table: Table) -> T {
+pub(crate) fn expect_intact<T>(decoded: Result<T, CodecError>, table: Table) -> T {
     decoded.unwrap_or_else(|error| {
         panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")
     })

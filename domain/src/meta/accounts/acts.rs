@@ -12,9 +12,9 @@ use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
 use crate::meta::{book, people as revocations};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// How an act stands; the numbers are those of `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,9 +49,9 @@ pub struct Act {
     pub ended_us: i64,
 }
 
-pub(super) fn board(stage: &Stage<'_>) -> Result<Board, Unread> {
+pub(super) fn board(stage: &Stage<'_>) -> Result<Board, ReadFailed> {
     let row = stage.get(Table::Board, keys::SINGLE)?;
-    Ok(row.map_or_else(Board::default, |row| sound(Board::decode(&row), Table::Board)))
+    Ok(row.map_or_else(Board::default, |row| expect_intact(Board::decode(&row), Table::Board)))
 }
 
 /// Whether one more act can wait, and one more person be an operator.
@@ -120,7 +120,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
 
 /// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the other's. Neither is a
 /// second person thereby.
-pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, Unread> {
+pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     voice_by(&|person| account(stage, person), person)
 }
 
@@ -128,7 +128,7 @@ pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<Pers
 pub fn voice_of<R: Rows>(rows: &R, person: PersonId) -> Result<PersonId, R::Error> {
     let account = |person: PersonId| {
         let row = rows.get(Table::Account, person.as_bytes())?;
-        Ok(row.map_or_else(Account::default, |row| sound(Account::decode(&row), Table::Account)))
+        Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
     };
     voice_by(&account, person)
 }
@@ -184,10 +184,10 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
 }
 
 /// Whether the actor has asked for the same already.
-fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, Unread> {
+fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, ReadFailed> {
     for number in &board.open {
         let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
-        let act = row.map(|row| sound(Act::decode(&row), Table::Act));
+        let act = row.map(|row| expect_intact(Act::decode(&row), Table::Act));
         if act.is_some_and(|act| act.deed == *deed && act.asked_by == cx.actor) {
             return Ok(true);
         }
@@ -204,7 +204,9 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
         return Ok(Err(Refusal::NotOperator));
     }
     let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
-    let Some(act) = row.map(|row| sound(Act::decode(&row), Table::Act)) else { return Ok(Err(Refusal::ActUnknown)) };
+    let Some(act) = row.map(|row| expect_intact(Act::decode(&row), Table::Act)) else {
+        return Ok(Err(Refusal::ActUnknown));
+    };
     if act.state != ActState::Open {
         return Ok(Err(Refusal::ActEnded));
     }
@@ -257,7 +259,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
 }
 
 /// Puts an act that is over in the place of the one that waited.
-pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), Unread> {
+pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     board.open.retain(|open| *open != number);
     put_board(cx.stage, &board);
@@ -288,7 +290,7 @@ pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: Person
 }
 
 /// Somebody is an operator by the company's word: whoever asks for an act is not alone any more.
-pub(super) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     if board.operators.contains(&person) {
         return Ok(());
@@ -323,7 +325,7 @@ fn list_operator(board: &mut Board, person: PersonId, operator: bool) -> Result<
 }
 
 /// Two accounts are one person's: the role goes with it.
-pub(super) fn rename_operator(stage: &mut Stage<'_>, from: PersonId, to: PersonId) -> Result<(), Unread> {
+pub(super) fn rename_operator(stage: &mut Stage<'_>, from: PersonId, to: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(stage)?;
     board.operators.retain(|known| *known != from && *known != to);
     board.operators.push(to);

@@ -15,8 +15,8 @@ use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, 
 use crate::meta::people as revocations;
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
 pub const OWN_ISSUER: &str = "hansard";
@@ -118,24 +118,24 @@ const OF_CREDENTIAL: &[Attribute] = &[
 ];
 
 /// The credential, if it is there.
-pub(super) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, Unread> {
+pub(super) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, ReadFailed> {
     let row = stage.get(Table::Credential, id.as_bytes())?;
-    Ok(row.map(|row| sound(Credential::decode(&row), Table::Credential)))
+    Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
 }
 
-fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, Unread> {
+fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, ReadFailed> {
     let row = stage.get(Table::Keyring, person.as_bytes())?;
-    Ok(row.map_or_else(Vec::new, |row| sound(decode_keyring(&row), Table::Keyring)))
+    Ok(row.map_or_else(Vec::new, |row| expect_intact(decode_keyring(&row), Table::Keyring)))
 }
 
 /// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an operator.
-fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     let own = cx.actor == person || cx.rule != RuleId::PeopleKeepAccounts.number();
     Ok(own || account(cx.stage, person)?.attributes.id(Attribute::Owner) == Some(cx.actor))
 }
 
 /// Whether it takes two people to give somebody what they may: whoever alone can set their password would have it, too.
-pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, Unread> {
+pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, ReadFailed> {
     Ok(people::is_second(known) || audit::is_auditor(cx, person)?)
 }
 
@@ -289,11 +289,11 @@ fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
 }
 
 /// Takes a credential's row away, and what it is found by, unless another one is found by that now.
-fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), Unread> {
+fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
     if let Some(found) = found {
         let key = Unique::Session.key(found.attributes.text(Attribute::ExternalId));
-        let owner = stage.get(Table::Unique, &key)?.map(|row| sound(decode_owner(&row), Table::Unique));
+        let owner = stage.get(Table::Unique, &key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));
         if owner.as_ref() == Some(id.as_bytes()) {
             stage.put(Table::Unique, &key, None);
         }

@@ -15,7 +15,7 @@ use crate::level::SECOND_PEOPLE;
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
 use crate::rules::rule_id::RuleId;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
 /// Microseconds for which a directory changes by what names people sign in, once two people let it: a day, within
@@ -23,7 +23,7 @@ use crate::store::rows::Table;
 pub(super) const SIGN_INS_OPEN_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// Whether the command comes by a directory's token. The account by which LDAP speaks is a bot that nobody owns.
-pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
         return Ok(false);
     }
@@ -36,7 +36,7 @@ pub fn arrival() -> Attributes {
 }
 
 /// Somebody comes in. From now on there is something to read as them.
-pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, person)?;
     if known.attributes.has(Attribute::Awaited) {
         amend(cx, person, known, &arrival());
@@ -124,7 +124,7 @@ pub(super) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
 }
 
 /// A second person agrees that a directory changes by what names people sign in.
-pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), Unread> {
+pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, directory)?;
     let mut allowed = known.attributes.clone();
     allowed.set_number(Attribute::SignInsOpenUntil, Some(cx.time_us + SIGN_INS_OPEN_US));

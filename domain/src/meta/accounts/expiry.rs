@@ -7,7 +7,7 @@ use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
 use crate::rules::rule_id::RuleId;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 fn is_over(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
@@ -18,7 +18,7 @@ fn is_over(account: &Attributes, now_us: i64) -> bool {
 pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<(PersonId, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
-        let Account { revision, attributes, .. } = sound(Account::decode(row), Table::Account);
+        let Account { revision, attributes, .. } = expect_intact(Account::decode(row), Table::Account);
         let stays = || people::is_second(&attributes) || people::is_claimed(&attributes, now_us);
         if is_over(&attributes, now_us) && !attributes.has(Attribute::Inactive) && !stays() {
             found.extend(PersonId::from_slice(key).ok().map(|person| (person, revision)));

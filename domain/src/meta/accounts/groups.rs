@@ -11,9 +11,9 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_GROUP_MEMBERS, MAX_PAGE};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// Who brought somebody into a group, and when. Of the levels before it is not known.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,8 +49,8 @@ const ADDED_VERSION: u8 = 1;
 
 const OF_GROUP: &[Attribute] = &[Attribute::Name, Attribute::ExternalId, Attribute::Managed];
 
-fn group(stage: &Stage<'_>, id: GroupId) -> Result<Option<Account>, Unread> {
-    Ok(stage.get(Table::Group, id.as_bytes())?.map(|row| sound(Account::decode(&row), Table::Group)))
+fn group(stage: &Stage<'_>, id: GroupId) -> Result<Option<Account>, ReadFailed> {
+    Ok(stage.get(Table::Group, id.as_bytes())?.map(|row| expect_intact(Account::decode(&row), Table::Group)))
 }
 
 fn uniques(group: &Attributes) -> Vec<[u8; 32]> {

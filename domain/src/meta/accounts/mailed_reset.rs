@@ -11,7 +11,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the link. Of an address that is
 /// as it was when the feature level came it is known since then.
@@ -28,7 +28,9 @@ pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checke
     }
     let key = number.to_be_bytes();
     let row = cx.stage.get(Table::Act, &key)?;
-    let Some(act) = row.map(|row| sound(Act::decode(&row), Table::Act)) else { return Ok(Err(Refusal::ActUnknown)) };
+    let Some(act) = row.map(|row| expect_intact(Act::decode(&row), Table::Act)) else {
+        return Ok(Err(Refusal::ActUnknown));
+    };
     let Deed::ResetPassword(guest) = act.deed else { return Ok(Err(Refusal::InvalidAction)) };
     if act.state != ActState::Open {
         return Ok(Err(Refusal::ActEnded));

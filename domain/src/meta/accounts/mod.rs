@@ -56,10 +56,10 @@ use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, OPERATORS_TOLD};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
 /// Refused, or done.
-pub(super) type Checked = Result<Result<(), Refusal>, Unread>;
+pub(super) type Checked = Result<Result<(), Refusal>, ReadFailed>;
 
 /// A command under way.
 pub(super) struct Cx<'a, 'b> {

@@ -11,12 +11,12 @@ use crate::limits::MAX_NOTES_BYTES;
 use crate::meta::book::Zone;
 use crate::meta::people;
 use crate::meta::rows::subject_key;
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// What an account can have.
 pub(super) const OF_PERSON: &[Attribute] = &[
@@ -74,13 +74,13 @@ const OWN: &[Attribute] = &[
 const CLAIM_LIFE_S: i64 = 60 * 24 * 3_600;
 
 /// A person's account; one without revision if the person has none.
-pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, Unread> {
+pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, ReadFailed> {
     let row = stage.get(Table::Account, person.as_bytes())?;
-    Ok(row.map_or_else(Account::default, |row| sound(Account::decode(&row), Table::Account)))
+    Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
 /// Whether there is such a person.
-pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, Unread> {
+pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(stage.get(Table::Person, person.as_bytes())?.is_some())
 }
 
@@ -114,7 +114,7 @@ pub(super) fn make(
     if let Err(refusal) = check_unique(cx.stage, id, attributes)? {
         return Ok(Err(refusal));
     }
-    if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Made::Person, cx.stamp_us)? {
+    if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Person, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     if known.is_none()
@@ -222,7 +222,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
 }
 
 /// What is noted of who gives somebody another e-mail address.
-fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, Unread> {
+fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, ReadFailed> {
     let by = acts::voice(cx.stage, cx.actor)?;
     let by_other = by != person && !before.has(Attribute::Awaited);
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
@@ -295,7 +295,7 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
 const MOST_JOINED: usize = 16;
 
 /// Who somebody is by now, whose account may have been joined to another one.
-pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, Unread> {
+pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     joined(&|person| account(stage, person), person)
 }
 
@@ -323,7 +323,7 @@ pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revis
     }
     let key = notes_key(person, kind);
     let row = cx.stage.get(Table::Notes, &key)?;
-    let known = row.map_or(0, |row| sound(decode_notes(&row), Table::Notes).0);
+    let known = row.map_or(0, |row| expect_intact(decode_notes(&row), Table::Notes).0);
     // Who has seen none says 0, and must not wipe out what another client has kept meanwhile.
     if revision != known && kind != NotesKind::Directory {
         return Ok(Err(Refusal::RevisionStale));
@@ -351,7 +351,7 @@ pub(super) fn is_second(account: &Attributes) -> bool {
 }
 
 /// Somebody comes as an operator by the company's word: noted by the day.
-pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let (before, now_s) = (account(cx.stage, person)?, cx.time_us.div_euclid(1_000_000));
     let today_s = now_s - now_s.rem_euclid(24 * 3_600);
     if before.attributes.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0 || at_s >= today_s) {
@@ -364,7 +364,7 @@ pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Un
 }
 
 /// Gives a role that attributes from outside can't give, or takes it; tokens and sessions learn of it at once.
-pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), Unread> {
+pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), ReadFailed> {
     let before = account(cx.stage, person)?;
     let mut changes = Attributes::default();
     changes.set_flag(role, holds);
@@ -377,7 +377,12 @@ pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, h
 }
 
 /// Writes an account in the place of the one before, with the rows by which it is found.
-pub(super) fn put(cx: &mut Cx<'_, '_>, person: PersonId, before: &Account, after: &Attributes) -> Result<(), Unread> {
+pub(super) fn put(
+    cx: &mut Cx<'_, '_>,
+    person: PersonId,
+    before: &Account,
+    after: &Attributes,
+) -> Result<(), ReadFailed> {
     let stage = &mut *cx.stage;
     let is_user = |account: &Attributes| account.has(Attribute::UserName) && !account.has(Attribute::Bot);
     if is_user(&before.attributes) != is_user(after) {
@@ -441,7 +446,7 @@ fn check_unique(stage: &Stage<'_>, person: PersonId, account: &Attributes) -> Ch
 /// Whether nobody else has any of these.
 pub(super) fn are_free(stage: &Stage<'_>, owner: &[u8; 16], keys: &[[u8; 32]]) -> Checked {
     for key in keys {
-        let taken = stage.get(Table::Unique, key)?.map(|row| sound(decode_owner(&row), Table::Unique));
+        let taken = stage.get(Table::Unique, key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));
         if taken.is_some_and(|by| by != *owner) {
             return Ok(Err(Refusal::NameTaken));
         }

@@ -13,7 +13,7 @@ use crate::limits::MAX_PAGE;
 use crate::lookup::listing::{Listing, ids_after};
 use crate::meta::read::{PersonView, person};
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Index rows that one search looks at: it ends in milliseconds, whatever is searched for.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
@@ -37,7 +37,7 @@ fn person_of<R: Rows>(rows: &R, unique: Unique, text: &str) -> Result<Option<Per
 
 fn owner<R: Rows>(rows: &R, unique: Unique, text: &str) -> Result<Option<[u8; 16]>, R::Error> {
     let row = rows.get(Table::Unique, &unique.key(text))?;
-    Ok(row.map(|row| sound(decode_owner(&row), Table::Unique)))
+    Ok(row.map(|row| expect_intact(decode_owner(&row), Table::Unique)))
 }
 
 /// A page of a search.
@@ -122,7 +122,7 @@ fn fits(theirs: &BTreeSet<String>, wanted: &[String]) -> bool {
 /// The credential with this id.
 pub fn credential<R: Rows>(rows: &R, id: CredentialId) -> Result<Option<Credential>, R::Error> {
     let row = rows.get(Table::Credential, id.as_bytes())?;
-    Ok(row.map(|row| sound(Credential::decode(&row), Table::Credential)))
+    Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
 }
 
 /// The browser's session that the company's sign-in calls so.
@@ -133,14 +133,14 @@ pub fn credential_by_session<R: Rows>(rows: &R, session: &str) -> Result<Option<
 /// How many people there are with a user name who are no bots.
 pub fn count_users<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let row = rows.get(Table::Board, keys::SINGLE)?;
-    Ok(row.map_or(0, |row| sound(Board::decode(&row), Table::Board).users))
+    Ok(row.map_or(0, |row| expect_intact(Board::decode(&row), Table::Board).users))
 }
 
 /// A person's credentials, the oldest first.
 pub fn credentials_of<R: Rows>(rows: &R, person: PersonId) -> Result<Vec<(CredentialId, Credential)>, R::Error> {
     let Some(row) = rows.get(Table::Keyring, person.as_bytes())? else { return Ok(Vec::new()) };
     let mut found = Vec::new();
-    for (id, ..) in sound(decode_keyring(&row), Table::Keyring) {
+    for (id, ..) in expect_intact(decode_keyring(&row), Table::Keyring) {
         found.extend(credential(rows, id)?.map(|credential| (id, credential)));
     }
     Ok(found)
@@ -152,7 +152,7 @@ pub type Group = (GroupId, Account);
 /// The group with this id.
 pub fn group<R: Rows>(rows: &R, id: GroupId) -> Result<Option<Group>, R::Error> {
     let row = rows.get(Table::Group, id.as_bytes())?;
-    Ok(row.map(|row| (id, sound(Account::decode(&row), Table::Group))))
+    Ok(row.map(|row| (id, expect_intact(Account::decode(&row), Table::Group))))
 }
 
 /// The group with this name, whatever its case, or, if none is given, whom the company's directory calls so.
@@ -200,13 +200,13 @@ pub fn groups_of<R: Rows>(
 
 /// The act with this number.
 pub fn act<R: Rows>(rows: &R, number: u64) -> Result<Option<Act>, R::Error> {
-    Ok(rows.get(Table::Act, &number.to_be_bytes())?.map(|row| sound(Act::decode(&row), Table::Act)))
+    Ok(rows.get(Table::Act, &number.to_be_bytes())?.map(|row| expect_intact(Act::decode(&row), Table::Act)))
 }
 
 /// The number of the act that was asked for at this time, microseconds UTC: times increase with numbers.
 pub fn act_asked_at<R: Rows>(rows: &R, asked_us: i64) -> Result<Option<u64>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(None) };
-    let (mut low, mut high) = (1, sound(Board::decode(&row), Table::Board).last_act + 1);
+    let (mut low, mut high) = (1, expect_intact(Board::decode(&row), Table::Board).last_act + 1);
     while low < high {
         let middle = low + (high - low) / 2;
         let Some(found) = act(rows, middle)? else { return Ok(None) };
@@ -228,7 +228,7 @@ pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64
         listing.more = listing.items.len() == limit;
         if !listing.more {
             let number = u64::from_be_bytes(key.try_into().expect("keys of this table are numbers"));
-            listing.items.push((number, sound(Act::decode(value), Table::Act)));
+            listing.items.push((number, expect_intact(Act::decode(value), Table::Act)));
         }
         !listing.more
     })?;
@@ -239,7 +239,7 @@ pub fn acts<R: Rows>(rows: &R, before: u64, limit: usize) -> Result<Listing<(u64
 pub fn open_acts<R: Rows>(rows: &R) -> Result<Vec<(u64, Act)>, R::Error> {
     let Some(row) = rows.get(Table::Board, keys::SINGLE)? else { return Ok(Vec::new()) };
     let mut open = Vec::new();
-    for number in sound(Board::decode(&row), Table::Board).open.into_iter().rev() {
+    for number in expect_intact(Board::decode(&row), Table::Board).open.into_iter().rev() {
         open.extend(act(rows, number)?.map(|act| (number, act)));
     }
     Ok(open)
@@ -248,5 +248,5 @@ pub fn open_acts<R: Rows>(rows: &R) -> Result<Vec<(u64, Act)>, R::Error> {
 /// What is kept with an account, with its revision; 0 if there is nothing.
 pub fn notes<R: Rows>(rows: &R, person: PersonId, kind: NotesKind) -> Result<(u64, String), R::Error> {
     let row = rows.get(Table::Notes, &notes_key(person, kind))?;
-    Ok(row.map_or_else(Default::default, |row| sound(decode_notes(&row), Table::Notes)))
+    Ok(row.map_or_else(Default::default, |row| expect_intact(decode_notes(&row), Table::Notes)))
 }

@@ -12,8 +12,8 @@ use crate::level::SECOND_PEOPLE;
 use crate::limits::{END_TOKENS_AGAIN_S, MAX_PAGE, RESET_LIFE_US};
 use crate::meta::people as revocations;
 use crate::rules::rule_id::RuleId;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// Whether the actor may say yes or no to an act. Who asked for it may always take it back.
 pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {
@@ -35,12 +35,12 @@ pub(super) fn check_decides(cx: &Cx<'_, '_>, act: &Act, yes: bool) -> Checked {
 }
 
 /// Whether somebody is the actor, or a bot of theirs.
-pub(super) fn is_same(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+pub(super) fn is_same(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(voice(cx.stage, person)? == voice(cx.stage, cx.actor)?)
 }
 
 /// Whether who asked for an act could ask for it now.
-pub(super) fn still_counts(cx: &Cx<'_, '_>, act: &Act) -> Result<bool, Unread> {
+pub(super) fn still_counts(cx: &Cx<'_, '_>, act: &Act) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || act.asked_by == PersonId::SYSTEM {
         return Ok(true);
     }
@@ -68,7 +68,7 @@ pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
     for _ in 0..MAX_PAGE {
         let key = last.to_be_bytes();
         let Some(row) = cx.stage.get(Table::Act, &key)? else { break };
-        let act = sound(Act::decode(&row), Table::Act);
+        let act = expect_intact(Act::decode(&row), Table::Act);
         let answers = act.deed == Deed::ResetPassword(guest) && act.asked_by == cx.actor;
         if answers && act.state == ActState::Done && cx.time_us - act.ended_us < RESET_LIFE_US {
             cx.stage.put(Table::Act, &key, Some(Act { state: ActState::Used, ..act }.encode()));
@@ -80,7 +80,7 @@ pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
 }
 
 /// Whether one operator alone can't keep somebody out: who says yes and no to what others ask for.
-pub(super) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+pub(super) fn is_protected(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || cx.actor == PersonId::SYSTEM || is_same(cx, person)? {
         return Ok(false);
     }

@@ -10,9 +10,9 @@ use crate::limits::CONTACTS_AT_ONCE;
 use crate::meta::accounts::{Checked, Cx};
 use crate::model::book_head::Indexed;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// By when a contact is to end, and between whom it is.
 pub(super) fn end_key(until_us: i64, pair: [PersonId; 2]) -> [u8; 40] {
@@ -44,7 +44,7 @@ fn enter(stage: &mut Stage<'_>, pair: [PersonId; 2], contact: &Contact) {
 }
 
 /// Before the first contact there is nothing to bring into the index.
-pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), Unread> {
+pub(super) fn begin(cx: &mut Cx<'_, '_>) -> Result<(), ReadFailed> {
     let mut head = head(cx.stage)?;
     if head.contacts == Indexed::UpTo(None) {
         let mut any = false;
@@ -77,7 +77,7 @@ pub(super) fn go_on(cx: &mut Cx<'_, '_>) -> Checked {
     for key in &next {
         // As it is by now: this batch may have changed it.
         if let Some(row) = cx.stage.get(Table::Contact, key)? {
-            enter(cx.stage, pair_of(key), &sound(Contact::decode(&row), Table::Contact));
+            enter(cx.stage, pair_of(key), &expect_intact(Contact::decode(&row), Table::Contact));
         }
     }
     head.contacts = match next.last().filter(|_| next.len() == CONTACTS_AT_ONCE) {

@@ -8,11 +8,11 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_OPEN_ASKS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, voice};
-use crate::quota::{self, Made};
+use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 /// An approved contact, past or present.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -86,7 +86,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &st
     if head.open_asks >= MAX_OPEN_ASKS {
         return Ok(Err(Refusal::TooMany));
     }
-    if let Err(refusal) = quota::count(cx.stage, cx.actor, Made::Invitation, cx.stamp_us)? {
+    if let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Invitation, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     (head.last_ask, head.open_asks) = (head.last_ask + 1, head.open_asks + 1);
@@ -191,14 +191,18 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, pair: [PersonId; 2]) -> Checked {
     Ok(Ok(()))
 }
 
-fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, Unread> {
-    Ok(cx.stage.get(Table::Contact, &contact_key(pair))?.map(|row| sound(Contact::decode(&row), Table::Contact)))
+fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFailed> {
+    Ok(cx
+        .stage
+        .get(Table::Contact, &contact_key(pair))?
+        .map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
 /// Ends a question, or changes nothing. `allowed`: who become contacts, if somebody says yes.
 fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
     let row = cx.stage.get(Table::ContactAsk, &number.to_be_bytes())?;
-    let ask = row.map(|row| sound(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
+    let ask =
+        row.map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
     // Of whom nobody knew the name, whoever approves says who was meant.
     let meant = |ask: &Ask| {
         allowed.is_none_or(|pair| {
@@ -217,7 +221,7 @@ fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> C
 
 /// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A bot is wherever
 /// its owner is.
-fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);
     }

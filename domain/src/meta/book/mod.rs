@@ -47,8 +47,8 @@ use crate::level::{ACCOUNTS, SECOND_PEOPLE};
 use crate::limits::MAX_BOOKS_KEPT;
 use crate::model::book_head::BookHead;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// Changes the state, or not at all.
 pub(super) fn apply(
@@ -95,7 +95,7 @@ fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
 }
 
 /// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards compare them.
-pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, Unread> {
+pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
     let newer = version > rows::head(stage)?.in_force;
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())
 }
@@ -107,7 +107,7 @@ pub(super) fn put_up(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
     }
     let key = version.to_be_bytes();
     let row = cx.stage.get(Table::Book, &key)?.expect("it can be put up");
-    let BookRow { book, .. } = sound(BookRow::decode(&row), Table::Book);
+    let BookRow { book, .. } = expect_intact(BookRow::decode(&row), Table::Book);
     let book = if cx.level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
     let row = BookRow { since_us: cx.time_us, book };
     cx.stage.put(Table::Book, &key, Some(row.encode()));

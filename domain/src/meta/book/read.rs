@@ -15,11 +15,11 @@ use crate::meta::{MetaAction, find_person};
 use crate::model::book_head::{BookHead, HEAD, Indexed};
 use crate::rules::meeting::Meeting;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The book in force, with its version; none if there never was one.
 pub fn in_force<R: Rows>(rows: &R) -> Result<Option<(u64, BookRow)>, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| sound(BookHead::decode(&row), Table::Book));
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     let Some(version) = head.map(|head| head.in_force).filter(|version| *version > 0) else { return Ok(None) };
     Ok(book(rows, version)?.map(|row| (version, row)))
 }
@@ -29,12 +29,12 @@ pub fn book<R: Rows>(rows: &R, version: u64) -> Result<Option<BookRow>, R::Error
     if version == 0 {
         return Ok(None);
     }
-    Ok(rows.get(Table::Book, &version.to_be_bytes())?.map(|row| sound(BookRow::decode(&row), Table::Book)))
+    Ok(rows.get(Table::Book, &version.to_be_bytes())?.map(|row| expect_intact(BookRow::decode(&row), Table::Book)))
 }
 
 /// The version of the book by which a shard of rooms goes; 0 if there never was one.
 pub fn version_of_shard<R: Rows>(rows: &R) -> Result<u64, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| sound(BookHead::decode(&row), Table::Book));
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     Ok(head.map_or(0, |head| head.in_force))
 }
 
@@ -58,7 +58,7 @@ type Own = (Segments, Option<Zone>, Option<PersonId>);
 
 fn own<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Own, R::Error> {
     let account = rows.get(Table::Account, person.as_bytes())?;
-    let known = account.map(|row| sound(Account::decode(&row), Table::Account).attributes).unwrap_or_default();
+    let known = account.map(|row| expect_intact(Account::decode(&row), Table::Account).attributes).unwrap_or_default();
     let zone = known.number(Attribute::Zone).and_then(Zone::from_number);
     let (mut all, mut after) = (book.of_person(person), None);
     loop {
@@ -73,7 +73,7 @@ fn own<R: Rows>(rows: &R, book: &Book, person: PersonId) -> Result<Own, R::Error
 
 /// The contact of two people, past or present.
 pub fn contact<R: Rows>(rows: &R, pair: [PersonId; 2]) -> Result<Option<Contact>, R::Error> {
-    Ok(rows.get(Table::Contact, &contact_key(pair))?.map(|row| sound(Contact::decode(&row), Table::Contact)))
+    Ok(rows.get(Table::Contact, &contact_key(pair))?.map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
 /// Whether two people may talk, by this book and as the rows know them. The one question that all who bring people together ask.
@@ -126,7 +126,7 @@ pub(super) fn pair_of(key: &[u8]) -> [PersonId; 2] {
 
 /// Whether all contacts are found by their people; until then each look is one at all.
 pub fn are_indexed<R: Rows>(rows: &R) -> Result<bool, R::Error> {
-    let head = rows.get(Table::Book, &HEAD)?.map(|row| sound(BookHead::decode(&row), Table::Book));
+    let head = rows.get(Table::Book, &HEAD)?.map(|row| expect_intact(BookHead::decode(&row), Table::Book));
     Ok(head.is_some_and(|head| head.contacts == Indexed::All))
 }
 
@@ -212,7 +212,7 @@ fn scan<R: Rows>(
     rows.scan(Table::Contact, &from, &keys::end_of(&[]), false, &mut |key, value| {
         listing.more = listing.items.len() == limit;
         if !listing.more {
-            let pair = (pair_of(key), sound(Contact::decode(value), Table::Contact));
+            let pair = (pair_of(key), expect_intact(Contact::decode(value), Table::Contact));
             listing.items.extend(Some(pair).filter(&wanted));
         }
         !listing.more
@@ -234,7 +234,7 @@ pub fn asks<R: Rows>(
         listing.more = listing.items.len() == limit;
         if !listing.more {
             let number = u64::from_be_bytes(key.try_into().expect("keys of this table are numbers"));
-            let ask = sound(Ask::decode(value), Table::ContactAsk);
+            let ask = expect_intact(Ask::decode(value), Table::ContactAsk);
             listing.items.extend(Some((number, ask)).filter(|(_, ask)| wanted(ask)));
         }
         !listing.more

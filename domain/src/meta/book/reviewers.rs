@@ -11,7 +11,7 @@ use crate::limits::MAX_PAGE;
 use crate::meta::accounts::audit::{Listed, RecordFilter, Scope, list, reach};
 use crate::meta::accounts::voice_of;
 use crate::meta::list_people;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Whoever reviews, and whose messages: none are everybody's.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);
@@ -50,7 +50,7 @@ fn reviewers<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reviewer>, R::Error> 
     let (mut found, mut after) = (Vec::new(), Vec::new());
     loop {
         let (page, next) = list(rows, Listed::Scopes, &RecordFilter::default(), &after, MAX_PAGE)?;
-        let scopes = page.into_iter().map(|(_, row)| sound(Scope::decode(&row), Table::Scope));
+        let scopes = page.into_iter().map(|(_, row)| expect_intact(Scope::decode(&row), Table::Scope));
         for scope in scopes.filter(|scope| scope.is_in_force(now_us)) {
             // One of more people than can be looked for shows nothing.
             let Some(reach) = reach(rows, &scope)?.filter(|reach| reach.has_time(now_us)) else { continue };

@@ -8,9 +8,9 @@ use crate::crypto::sealed::Sealed;
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SEALED_BYTES, MAX_SUBJECT_BYTES};
 use crate::model::book_head::{BookHead, HEAD};
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Table, sound};
+use crate::store::rows::{Table, expect_intact};
 
 const VERSION: u8 = 1;
 
@@ -29,9 +29,9 @@ fn read<T>(
 /// Of the row of a contact whose other one is a room.
 const ROOM_VERSION: u8 = 2;
 
-pub(super) fn head(stage: &Stage<'_>) -> Result<BookHead, Unread> {
+pub(super) fn head(stage: &Stage<'_>) -> Result<BookHead, ReadFailed> {
     let row = stage.get(Table::Book, &HEAD)?;
-    Ok(row.map_or_else(BookHead::default, |row| sound(BookHead::decode(&row), Table::Book)))
+    Ok(row.map_or_else(BookHead::default, |row| expect_intact(BookHead::decode(&row), Table::Book)))
 }
 
 pub(super) fn put_head(stage: &mut Stage<'_>, head: &BookHead) {

@@ -13,14 +13,14 @@ type Set = [u64; WORDS];
 
 /// See the module.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub(super) struct Sides {
+pub(super) struct RuleIndex {
     /// Of each segment, and behind them of each zone: the rules that have it on their first side, and on their second one.
     of: Vec<[Set; 2]>,
     /// By [`Effect`].
     effects: [Set; 3],
 }
 
-impl Sides {
+impl RuleIndex {
     pub(super) fn new(rules: &[Rule]) -> Self {
         if rules.is_empty() {
             return Self::default();

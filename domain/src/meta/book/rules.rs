@@ -2,7 +2,7 @@
 
 use super::content::{Answer, ContentRule, Share};
 use super::files::{self, FileRule};
-use super::rule_index::{Sides, place};
+use super::rule_index::{RuleIndex, place};
 use super::segments::{Segments, Zone};
 use crate::base::ids::{GroupId, PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -81,7 +81,7 @@ pub struct Book {
     of_group: Vec<(GroupId, Segments)>,
     /// Ascending.
     of_person: Vec<(PersonId, Segments)>,
-    sides: Sides,
+    sides: RuleIndex,
 }
 
 /// What the book says of two people, and by which rule.
@@ -165,7 +165,7 @@ impl Book {
             return Err(BookError::Files);
         }
         let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
-        let book = Self { of_group, of_person, sides: Sides::new(rules), chapters };
+        let book = Self { of_group, of_person, sides: RuleIndex::new(rules), chapters };
         if book.encode().len() > MAX_BOOK_BYTES { Err(BookError::TooLong) } else { Ok(book) }
     }
 

@@ -1,6 +1,6 @@
 //! Entries that are asked for by their places, as a search, a collection and an export have them: shown by the same rules as a talk.
 
-use super::{Look, Shown, in_scope, versions, views};
+use super::{ScopedReader, Shown, in_scope, versions, views};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
@@ -11,7 +11,7 @@ use crate::store::rows::Rows;
 /// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
 pub fn written<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach], seqs: &[u64]) -> Result<Vec<Shown>, R::Error> {
     let views = views(rows, room, reaches)?;
-    let look = Look { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();
     for seq in seqs {
         if let Some(row) = events::event(rows, room, *seq)? {

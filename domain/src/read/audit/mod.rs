@@ -23,7 +23,7 @@ use crate::model::entry::{Entry, Gap, GapReason};
 use crate::model::room::{Role, Room, Visibility};
 use crate::model::sight::Sight;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one read visits, at most: the next one goes on.
 const VISITED: usize = 20_000;
@@ -132,7 +132,7 @@ pub fn talk<R: Rows>(
     if let (Some((first, _)), Some((latest, _))) = (seen.first(), seen.last()) {
         (page.from, page.to) = if backwards { (*first, last) } else { (request.after + 1, *latest) };
     }
-    let look = Look { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
+    let look = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
     // The seq that is to come; what is passed over was lost in a restore.
     let mut next = page.from;
     for (seq, row) in seen {
@@ -192,7 +192,7 @@ fn newest_of<R: Rows>(rows: &R, room: RoomId, head: u64, views: &Views) -> Resul
     views.iter().try_fold(None, |latest, view| Ok(latest.max(newest(rows, room, head, view)?)))
 }
 
-struct Look<'a, R> {
+struct ScopedReader<'a, R> {
     rows: &'a R,
     room: RoomId,
     views: &'a Views,
@@ -200,7 +200,7 @@ struct Look<'a, R> {
     as_written: bool,
 }
 
-impl<R: Rows> Look<'_, R> {
+impl<R: Rows> ScopedReader<'_, R> {
     fn covers(&self, seq: u64, row: &EventRow) -> bool {
         row.time_us <= self.at_us && in_scope(self.views, seq, row)
     }
@@ -286,7 +286,7 @@ pub fn shown_versions<R: Rows>(
     else {
         return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
     };
-    let look = Look { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();
     for (seq, row) in versions(rows, room, seq, &row)? {
         found.extend(look.show(seq, &row)?.ok());
@@ -383,7 +383,7 @@ pub fn rooms<R: Rows>(
         more = looked.len() == looks;
         if !more {
             let id = RoomId::from_bytes(key.try_into().expect("keys of this table are rooms"));
-            looked.push((id, sound(Room::decode(value), Table::Room)));
+            looked.push((id, expect_intact(Room::decode(value), Table::Room)));
         }
         !more
     })?;

@@ -14,9 +14,9 @@ use crate::meta::accounts::people::is_known;
 use crate::meta::accounts::{Checked, Cx, Deed, acts, two_person};
 use crate::model::field::Field;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A case's key: its number, filled up, so that cases are listed by their numbers.
 pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
@@ -27,11 +27,11 @@ pub(super) fn key(number: &str) -> Option<[u8; MAX_CASE_BYTES]> {
 }
 
 /// A row of the record's keepers.
-pub(super) fn get<T: Field>(stage: &Stage<'_>, table: Table, key: &[u8]) -> Result<Option<T>, Unread> {
-    Ok(stage.get(table, key)?.map(|row| sound(decode(&row), table)))
+pub(super) fn get<T: Field>(stage: &Stage<'_>, table: Table, key: &[u8]) -> Result<Option<T>, ReadFailed> {
+    Ok(stage.get(table, key)?.map(|row| expect_intact(decode(&row), table)))
 }
 
-fn case(stage: &Stage<'_>, number: &str) -> Result<Option<Case>, Unread> {
+fn case(stage: &Stage<'_>, number: &str) -> Result<Option<Case>, ReadFailed> {
     match key(number) {
         Some(key) => get(stage, Table::Case, &key),
         None => Ok(None),
@@ -133,7 +133,7 @@ pub(super) fn ask(
 }
 
 /// The scopes of somebody and their bots that wait or are in force.
-fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, Unread> {
+fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, ReadFailed> {
     let listed = get::<Vec<ScopeId>>(cx.stage, Table::Keeping, &keeping::key(what::AUDITOR, voice.as_bytes()))?;
     let (now_us, mut open) = (surely(cx.stage, cx.time_us)?, Vec::new());
     for id in listed.unwrap_or_default() {
@@ -145,26 +145,30 @@ fn open_scopes(cx: &Cx<'_, '_>, voice: PersonId) -> Result<Vec<ScopeId>, Unread>
 }
 
 /// Whether somebody is an auditor, or will be one once a second person says yes; or a bot of theirs is.
-pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(!open_scopes(cx, acts::voice(cx.stage, person)?)?.is_empty())
 }
 
 /// Whether a scope is about the actor, so that they don't decide about it. To be looked at as one of a group one may agree. Who asked for it may
 /// take it back, whomever it is about.
-pub(in crate::meta::accounts) fn is_about_actor(cx: &Cx<'_, '_>, id: ScopeId, agrees: bool) -> Result<bool, Unread> {
+pub(in crate::meta::accounts) fn is_about_actor(
+    cx: &Cx<'_, '_>,
+    id: ScopeId,
+    agrees: bool,
+) -> Result<bool, ReadFailed> {
     let Some(scope) = get::<Scope>(cx.stage, Table::Scope, id.as_bytes())? else { return Ok(false) };
     Ok(!two_person::is_same(cx, scope.asked_by)? && names_actor(cx, &scope.extent, !agrees)?)
 }
 
 /// Whether what a hold keeps is about the actor.
-pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, Unread> {
+pub(in crate::meta::accounts) fn holds_of_actor(cx: &Cx<'_, '_>, id: HoldId) -> Result<bool, ReadFailed> {
     match get::<Hold>(cx.stage, Table::Hold, id.as_bytes())? {
         Some(hold) => names_actor(cx, &hold.extent, true),
         None => Ok(false),
     }
 }
 
-fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool, Unread> {
+fn names_actor(cx: &Cx<'_, '_>, extent: &Extent, by_group: bool) -> Result<bool, ReadFailed> {
     for person in &extent.people {
         if two_person::is_same(cx, *person)? {
             return Ok(true);
@@ -263,14 +267,14 @@ fn in_force<E>(
         Some(key) => get(Table::Case, &key)?,
         None => None,
     };
-    let case = row.map(|row| sound(decode::<Case>(&row), Table::Case));
+    let case = row.map(|row| expect_intact(decode::<Case>(&row), Table::Case));
     let Some(case) = case.filter(|case| case.closed_us == 0 && case.people.contains(&auditor)) else {
         return Ok(Err(Refusal::CaseUnknown));
     };
     let (mut any, mut good) = (false, false);
     for id in case.scopes {
         let Some(row) = get(Table::Scope, id.as_bytes())? else { continue };
-        let scope: Scope = sound(decode(&row), Table::Scope);
+        let scope: Scope = expect_intact(decode(&row), Table::Scope);
         let now = scope.auditor == auditor && scope.is_in_force(now_us);
         any |= now;
         good |= now && scope.grant.includes(wanted);

@@ -19,7 +19,7 @@ use crate::store::rows::Table;
 
 coded! {
     /// A named set of messages.
-    Collection {
+    struct Collection {
         /// The number of the case.
         case: String,
         /// What it is called, which no other collection of the case is.
@@ -35,7 +35,7 @@ coded! {
     }
 
     /// What is said of a message in a collection.
-    Collected {
+    struct Collected {
         /// Why it is there.
         note: String,
         /// By what it is found again.
@@ -47,7 +47,7 @@ coded! {
     }
 
     /// Where a message is.
-    MessageAt {
+    struct MessageAt {
         /// The room.
         room: RoomId,
         /// Its seq there.

@@ -11,7 +11,7 @@ use super::rows::coded;
 
 coded! {
     /// Each part that is said narrows it: with people and rooms it is what these people could see in these rooms.
-    Extent {
+    struct Extent {
         /// What they could see.
         people: Vec<PersonId>,
         /// Whose members of now count as people.

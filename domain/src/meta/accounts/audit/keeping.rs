@@ -11,7 +11,7 @@ use crate::limits::{MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYT
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
 use crate::meta::view::NoticeHead;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
 /// The kinds of rows.
@@ -80,7 +80,7 @@ pub(super) fn acceptance_key(person: PersonId) -> [u8; 17] {
 }
 
 /// The revision of the holds that a shard heeds, or that are in force in meta; how many there are, in meta.
-pub(crate) fn holds_row(stage: &Stage<'_>) -> Result<(u64, u64), Unread> {
+pub(crate) fn holds_row(stage: &Stage<'_>) -> Result<(u64, u64), ReadFailed> {
     Ok(get(stage, Table::Keeping, &key(what::HOLDS, &[0; 16]))?.unwrap_or_default())
 }
 
@@ -89,7 +89,7 @@ pub(crate) fn put_holds_row(stage: &mut Stage<'_>, revision: u64, count: u64) {
 }
 
 /// Something was erased from this shard of rooms.
-pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), Unread> {
+pub(crate) fn count_erasure(stage: &mut Stage<'_>) -> Result<(), ReadFailed> {
     let key = key(what::ERASURES, &[0; 16]);
     let count: u64 = get(stage, Table::Keeping, &key)?.unwrap_or_default();
     stage.put(Table::Keeping, &key, Some(encode(&(count + 1))));
@@ -133,7 +133,7 @@ pub(super) fn hold(cx: &mut Cx<'_, '_>, id: HoldId, case: &str, reason: &str, ex
     Ok(Ok(()))
 }
 
-fn in_force(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, Unread> {
+fn in_force(stage: &Stage<'_>, id: HoldId) -> Result<Option<Hold>, ReadFailed> {
     Ok(get::<Hold>(stage, Table::Hold, id.as_bytes())?.filter(|hold| hold.lifted_us == 0))
 }
 

@@ -10,12 +10,12 @@ use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader};
 use crate::meta::accounts::{Checked, Cx, Deed, acts};
 use crate::model::field::Field;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
     /// For how long something must be kept.
-    LeastTime {
+    struct LeastTime {
         /// Seconds.
         seconds: u64,
         /// Nobody may erase it before, nor take the rule back.
@@ -23,7 +23,7 @@ coded! {
     }
 
     /// What somebody who has left a group wrote while they were in it.
-    LeftGroup {
+    struct LeftGroup {
         /// Until then, microseconds UTC.
         until_us: i64,
         /// For how long that must be kept.
@@ -31,7 +31,7 @@ coded! {
     }
 
     /// An erasure before its time.
-    EarlyErasure {
+    struct EarlyErasure {
         /// The number of the case; empty if there is none.
         case: String,
         /// The legal ground.
@@ -86,7 +86,7 @@ pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime
 }
 
 /// Whether one person is enough for a rule.
-fn judge(cx: &Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, Unread> {
+fn judge(cx: &Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, ReadFailed> {
     let Some(key) = least_key(of).filter(|_| least.is_none_or(|least| least.seconds > 0)) else {
         return Ok(Err(Refusal::InvalidAction));
     };
@@ -109,7 +109,7 @@ fn put(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Checked {
 }
 
 /// Somebody leaves a group: what they wrote in it must be kept as before.
-pub(in crate::meta::accounts) fn left(cx: &mut Cx<'_, '_>, group: GroupId, person: PersonId) -> Result<(), Unread> {
+pub(in crate::meta::accounts) fn left(cx: &mut Cx<'_, '_>, group: GroupId, person: PersonId) -> Result<(), ReadFailed> {
     let rule: Option<LeastTime> = get(cx.stage, Table::Keeping, &key(what::LEAST_OF_GROUP, group.as_bytes()))?;
     if let Some(least) = rule {
         let key = key(what::LEFT_GROUP, person.as_bytes());
@@ -195,12 +195,12 @@ pub fn read_least(key: &[u8], row: &[u8]) -> Option<(Kept, LeastTime)> {
 /// What somebody wrote in groups that they have left, if that must be kept.
 pub fn left_group<R: Rows>(rows: &R, person: PersonId) -> Result<Option<LeftGroup>, R::Error> {
     let row = rows.get(Table::Keeping, &key(what::LEFT_GROUP, person.as_bytes()))?;
-    Ok(row.map(|row| sound(decode(&row), Table::Keeping)))
+    Ok(row.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
 /// Up to when two people have let somebody erase this before its time, microseconds UTC; 0 if they have not.
 pub fn erased_early<R: Rows>(rows: &R, room: RoomId, person: Option<PersonId>, what: &str) -> Result<i64, R::Error> {
     let row = rows.get(Table::Keeping, &erasure_key(ErasureId::derive(room, person, what)))?;
-    let found: Option<EarlyErasure> = row.map(|row| sound(decode(&row), Table::Keeping));
+    let found: Option<EarlyErasure> = row.map(|row| expect_intact(decode(&row), Table::Keeping));
     Ok(found.filter(|found| found.state == ScopeState::Given).map_or(0, |found| found.asked_us))
 }

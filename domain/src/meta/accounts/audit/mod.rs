@@ -46,7 +46,7 @@ use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_REASON_BYTES;
 use crate::rules::rule_id::RuleId;
-use crate::store::dyn_rows::Unread;
+use crate::store::dyn_rows::ReadFailed;
 
 /// Changes the state, or not at all.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
@@ -101,7 +101,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
 }
 
 /// Whether the actor answers for the record: an operator by the permit, or a records officer by the account.
-pub(super) fn keeps_records(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+pub(super) fn keeps_records(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     let operates = [RuleId::OperatorsOperate, RuleId::ClusterKeepsItself].iter().any(|rule| rule.number() == cx.rule);
     Ok(operates || account(cx.stage, cx.actor)?.attributes.has(Attribute::Officer))
 }

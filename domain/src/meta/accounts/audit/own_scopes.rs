@@ -7,7 +7,7 @@ use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::voice_of;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What scopes show that are asked for or in force.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -23,7 +23,7 @@ pub fn looked_for<R: Rows>(rows: &R, person: PersonId, now_us: i64) -> Result<Lo
     let (own, mut found, mut after) = (voice_of(rows, person)?, LookedFor::default(), Vec::new());
     loop {
         let (scopes, next) = list(rows, Listed::Scopes, &RecordFilter::default(), &after, MAX_PAGE)?;
-        for scope in scopes.into_iter().map(|(_, row)| sound(decode::<Scope>(&row), Table::Scope)) {
+        for scope in scopes.into_iter().map(|(_, row)| expect_intact(decode::<Scope>(&row), Table::Scope)) {
             if scope.state == ScopeState::Ended || now_us >= scope.ends_us {
                 continue;
             }

@@ -18,7 +18,7 @@ use crate::meta::accounts::groups::Added;
 use crate::meta::accounts::{Account, Attribute, members_of, voice_of};
 use crate::model::field::Field;
 use crate::store::keys;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one page looks at: it ends in milliseconds, whatever is wanted.
 const LOOKED_AT: usize = 4 * MAX_PAGE;
@@ -168,17 +168,17 @@ fn fitting<R: Rows>(
     let of = |person: PersonId| filter.person.is_none_or(|wanted| wanted == person);
     let fits = match listed {
         Listed::Cases => {
-            let case: Case = sound(decode(&value), Table::Case);
+            let case: Case = expect_intact(decode(&value), Table::Case);
             of_case(&case.number) && filter.person.is_none_or(|wanted| case.people.contains(&wanted))
         }
         Listed::Scopes => {
-            let scope: Scope = sound(decode(&value), Table::Scope);
+            let scope: Scope = expect_intact(decode(&value), Table::Scope);
             of_case(&scope.case) && of(scope.auditor)
         }
-        Listed::Holds => of_case(&sound(decode::<Hold>(&value), Table::Hold).case),
+        Listed::Holds => of_case(&expect_intact(decode::<Hold>(&value), Table::Hold).case),
         Listed::Retention | Listed::Notices | Listed::Acceptances | Listed::Collected | Listed::LeastTimes => true,
         Listed::Collections => {
-            let case = sound(decode::<Collection>(&value), Table::Keeping).case;
+            let case = expect_intact(decode::<Collection>(&value), Table::Keeping).case;
             of_case(&case)
                 && match (filter.person, filter.in_force_us) {
                     (Some(person), Some(now_us)) => !scopes(rows, person, &case, now_us, Grant::Reading)?.is_empty(),
@@ -201,28 +201,28 @@ fn fitting<R: Rows>(
 /// Whether a person is a records officer.
 pub fn is_officer<R: Rows>(rows: &R, person: PersonId) -> Result<bool, R::Error> {
     let row = rows.get(Table::Account, person.as_bytes())?;
-    Ok(row.is_some_and(|row| sound(Account::decode(&row), Table::Account).attributes.has(Attribute::Officer)))
+    Ok(row.is_some_and(|row| expect_intact(Account::decode(&row), Table::Account).attributes.has(Attribute::Officer)))
 }
 
 /// The case with this number.
 pub fn case_of<R: Rows>(rows: &R, number: &str) -> Result<Option<Case>, R::Error> {
     let Some(key) = key(number) else { return Ok(None) };
-    Ok(rows.get(Table::Case, &key)?.map(|row| sound(decode(&row), Table::Case)))
+    Ok(rows.get(Table::Case, &key)?.map(|row| expect_intact(decode(&row), Table::Case)))
 }
 
 /// The collection with this id.
 pub fn collection<R: Rows>(rows: &R, id: CollectionId) -> Result<Option<Collection>, R::Error> {
-    Ok(rows.get(Table::Keeping, &collection_key(id))?.map(|row| sound(decode(&row), Table::Keeping)))
+    Ok(rows.get(Table::Keeping, &collection_key(id))?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
 /// The scope with this id.
 pub fn scope<R: Rows>(rows: &R, id: ScopeId) -> Result<Option<Scope>, R::Error> {
-    Ok(rows.get(Table::Scope, id.as_bytes())?.map(|row| sound(decode(&row), Table::Scope)))
+    Ok(rows.get(Table::Scope, id.as_bytes())?.map(|row| expect_intact(decode(&row), Table::Scope)))
 }
 
 /// The hold with this id.
 pub(super) fn hold<R: Rows>(rows: &R, id: HoldId) -> Result<Option<Hold>, R::Error> {
-    Ok(rows.get(Table::Hold, id.as_bytes())?.map(|row| sound(decode(&row), Table::Hold)))
+    Ok(rows.get(Table::Hold, id.as_bytes())?.map(|row| expect_intact(decode(&row), Table::Hold)))
 }
 
 /// An auditor's scopes in a case that are in force, and good for what is `wanted`.
@@ -263,7 +263,7 @@ pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_u
     let mut after = Vec::new();
     loop {
         let (found, next) = list(rows, Listed::Scopes, &own, &after, MAX_PAGE)?;
-        let scopes = found.into_iter().map(|(_, row)| sound(decode::<Scope>(&row), Table::Scope));
+        let scopes = found.into_iter().map(|(_, row)| expect_intact(decode::<Scope>(&row), Table::Scope));
         let mut scopes = scopes.filter(|scope| scope.is_in_force(now_us) && scope.grant.includes(Grant::Reading));
         let is_about = scopes.any(|scope| scope.extent.people.contains(&person));
         if is_about || next.is_empty() {
@@ -279,7 +279,7 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
     let (extent, auditor) = (&scope.extent, voice_of(rows, scope.auditor)?);
     let own = |group: &GroupId, member: &PersonId| -> Result<bool, R::Error> {
         let row = rows.get(Table::GroupMember, &keys::pair(group.as_bytes(), member.as_bytes()))?;
-        let added = row.and_then(|row| sound(Added::decode(&row), Table::GroupMember));
+        let added = row.and_then(|row| expect_intact(Added::decode(&row), Table::GroupMember));
         Ok(added.is_some_and(|added| added.by == auditor && added.time_us >= scope.asked_us))
     };
     let mut members = Vec::new();
@@ -307,7 +307,7 @@ pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error
 /// The revision of the holds that a shard heeds; in meta: of those that are in force.
 pub(crate) fn heeded<R: Rows>(rows: &R) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &keeping::key(what::HOLDS, &[0; 16]))?;
-    Ok(row.map_or(0, |row| sound(decode::<(u64, u64)>(&row), Table::Keeping).0))
+    Ok(row.map_or(0, |row| expect_intact(decode::<(u64, u64)>(&row), Table::Keeping).0))
 }
 
 /// The row of a shard of rooms that counts what was erased there.
@@ -318,7 +318,7 @@ pub(crate) fn erasures<R: Rows>(rows: &R) -> Result<Option<Bytes>, R::Error> {
 /// Up to which seq of a room nothing is left whose time could end.
 pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &keeping::key(what::EXPIRED, room.as_bytes()))?;
-    Ok(row.map_or(0, |row| sound(decode(&row), Table::Keeping)))
+    Ok(row.map_or(0, |row| expect_intact(decode(&row), Table::Keeping)))
 }
 
 /// All holds that are in force, and their revision.
@@ -327,7 +327,7 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
     let revision = heeded(rows)?;
     let mut found = Vec::new();
     rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |_, value| {
-        let hold: Hold = sound(decode(value), Table::Hold);
+        let hold: Hold = expect_intact(decode(value), Table::Hold);
         if hold.lifted_us == 0 {
             found.push(Reach::new(&hold.extent, Vec::new()));
         }
@@ -340,7 +340,7 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
 pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(Kept, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Keeping, &[what::EVERYTHING], &[what::NOTICE], false, &mut |key, value| {
-        found.push((kept_of(key), sound(decode(value), Table::Keeping)));
+        found.push((kept_of(key), expect_intact(decode(value), Table::Keeping)));
         true
     })?;
     Ok(found)
@@ -367,7 +367,7 @@ pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Erro
     let mut found = None;
     rows.scan(Table::Keeping, &notice_key(0), &[what::ACCEPTANCE], true, &mut |key, value| {
         let version = u64::from_be_bytes(*key.last_chunk().expect("these end with a version"));
-        found = Some((version, sound(decode(value), Table::Keeping)));
+        found = Some((version, expect_intact(decode(value), Table::Keeping)));
         false
     })?;
     Ok(found)
@@ -376,7 +376,7 @@ pub fn newest_notice<R: Rows>(rows: &R) -> Result<Option<(u64, Notice)>, R::Erro
 /// The newest notice that a person has accepted; 0 if none.
 pub(in crate::meta) fn accepted<R: Rows>(rows: &R, person: PersonId) -> Result<u64, R::Error> {
     let row = rows.get(Table::Keeping, &acceptance_key(person))?;
-    Ok(row.map_or(0, |row| sound(decode::<Acceptance>(&row), Table::Keeping).version))
+    Ok(row.map_or(0, |row| expect_intact(decode::<Acceptance>(&row), Table::Keeping).version))
 }
 
 impl AuditAction {

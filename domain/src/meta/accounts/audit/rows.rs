@@ -14,7 +14,7 @@ const VERSION: u8 = 1;
 
 /// Structs whose fields follow each other in their bytes.
 macro_rules! coded {
-    ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
+    ($($(#[$doc:meta])* struct $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* })*) => {
         $(
             $(#[$doc])*
             #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -40,7 +40,7 @@ pub(super) use coded;
 
 coded! {
     /// A case. Its number is its key.
-    Case {
+    struct Case {
         /// The company's own number of it.
         number: String,
         /// What it is about.
@@ -58,7 +58,7 @@ coded! {
     }
 
     /// What an auditor may read.
-    Scope {
+    struct Scope {
         /// The number of the case.
         case: String,
         /// Who may.
@@ -78,7 +78,7 @@ coded! {
     }
 
     /// What must be kept.
-    Hold {
+    struct Hold {
         /// The number of the case.
         case: String,
         /// Why.
@@ -94,7 +94,7 @@ coded! {
     }
 
     /// A notice that talks are recorded.
-    Notice {
+    struct Notice {
         /// What it says.
         text: String,
         /// Where people accept it.
@@ -108,7 +108,7 @@ coded! {
     }
 
     /// Somebody has accepted a notice.
-    Acceptance {
+    struct Acceptance {
         /// Which.
         version: u64,
         /// When, microseconds UTC.

@@ -13,12 +13,12 @@ use crate::limits::BELIEVED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
 use crate::model::field::Field;
 use crate::stage::Stage;
-use crate::store::dyn_rows::Unread;
-use crate::store::rows::{Rows, Table, sound};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
     /// See the module.
-    BelievedTime {
+    struct BelievedTime {
         /// How often it was noted, this time included.
         revision: u64,
         /// The time that is believed, microseconds UTC.
@@ -36,10 +36,10 @@ const KEY: [u8; 17] = [what::TIME; 17];
 
 /// The time that is believed; none before it was noted for the first time.
 pub fn believed<R: Rows>(rows: &R) -> Result<Option<BelievedTime>, R::Error> {
-    Ok(rows.get(Table::Keeping, &KEY)?.map(|row| sound(decode(&row), Table::Keeping)))
+    Ok(rows.get(Table::Keeping, &KEY)?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-fn noted(stage: &Stage<'_>) -> Result<Option<BelievedTime>, Unread> {
+fn noted(stage: &Stage<'_>) -> Result<Option<BelievedTime>, ReadFailed> {
     get(stage, Table::Keeping, &KEY)
 }
 
@@ -53,7 +53,7 @@ pub(in crate::meta) fn note(
     view: &MetaView,
     command: &MetaCommand,
     time: &BelievedTime,
-) -> Result<MetaOutcome, Unread> {
+) -> Result<MetaOutcome, ReadFailed> {
     if command.actor != PersonId::SYSTEM {
         return Ok(MetaOutcome::Refused(Refusal::NotAllowed));
     }
@@ -69,7 +69,7 @@ pub(in crate::meta) fn note(
 }
 
 /// Two people say that it is this time. It may have been believed without them by now.
-pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), Unread> {
+pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), ReadFailed> {
     let before = noted(stage)?.unwrap_or_default();
     if before.believed_us < time_us {
         let (revision, said_for_us) = (before.revision + 1, BELIEVED_AFTER_US);
@@ -79,12 +79,12 @@ pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) ->
 }
 
 /// The time by which an entry of `time_us` may forget what is over: at most the one that is believed.
-pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
+pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.min(noted.believed_us)))
 }
 
 /// The time from which an entry of `time_us` counts a wait: at least the one that is believed, or a clock that is
 /// behind would shorten it.
-pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
+pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.max(noted.believed_us)))
 }
