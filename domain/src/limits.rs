@@ -198,8 +198,6 @@ pub const LEAVES_PER_ROW: u64 = 256;
 pub const CACHED_ROOMS: usize = 16_384;
 /// Members that a shard keeps in memory, about 200 bytes each.
 pub const CACHED_MEMBERS: usize = 65_536;
-/// Microseconds by which a stamp may lead the clock before an alarm is raised.
-pub const MAX_STAMP_LEAD_US: i64 = 5_000_000;
 /// Seconds that a revoked token stays known after it expired: clocks differ.
 pub const REVOKED_TOKEN_GRACE_S: i64 = 300;
 /// Seconds that a revoked token stays known whose expiry nobody told: longer than any token should live.

@@ -6,7 +6,7 @@ use crate::dedup::DedupRow;
 use crate::dedup::request_block::RequestBlock;
 use crate::proposal::command::Command;
 use crate::store::cache::{Cache, CacheIndex};
-use crate::store::changes::{Changes, RETAINED_CAPACITY};
+use crate::store::changes::{Changes, RETAINED_CAPACITY, put_block};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -51,15 +51,7 @@ struct PendingOwner {
 
 impl PendingOwner {
     fn add(&mut self, block: RequestBlock) {
-        match self.ended.last() {
-            Some(last) if last.last() >= block.last() => {
-                match self.ended.binary_search_by_key(&block.last(), RequestBlock::last) {
-                    Ok(at) => self.ended[at] = block,
-                    Err(at) => self.ended.insert(at, block),
-                }
-            }
-            _ => self.ended.push(block),
-        }
+        put_block(&mut self.ended, block, RequestBlock::last);
     }
 
     fn end_batch(&mut self) {

@@ -5,7 +5,7 @@ use crate::audit_log::event_block::EventBlock;
 use crate::base::ids::RoomId;
 use crate::lookup::events;
 use crate::store::cache::CacheIndex;
-use crate::store::changes::{Changes, RETAINED_CAPACITY};
+use crate::store::changes::{Changes, RETAINED_CAPACITY, put_block};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
@@ -39,15 +39,7 @@ struct PendingRoom {
 
 impl PendingRoom {
     fn add(&mut self, block: EventBlock) {
-        match self.ended.last() {
-            Some(last) if last.last() >= block.last() => {
-                match self.ended.binary_search_by_key(&block.last(), EventBlock::last) {
-                    Ok(at) => self.ended[at] = block,
-                    Err(at) => self.ended.insert(at, block),
-                }
-            }
-            _ => self.ended.push(block),
-        }
+        put_block(&mut self.ended, block, EventBlock::last);
     }
 
     fn end_batch(&mut self) {

@@ -93,6 +93,19 @@ impl Changes {
     }
 }
 
+/// Puts a pending block into a list that ascends by the blocks' `last` keys, in place of a block with the same key.
+/// Nearly all blocks go to the end, so that case needs no search.
+#[inline]
+pub(crate) fn put_block<B, K: Ord>(blocks: &mut Vec<B>, block: B, last: impl Fn(&B) -> K) {
+    match blocks.last() {
+        Some(highest) if last(highest) >= last(&block) => match blocks.binary_search_by_key(&last(&block), &last) {
+            Ok(at) => blocks[at] = block,
+            Err(at) => blocks.insert(at, block),
+        },
+        _ => blocks.push(block),
+    }
+}
+
 fn index_key(table: Table, key: &[u8]) -> IndexKey {
     let mut padded = [0; MAX_KEY_BYTES];
     padded[..key.len()].copy_from_slice(key);
