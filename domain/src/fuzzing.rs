@@ -1,5 +1,5 @@
-//! For `tests/fuzz`, not part of the library's interface: the readers of rows, which are private to the crate, each followed
-//! by its writer. Bytes that a reader takes must be what the writer makes of them.
+//! For `tests/fuzz`, not part of the library's interface: decodes a row with the crate's private decoders and encodes
+//! it again. Any bytes that a decoder accepts must come out of the encoder unchanged.
 
 use std::collections::HashMap;
 
@@ -28,7 +28,8 @@ use crate::store::rows::Table;
 pub const EVENT_KEY_BYTES: usize = 24;
 
 /// Reads a row's value as its table's format, and writes it again. `key` matters in [`Table::Book`], and in
-/// [`Table::Event`], where it has [`EVENT_KEY_BYTES`]. Tables whose rows say nothing but by their key give the bytes back.
+/// [`Table::Event`], where it has [`EVENT_KEY_BYTES`]. Tables whose rows say nothing but by their key give the bytes
+/// back.
 ///
 /// # Errors
 /// The reader's.

@@ -1,8 +1,8 @@
-//! Feature levels: which formats and rules a cluster uses, so that releases run side by side.
+//! Feature levels: which formats and rules a cluster uses, so that releases can run side by side.
 //!
-//! `meta` keeps the level in force. It rises when every node can serve the next one, by a command that each log takes
-//! as a barrier. Whoever writes chooses by the level in force; whoever reads knows all levels since the first. Commands
-//! say the level that they were made at, so that replicas agree on it whatever their release: see
+//! `meta` stores the level in force. It rises when every node can serve the next one, by a command that each log takes
+//! as a barrier. Writers choose formats by the level in force; readers know all levels since the first. Each command
+//! carries the level at which it was made, so that replicas agree on it whatever their release: see
 //! `docs/compatibility.md`.
 
 /// What a level brought, and since when.

@@ -1,4 +1,4 @@
-//! The rules of Hansard: pure, deterministic, without IO, clock or dice.
+//! The rules of Hansard: pure and deterministic, without IO, clock or randomness.
 //!
 //! Everything that every replica must agree on lives here: ids and limits, the formats of commands and rows, who may do
 //! what in a room, [`Shard::apply`] (the sole transition of a room shard), the audit record with its RFC 6962 tree, the

@@ -1,5 +1,5 @@
-//! What people make that others have in their lists, counted by day, so that nobody fills those lists. A row for each person
-//! who makes something; who speaks costs none, unless a reviewer has to look at it.
+//! Daily quotas on what a person creates in the lists of others (rooms, invitations, people, messages held for review),
+//! so that one person cannot flood those lists. Only a person who creates one of these has a row.
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;
@@ -14,7 +14,7 @@ const VERSION: u8 = 1;
 /// Microseconds of a day. Days are those of UTC.
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// What is counted; its number is its place in the row.
+/// What is counted. The number is the position of the count in the row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Quota {
     Room = 0,
@@ -51,8 +51,8 @@ impl DailyCounts {
     }
 }
 
-/// Counts one more, unless the person has made as many of these today as one person may. The record's time says what day it
-/// is, so that replicas agree; `stamp_us` is the command's.
+/// Counts one more, unless the person has made as many of these today as one person may. The record's time says what
+/// day it is, so that replicas agree; `stamp_us` is the command's.
 pub(crate) fn count(
     stage: &mut Stage<'_>,
     person: PersonId,

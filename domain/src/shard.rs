@@ -37,9 +37,10 @@ pub struct Applied {
     pub outcomes: Vec<Outcome>,
     /// To be committed, all at once, before anything else is applied. One for each row.
     pub changes: Vec<Change>,
-    /// To be told to followers, once the changes are committed; by a serving replica only.
+    /// To be sent to followers once the changes are committed, and only by a serving replica.
     pub news: News,
-    /// Rows from which something was erased: what the disk still has of them must go in time, and so must the log up to here.
+    /// The rows from which something was erased. Their old versions must leave the disk in time, and so must the log up
+    /// to here.
     pub erased: Vec<(Table, Key)>,
 }
 
@@ -87,10 +88,10 @@ impl Shard {
         self.warm.head.last_us
     }
 
-    /// Applies batches, in order, to `rows`, which must hold the changes of all batches before. Deterministic: the same
-    /// commands in the same order give the same outcomes, however they are cut into batches; and the same batches give the
-    /// same rows, however many are applied together. Only to a read mark that is set again the answer may be a newer one. After an error only a new [`Shard::load`] helps; this one refuses to
-    /// go on.
+    /// Applies batches, in order, to `rows`, which must hold the changes of all earlier batches. It is deterministic:
+    /// the same commands in the same order give the same outcomes however they are cut into batches, and the same
+    /// batches give the same rows however many are applied together. The one exception is a repeated read mark, which
+    /// may get a newer outcome. After an error a further call panics: call [`Shard::load`] again.
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&Batch]) -> Result<Applied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the shard again");
         self.torn = true;
@@ -105,7 +106,8 @@ impl Shard {
         Ok(applied)
     }
 
-    /// What is forgotten depends on how requests stand in blocks: each batch sees those before it as if they were committed.
+    /// Applies each batch as if those before it were committed. `ForgetMarks` needs this, since what it deletes depends
+    /// on how requests are grouped into blocks.
     fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[&Batch]) -> Result<Applied, ReadFailed> {
         let (mut overlay, mut all) = (Overlay::new(rows), Applied::default());
         for (batch, number) in batches.iter().zip(0..) {
@@ -168,7 +170,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
         }
         return Ok(outcome);
     }
-    // Barriers and the first commands after them bring it: whatever the proposer knew, it never falls.
+    // A barrier or the first command after it raises the level. It never falls, whatever level the proposer knew.
     stage.warm.head.level = stage.warm.head.level.max(command.level);
     if command.book > stage.warm.book {
         stage.take_book(command.book);
@@ -219,7 +221,7 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
     let Some(Loaded { room, actor, subject }) = loaded else {
         return Ok(authorize(command.actor, &command.action, &Facts { level, ..Facts::default() }));
     };
-    // Of what the cluster and its workers do by themselves, and of what officers and reviewers do, no book speaks.
+    // The rule book does not apply to the cluster itself, to its workers, or to what officers and reviewers do.
     let judged = || {
         let keeps_record = matches!(
             command.action,
@@ -248,7 +250,8 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
         redacts: command.rule == RuleId::OperatorsRedact.number(),
     };
     Ok(match authorize(command.actor, &command.action, &facts) {
-        // Nobody has asked the book about what was refused: if it has become possible meanwhile, that comes first.
+        // The book was not consulted for a command that policy refused. If it is allowed by now, the book must be
+        // consulted first.
         Ok(_) if command.rule == 0 && command.book > 0 => Err(Refusal::PolicyChanged),
         // Replicas do not count what goes where, nor do they know whose files may go to whom.
         Ok(rule) => RuleId::refuses(command.rule).map_or(Ok(rule), Err),

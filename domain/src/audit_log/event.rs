@@ -1,4 +1,4 @@
-//! An entry of a room as it is stored: the header's fields, the salt, the content, and what became of it.
+//! An entry of a room as it is stored: the header's fields, the salt, the content, and the content's state.
 
 use bytes::Bytes;
 
@@ -22,7 +22,8 @@ const OWN_ACTOR: u8 = 1 << 6;
 /// Something is known of its files.
 const FILES: u8 = 1 << 7;
 
-/// What a block's entries mostly have in common, so that it is stored once: a batch has one time, and often one speaker in a room.
+/// What a block's entries mostly have in common, so that it is stored once: a batch has one time, and often one speaker
+/// in a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Common {
     time_us: i64,
@@ -133,8 +134,8 @@ impl EventRow {
         self.body.commitment()
     }
 
-    /// Whether the command brings the same content, if that can still be known: after an erasure, its salt being gone, the
-    /// request id alone decides.
+    /// Whether the command brings the same content, if that can still be known: after an erasure, its salt being gone,
+    /// the request id alone decides.
     pub(crate) fn has_content(&self, command: &Command) -> bool {
         match &self.body {
             Body::Kept { salt, .. } => salt.commit(&command.content.bytes) == self.commitment(),

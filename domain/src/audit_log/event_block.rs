@@ -1,8 +1,9 @@
-//! A room's entries that one batch committed, in one row: the engine's work is per row, and history is read in runs.
+//! The entries that one batch added to a room, stored in one row, because the storage engine's cost is per row and
+//! history is read in runs.
 //!
-//! Key: room, seq of the last entry, so that one seek finds the block that holds a seq. Value, version 3 (1 was a single
-//! entry, 2 had nothing in common): version u8, number of entries u16, time and actor of the first entry as [`Common`], and of
-//! each entry the length u32 and the bytes of its [`EventRow`].
+//! Key: room, seq of the last entry, so that one seek finds the block that holds a seq. Value, version 3 (1 was a
+//! single entry, 2 had nothing in common): version u8, number of entries u16, time and actor of the first entry as
+//! [`Common`], and of each entry the length u32 and the bytes of its [`EventRow`].
 
 use std::ops::Range;
 
@@ -130,7 +131,8 @@ pub struct Secret {
     pub salt: Option<usize>,
 }
 
-/// The entries of a stored block, ascending. It is read up to each salt, so the contents may have another form and length.
+/// The entries of a stored block, ascending. It is read up to each salt, so the contents may have another form and
+/// length.
 ///
 /// # Errors
 /// It is no block.

@@ -99,7 +99,8 @@ impl Header {
         }
     }
 
-    /// Whether it can follow the entry at this seq of its room: it is the next one, or says that those between were lost by a restore.
+    /// Whether it can follow the entry at this seq of its room: it is the next one, or says that those between were
+    /// lost by a restore.
     pub fn follows(&self, seq: u64) -> bool {
         let restored = self.kind == Kind::RoomRestored && self.target == Some(seq);
         self.seq.is_some_and(|own| own == seq + 1 || restored && own > seq)

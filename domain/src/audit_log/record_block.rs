@@ -1,9 +1,9 @@
-//! The record's entries that one batch committed, in one row: for each, where it is or all of it.
+//! The record entries of one batch, stored in one row. Each is either a pointer into a room or the whole entry.
 //!
-//! Key: index of the last entry, u64. Value, version 2 (1 was a single entry): version u8, number of rooms varint, their
-//! ids, number of entries varint, and for each: 0 and all of it (header blob, salt 32, content), or the room's place in
-//! the list, from 1, and the seq, as varints. Since the second feature level, of an entry whose content was not kept: 0, header
-//! blob, commitment 32, and [`WITHHELD`].
+//! Key: index of the last entry, u64. Value, version 2 (1 was a single entry): version u8, number of rooms varint,
+//! their ids, number of entries varint, and for each: 0 and all of it (header blob, salt 32, content), or the room's
+//! place in the list, from 1, and the seq, as varints. Since the second feature level, of an entry whose content was
+//! not kept: 0, header blob, commitment 32, and [`WITHHELD`].
 
 use bytes::Bytes;
 

@@ -1,6 +1,7 @@
-//! What the first entry after a restore says: which record it goes on from, and what that one had beyond is gone.
+//! The first entry after a restore. It names the record that it continues, and admits that any later entries of that
+//! record are lost.
 //!
-//! It is text of lines, so that people read it as it stands in the record:
+//! It is plain text, so that people can read it directly in the record:
 //!
 //! ```text
 //! hansard restored record 1
@@ -13,7 +14,8 @@
 //! by Bob Jones
 //! ```
 //!
-//! Whoever holds a checkpoint of the old record that is longer than `size` can prove what is gone, and that this entry admits it.
+//! Whoever holds a checkpoint of the old record that is longer than `size` can prove what is gone, and that this entry
+//! admits it.
 
 use std::fmt;
 use std::str::FromStr;
@@ -27,7 +29,7 @@ const TITLE: &str = "hansard restored record 1";
 /// Bytes of a name or a source.
 pub const MAX_STATEMENT_TEXT_BYTES: usize = 200;
 
-/// See the module.
+/// The content of the first entry after a restore.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Statement {
     /// The cluster that it was a record of. The restored one has another id.

@@ -1,7 +1,7 @@
-//! Bugs planted on purpose, so that the tests which promise to find such bugs can be tested themselves.
+//! Bugs planted on purpose, to test the tests that promise to find such bugs.
 //!
-//! Without the feature `seeded-bugs`, which only the simulation asks for, [`is`] is constantly false and nothing of them is
-//! compiled. With it one build has all of them, and [`choose`] says which one is there.
+//! Without the feature `seeded-bugs`, which only the simulation enables, [`is`] is constantly false and none of them is
+//! compiled. With it, one build contains all of them, and [`choose`] selects the active one.
 
 /// Whether this build has the bugs. What ships asserts that it has not.
 pub const PLANTED: bool = cfg!(feature = "seeded-bugs");

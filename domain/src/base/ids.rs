@@ -1,4 +1,4 @@
-//! Names of things: 128-bit ids, written as 32 lower-case hexadecimal digits (UUID text is read too).
+//! 128-bit ids, written as 32 lower-case hexadecimal digits. UUID text is accepted too.
 
 use std::fmt;
 use std::str::FromStr;
@@ -81,7 +81,8 @@ id!(
     ClusterId
 );
 id!(
-    /// By what somebody comes in: the first half of its secret's SHA-256. Its text is the id by which its tokens are revoked.
+    /// By what somebody comes in: the first half of its secret's SHA-256. Its text is the id by which its tokens are
+    /// revoked.
     CredentialId
 );
 id!(

@@ -1,4 +1,4 @@
-//! Kinds of record entries. The numbers are formats: they never change, and are never used again.
+//! Kinds of record entries. Their numbers are part of the formats: they never change and are never reused.
 
 macro_rules! kinds {
     ($($(#[$doc:meta])* $name:ident = $number:literal, $text:literal;)*) => {

@@ -1,4 +1,4 @@
-//! Why something is refused: stable numbers and reasons, and the class that a client's error code is made of.
+//! Reasons for refusing a request: stable numbers and names, and the class that decides a client's error code.
 
 /// The class of a refusal; the edges map it to a status code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,5 +1,5 @@
-//! The shard goes by another version of the rule book. Any command that was judged by a newer one brings it; this one is for shards
-//! where nobody says anything, and an entry that tells since when.
+//! Moves the shard to a newer version of the rule book. Any command that was judged by a newer version does that too;
+//! this one serves idle shards, and makes an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;

@@ -1,4 +1,4 @@
-//! A request id is taken in a person's own scope, so that it means one thing wherever its work is then done.
+//! Claims a request id in a person's own scope, so that it means one thing in whichever shard the work is then done.
 
 use super::{Allowed, Done, add_withheld};
 use crate::base::kind::Kind;

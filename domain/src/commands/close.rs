@@ -1,4 +1,4 @@
-//! An operator closes a room, for good: its members can read it, and it takes nothing more.
+//! An operator closes a room for good: its members can still read it, but nothing can be added.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;

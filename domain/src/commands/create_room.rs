@@ -1,4 +1,4 @@
-//! A room comes to be, with its creator as its first owner; or two people get their room.
+//! Creates a room with its creator as first owner, or the direct room of two people.
 
 use super::{Allowed, Done, Draft, add_entry, hide, join, list};
 use crate::base::kind::Kind;
@@ -10,7 +10,8 @@ use crate::stage::{MemberAt, RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::Table;
 
-/// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants to see it.
+/// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants
+/// to see it.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,

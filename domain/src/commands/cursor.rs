@@ -1,5 +1,5 @@
-//! A worker says how far it has come with a record. That it begins, and that it ends, are entries; its steps are not:
-//! each would be one more entry to be done.
+//! A worker saves its position in a record. Creating and removing a cursor make entries; advancing it does not, since
+//! each such entry would be more work for the worker.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::ids::ShardId;

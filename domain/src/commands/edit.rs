@@ -1,4 +1,4 @@
-//! A message gets a new text: an entry of its own; the old text stays where it is.
+//! Edits a message. The new text is an entry of its own; the old text stays where it is.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
 use crate::audit_log::event::{ContentState, EventRow};

@@ -1,8 +1,8 @@
-//! Contents are erased for good: on a legal ground, or as their time is over. What is left of each is its place, its header and
-//! its commitment, so that the record's tree stays as it was.
+//! Erases contents for good, on a legal ground or because their retention has ended. Position, header and commitment of
+//! each entry remain, so that the record's tree does not change.
 //!
-//! Which holds keep what is judged by the proposer, who can read all contents. Here counts by which holds, and up to which edit: a hold
-//! is in force in a shard as soon as that has heard of it.
+//! The proposer, which can read all contents, decides what legal holds protect. Apply checks only which holds and which
+//! edits that decision was based on: a hold is in force in a shard as soon as the shard has learned of it.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole, review};
 use crate::audit_log::event::ContentState;
@@ -43,7 +43,7 @@ pub(super) fn apply(
     }
     let done = add_entry(stage, allowed, kind, room, Draft::default());
     let by = stage.room(room).expect("the rules have seen the room").head;
-    crate::commands::erase_contents::entries(stage, room, &seqs, by, state)?;
+    super::erase_contents::entries(stage, room, &seqs, by, state)?;
     if let Some(through) = content.through.and_then(|through| through.parse().ok()) {
         put_expired(stage, room.id(), through);
     }

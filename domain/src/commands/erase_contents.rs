@@ -1,7 +1,7 @@
-//! Content is erased: the text, and the salt with which it could be guessed. The commitment stays, so that the record's tree
-//! still verifies. A store that seals contents destroys the key of this one with it.
+//! Erases contents: the text, and the salt with which it could be guessed. The commitment stays, so that the record's
+//! tree still verifies. A store that seals contents also destroys the content's key.
 //!
-//! This is what an erasure does to rows. Who may erase what, and why, is decided by the command that calls it.
+//! This module only changes the rows. The calling command decides who may erase what, and why.
 
 use std::collections::BTreeSet;
 
@@ -12,11 +12,11 @@ use crate::crypto::sealed::Body;
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 
-/// Erases the contents of a room's entries, and with messages those of all their edits; what was erased before stays as it is. A message
-/// is hidden for good, like a redacted one: pins, mentions and counts lose it, and its thread stays.
+/// Erases the contents of a room's entries, and with messages those of all their edits; what was erased before stays as
+/// it is. A message is hidden for good, like a redacted one: pins, mentions and counts lose it, and its thread stays.
 ///
-/// `by`: the seq of an entry of the room that tells of it, which the messages then name as what changed them; 0 if none does. `why`: what
-/// has become of the contents.
+/// `by`: the seq of an entry of the room that tells of it, which the messages then name as what changed them; 0 if none
+/// does. `why`: what has become of the contents.
 pub(crate) fn entries(
     stage: &mut Stage<'_>,
     room: RoomAt,

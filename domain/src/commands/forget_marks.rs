@@ -1,6 +1,8 @@
-//! Before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS) each read mark left its request behind, to be answered again; three readers of a message
-//! doubled what it takes on the disk. Marks never move back, so whoever asks again gets a right answer without that: the requests go, a
-//! part of them with each command.
+//! Deletes the deduplication rows of old read marks, some with each command.
+//!
+//! Before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS) the request of each read mark was remembered, and three readers of
+//! a message doubled its size on disk. Marks never move back, so a repeated request gets a correct answer without that
+//! row.
 
 use super::{Allowed, Done};
 use crate::base::ids::RequestId;
@@ -44,7 +46,8 @@ impl ScannedBlock {
         Self { key: Key::new(key), bare, lighter: lighter.map(|block| block.bytes().to_vec()) }
     }
 
-    /// Keeps what is to be kept of it. By the highest request of a person and scope new ones are told, so that one stays.
+    /// Keeps what is to be kept of it. By the highest request of a person and scope new ones are told, so that one
+    /// stays.
     fn forget(self, stage: &mut Stage<'_>, highest: bool) {
         if self.bare && !highest {
             stage.forget_requests(self.key, None);
@@ -107,7 +110,8 @@ mod tests {
         world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count()
     }
 
-    /// Marks of the second level, more than one command looks at, each with a request of its own, and messages between them.
+    /// Marks of the second level, more than one command looks at, each with a request of its own, and messages between
+    /// them.
     fn marked(marks: u64) -> World {
         let mut world = World::with_bob(Role::Member);
         for drawn in 1_000..1_000 + marks {

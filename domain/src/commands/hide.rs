@@ -1,5 +1,5 @@
-//! Somebody leaves a room that stays theirs, a direct or a closed one: it is hidden and muted for them, until they want to
-//! see it. Nothing of the room changes, so that nobody in it is told; the record has it.
+//! Leaves a room whose membership cannot end (a direct or a closed one): it is hidden and muted for that person until
+//! they ask to see it again. The room does not change, so its members are not told; the record has an entry.
 
 use super::{Allowed, Done, add_whole, list};
 use crate::base::kind::Kind;

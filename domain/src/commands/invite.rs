@@ -1,4 +1,4 @@
-//! Somebody is made a member, at once; but who left by their own wish is asked to come back, and does so by joining.
+//! Adds a person to a room at once. A person who left of their own accord is only invited, and returns by joining.
 
 use super::{Allowed, Done, Draft, add_entry, join};
 use crate::base::kind::Kind;

@@ -1,4 +1,4 @@
-//! Somebody enters a public room, and sees all of its history; or comes back into any room, being invited.
+//! A person joins a public room and sees all of its history, or returns to any room by invitation.
 
 use super::{Allowed, Done, Draft, add_entry, hide, invite, list};
 use crate::base::kind::Kind;
@@ -26,8 +26,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
     done
 }
 
-/// Makes a person a member by the room's newest entry. What was said in a public room is for them as well, unless the rule book keeps it from
-/// them.
+/// Makes a person a member by the room's newest entry. What was said in a public room is for them as well, unless the
+/// rule book keeps it from them.
 pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, member: MemberAt, role: Role) {
     let parted = [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
     let from_now = parted && stage.warm.head.level >= SECOND_PEOPLE;

@@ -1,6 +1,7 @@
-//! What is known of a file changes: an entry for all who see the message, whose row knows it from then on. What is known already makes none.
+//! Changes the state of a file. This makes an entry for all who see the message, and updates the message's row; a state
+//! that is already known makes no entry.
 //!
-//! Scanners say what they have found. A records officer can release a file that no scanner can look into.
+//! Scanners report what they found. A records officer can release a file that no scanner can inspect.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::audit_log::event::EventRow;

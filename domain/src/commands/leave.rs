@@ -1,4 +1,4 @@
-//! Somebody leaves; the entry that says so is the last that the person sees.
+//! A member leaves a room. The entry that says so is the last one that they see.
 
 use super::{Allowed, Done, Draft, add_entry, hide, list};
 use crate::base::kind::Kind;

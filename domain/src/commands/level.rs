@@ -1,5 +1,5 @@
-//! The shard goes on at a higher feature level. Any command that says a higher one raises it; this one is for shards
-//! where nobody says anything, and an entry that tells since when.
+//! Raises the shard's feature level. Any command of a higher level does that too; this one serves idle shards, and
+//! makes an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
 use crate::base::kind::Kind;

@@ -1,4 +1,4 @@
-//! A read mark moves forward. Replicated state, but nothing that the record tells.
+//! Moves a read mark forward. Marks are replicated, but make no entry in the record.
 
 use super::{Allowed, Done};
 use crate::dedup::Fingerprint;

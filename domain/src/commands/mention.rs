@@ -1,5 +1,5 @@
-//! Whom a message mentions: each has a row for the room, and the message one of its own, so that an edit or a redaction
-//! takes back what it changes.
+//! Maintains the index of mentions. Each mentioned person has a row for the room, and the message has a row that lists
+//! them, so that an edit or a redaction can take mentions back.
 
 use super::Allowed;
 use crate::base::ids::PersonId;

@@ -1,4 +1,4 @@
-//! What commands do once they are allowed: one file each.
+//! What each command does once it is allowed, one file per command.
 
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::audit_log::record::Header;
@@ -180,7 +180,8 @@ fn add_whole(
     (header.time_us, commitment)
 }
 
-/// The same, but for the content, of which the commitment alone is kept: what is not shown anywhere can't be erased either.
+/// The same, but for the content, of which the commitment alone is kept: what is not shown anywhere can't be erased
+/// either.
 fn add_withheld(
     stage: &mut Stage<'_>,
     command: &Command,

@@ -1,4 +1,4 @@
-//! Somebody says of what in a room they want to be notified. Replicated state, but nothing that the record tells.
+//! Sets a member's notification preference for a room. It is replicated, but makes no entry in the record.
 
 use super::{Allowed, Done};
 use crate::base::refusal::Refusal;

@@ -1,4 +1,4 @@
-//! A message is pinned to the room, for everybody in it, or the pin is taken away.
+//! Pins a message for the whole room, or unpins it.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;
@@ -34,7 +34,8 @@ pub(super) fn take_away(
     Ok(add_entry(stage, allowed, Kind::Unpinned, room, Draft { target: Some(target), ..Draft::default() }))
 }
 
-/// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its own.
+/// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its
+/// own.
 pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, ReadFailed> {
     let mut pins = of(stage, room)?;
     let Some(at) = pins.iter().position(|pin| *pin == target) else { return Ok(false) };

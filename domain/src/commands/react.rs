@@ -1,4 +1,4 @@
-//! A reaction to a message, or its end: an entry of its own each time, and sums beside the message.
+//! Adds or removes a reaction. Each change is an entry, and updates the counts that are stored for the message.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;

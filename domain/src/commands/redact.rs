@@ -1,5 +1,5 @@
-//! A message is hidden, and its edits with it; the texts stay in the record. Pins, mentions and counts lose it; its thread
-//! stays.
+//! Hides a message and its edits; the texts stay in the record. The message leaves pins, mentions and counts; its
+//! thread stays.
 
 use super::{Allowed, Done, Draft, add_entry, edit, mention, pin, reply};
 use crate::audit_log::event::ContentState;

@@ -1,4 +1,4 @@
-//! Refusals in the record: those that apply finds, and those that a proposer has counted.
+//! Records refusals: those that apply finds, and those that a proposer has counted.
 
 use super::{Allowed, Done, add_whole, add_withheld};
 use crate::audit_log::record::{Header, RefusedCount};
@@ -24,8 +24,8 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
     Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
-/// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not kept:
-/// what waits for a reviewer has a row of its own.
+/// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not
+/// kept: what waits for a reviewer has a row of its own.
 pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Fingerprint {
     let fill = |header: &mut Header| {
         header.room = command.action.room();

@@ -1,5 +1,4 @@
-//! Somebody is removed, and gets nothing of the room after the entry that says so; or an invitation to come back is
-//! taken back.
+//! Removes a member, who sees nothing of the room after the entry that says so, or withdraws an invitation to return.
 
 use super::{Allowed, Done, Draft, add_entry, invite, leave};
 use crate::base::kind::Kind;

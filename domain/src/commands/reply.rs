@@ -1,5 +1,4 @@
-//! Something is said in reply to a message: an entry like any other, which is counted beside the message that began the
-//! thread.
+//! Replies to a message. A reply is an ordinary entry, and is also counted in the summary of its thread.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
 use crate::audit_log::event::EventRow;

@@ -1,5 +1,6 @@
-//! What is done once, by who restores a cluster, before anybody else can reach it: the record says where it goes on, and each room
-//! takes a seq beyond all that clients may hold. Whoever comes back with one of those is told that it was lost.
+//! Runs once when a cluster is restored, before clients can reach it. The record states where it continues, and each
+//! room skips to a seq beyond any that clients may hold. A client that returns with a skipped seq is told that it was
+//! lost.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole};
 use crate::base::kind::Kind;

@@ -1,6 +1,6 @@
-//! What content rules do to commands, and what reviewers decide.
+//! Applies content rules to commands, and carries out reviewers' decisions.
 //!
-//! The proposer has looked at the text; its verdict comes as the command's rule, and as what the command says of reviewers.
+//! Only the proposer inspects the text. Its verdict arrives as the command's `rule` and `review`.
 
 use super::{Allowed, Done, add_besides, add_whole};
 use crate::audit_log::record::Header;
@@ -121,7 +121,8 @@ fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided)
     stage.put(Table::Review, &keys::review(true, item), Some(row.encode()));
 }
 
-/// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a reviewer has decided stays.
+/// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a
+/// reviewer has decided stays.
 pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
     for decided in [false, true] {
         let key = keys::review(decided, item);

@@ -1,4 +1,4 @@
-//! A member gets another role.
+//! Changes a member's role.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;

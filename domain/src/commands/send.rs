@@ -1,4 +1,4 @@
-//! Something is said.
+//! Sends a message.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
 use crate::base::kind::Kind;

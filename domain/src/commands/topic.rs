@@ -1,4 +1,4 @@
-//! The room gets another topic.
+//! Changes a room's topic.
 
 use super::{Allowed, Done, Draft, add_entry};
 use crate::base::kind::Kind;

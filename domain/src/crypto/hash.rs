@@ -1,5 +1,5 @@
-//! SHA-256, of one message or of many together, which costs a fraction of one after the other (see [`crate::crypto::lanes`]). Apply hashes
-//! twelve blocks for each message.
+//! SHA-256 of one message, or of many at once, which costs a fraction of one after the other (see
+//! [`crate::crypto::lanes`]). This matters because apply hashes twelve blocks for each message.
 
 use sha2::{Digest, Sha256};
 

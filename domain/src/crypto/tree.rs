@@ -83,7 +83,8 @@ impl Frontier {
         self.size += 1;
     }
 
-    /// Appends a complete subtree of so many levels above its leaves, by its hash. The tree's size must be a multiple of the subtree's.
+    /// Appends a complete subtree of so many levels above its leaves, by its hash. The tree's size must be a multiple
+    /// of the subtree's.
     pub fn push_subtree(&mut self, height: u32, hash: Hash) {
         assert!(self.size.trailing_zeros() >= height, "a subtree stands where it fits");
         let mut node = hash;
@@ -95,13 +96,14 @@ impl Frontier {
         self.size += 1 << height;
     }
 
-    /// Appends leaves, by their hashes, level by level: what stands in one level is hashed together. `leaves` is empty afterwards.
+    /// Appends leaves, by their hashes, level by level: what stands in one level is hashed together. `leaves` is empty
+    /// afterwards.
     pub fn extend(&mut self, leaves: &mut Vec<Hash>) {
         self.extend_telling(leaves, |_, _, _| {});
     }
 
-    /// The same. `told` hears of the complete subtrees that it makes: their height, the place of the first among all of that height, and
-    /// their hashes.
+    /// The same. `told` hears of the complete subtrees that it makes: their height, the place of the first among all of
+    /// that height, and their hashes.
     pub(crate) fn extend_telling(&mut self, leaves: &mut Vec<Hash>, mut told: impl FnMut(u32, u64, &[Hash])) {
         let (added, mut wider, mut height) = (leaves.len() as u64, self.size, 0);
         // The roots of the new subtrees that stay, the narrowest first.

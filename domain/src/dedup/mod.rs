@@ -1,4 +1,4 @@
-//! The memory of requests: the same request id gives the same answer, for as long as the room is kept.
+//! Deduplication of requests: the same request id gets the same outcome for as long as the room is kept.
 
 pub(crate) mod request_block;
 pub(crate) mod requests;
@@ -16,12 +16,12 @@ use crate::proposal::outcome::Outcome;
 
 const VERSION: u8 = 1;
 
-/// How the content of the first request can be compared.
+/// What the content of a repeated request is compared with.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Fingerprint {
     /// By the event row at the outcome's seq, which holds salt and content, or the commitment.
     Event,
-    /// By these.
+    /// By this salt and commitment.
     Salted(Salt, Commitment),
     /// The action takes no content.
     Nothing,

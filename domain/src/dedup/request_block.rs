@@ -1,9 +1,9 @@
-//! First answers to a person's requests in one scope, in one row: ids that ascend, as clients draw them, cost one row for all that
-//! a batch holds of them.
+//! The first outcomes of a person's requests in one scope, stored in one row. Clients draw ascending ids, so all such
+//! requests of a batch cost one row.
 //!
-//! Key: person, scope, last id. Value, version 2 (1 was a single answer): version u8, number of answers u16, and of each, ascending,
-//! the request's id, the length u16 and the bytes of its [`DedupRow`]. Blocks of a person and scope do not overlap: the first
-//! whose last id is not below an id is the only one that may hold it.
+//! Key: person, scope, last id. Value, version 2 (1 was a single answer): version u8, number of answers u16, and of
+//! each, ascending, the request's id, the length u16 and the bytes of its [`DedupRow`]. Blocks of a person and scope do
+//! not overlap: the first whose last id is not below an id is the only one that may hold it.
 
 use bytes::Bytes;
 

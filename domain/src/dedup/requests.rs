@@ -1,5 +1,5 @@
-//! The requests that a shard has answered. Whatever is above the highest id that a person has used in a scope is new, and nothing
-//! is read for it; clients that draw ascending ids never cause a read.
+//! Finds and stores the requests that a shard has answered. An id above the highest that a person has used in a scope
+//! is new without a lookup, so clients that draw ascending ids cause no reads.
 
 use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
@@ -13,16 +13,16 @@ use crate::store::rows::{Rows, Table, expect_intact};
 const LOWEST: RequestId = RequestId::from_bytes([0; 16]);
 const HIGHEST: RequestId = RequestId::from_bytes([0xff; 16]);
 
-/// A person and a scope: within it an id is one request.
+/// A person and a scope, within which a request id is unique.
 pub(crate) type Owner = [u8; 32];
 
-/// Owners who lately asked for something.
+/// The owners that have made requests recently.
 pub(crate) type OwnerCache = Cache<Owner, OwnerState>;
 
-/// What is known of an owner's requests without a look at the rows.
+/// What is known of an owner's requests without reading rows.
 pub(crate) struct OwnerState {
     highest: Option<RequestId>,
-    /// Where [`Requests`] has the blocks that the batches under way add or change.
+    /// The owner's position in [`Requests`], while uncommitted batches add or change its blocks.
     pending: Option<u32>,
 }
 
@@ -31,7 +31,7 @@ pub(crate) fn owner(command: &Command) -> Owner {
     keys::pair(command.actor.as_bytes(), &command.action.scope(command.actor))
 }
 
-/// What batches add to the memory of requests, before it is committed.
+/// The requests that uncommitted batches have answered.
 #[derive(Default)]
 pub(crate) struct Requests {
     owners: Vec<PendingOwner>,
@@ -39,11 +39,11 @@ pub(crate) struct Requests {
     in_batch: Vec<u32>,
 }
 
-/// An owner's blocks.
+/// An owner's uncommitted blocks.
 struct PendingOwner {
     owner: Owner,
     index: CacheIndex,
-    /// Of the batch under way, above all ids before it.
+    /// The open block of the current batch, whose ids are above all earlier ones.
     fresh: Option<RequestBlock>,
     /// Blocks that were added or changed, ascending.
     ended: Vec<RequestBlock>,
@@ -154,7 +154,7 @@ impl Requests {
     }
 }
 
-/// Where it is remembered what an owner has asked for.
+/// The owner's index in the cache. On a miss, its highest request id is read from the rows.
 fn load_owner<R: Rows>(rows: &R, owner_cache: &mut OwnerCache, owner: &Owner) -> Result<CacheIndex, R::Error> {
     if let Some(index) = owner_cache.find(owner) {
         return Ok(index);

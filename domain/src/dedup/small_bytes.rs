@@ -1,4 +1,4 @@
-//! Bytes that are mostly few: they stand in place as long as they fit.
+//! A byte buffer that stays inline while it is short, and moves to the heap when it outgrows that.
 
 use std::ops::{Deref, DerefMut};
 

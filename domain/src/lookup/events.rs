@@ -1,4 +1,4 @@
-//! Entries of a room as they are stored, block by block.
+//! Reads the stored entries of a room, block by block.
 
 use bytes::Bytes;
 

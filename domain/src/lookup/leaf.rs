@@ -1,4 +1,4 @@
-//! Entries of the audit record, by index.
+//! Reads one entry of the record by its index, as the leaf that the tree hashes.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! The row of a read mark: version u8, the seq, and from version 2 on, since the second feature level, when it was read.
+//! The row of a read mark: version u8, the seq, and in version 2 (since the second feature level) the time of reading.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};

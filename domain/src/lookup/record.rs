@@ -1,4 +1,4 @@
-//! A shard's record as it is fed to workers: all of it, by index, whoever may see it.
+//! Reads a shard's record for workers: every entry, by index, without regard to who may see it.
 
 use std::collections::HashMap;
 
@@ -23,8 +23,8 @@ const VERSION: u8 = 1;
 
 /// An entry of the record, and what has become of it since.
 ///
-/// Its bytes, version 1: version u8, state u8, `changed_by` varint, header blob, and then 0 (u8), salt 32 and the sealed content; or 1 (u8)
-/// and the commitment 32, if the content was erased.
+/// Its bytes, version 1: version u8, state u8, `changed_by` varint, header blob, and then 0 (u8), salt 32 and the
+/// sealed content; or 1 (u8) and the commitment 32, if the content was erased.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RecordEntry {
     /// The header, which says where it is, when it was made, by whom, and what it is.
@@ -93,8 +93,8 @@ impl RecordEntry {
     }
 }
 
-/// The entries of the record of `shard` from this index on, without holes: at most `limit` (at most 1,000), and at most `limit_bytes` of
-/// content (at most 1 MiB) but for the entry that crosses the bound.
+/// The entries of the record of `shard` from this index on, without holes: at most `limit` (at most 1,000), and at most
+/// `limit_bytes` of content (at most 1 MiB) but for the entry that crosses the bound.
 pub fn record<R: Rows>(
     rows: &R,
     shard: ShardId,

@@ -1,4 +1,4 @@
-//! One meta command: the same request once, then its effect, then its entry.
+//! Applies one command of `meta`: first deduplication, then its effect, then its entry in the record.
 
 use std::borrow::Cow;
 
@@ -196,8 +196,8 @@ fn record(
     Ok(Fingerprint::Salted(command.salt, asked))
 }
 
-/// What a command's entry says. Whoever makes an account draws an id for somebody new; who was there before keeps theirs, and the entry is
-/// about that one.
+/// What a command's entry says. Whoever makes an account draws an id for somebody new; who was there before keeps
+/// theirs, and the entry is about that one.
 fn told<'a>(stage: &Stage<'_>, command: &'a MetaCommand) -> Result<Cow<'a, MetaAction>, ReadFailed> {
     if let MetaAction::Account(action) = &command.action
         && command.level >= ACCOUNTS_NAME_HOLDERS

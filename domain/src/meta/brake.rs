@@ -1,5 +1,6 @@
-//! The brake: what one account suddenly sends to many goes no further, and the account speaks in few talks, until an operator lets it
-//! go on or a day has passed. Nodes count, in memory; what they have stopped stands here, so that no change of a leader lets it pass.
+//! The brake: content that one account suddenly sends to many is stopped, and the account may write in only a few rooms
+//! until an operator releases it or a day has passed. Nodes count in memory; what they have stopped is stored here, so
+//! that it survives a change of leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -26,7 +27,7 @@ const VERSION: u8 = 1;
 /// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.
 pub const LEAVERS: u64 = u64::MAX;
 
-/// What can be wanted of the brake.
+/// The actions on the brake.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BrakeAction {
     /// Something goes no further.

@@ -24,7 +24,7 @@ use crate::proposal::command::MIN_COMMAND_BYTES;
 /// Of the first feature level.
 const FIRST_VERSION: u8 = 1;
 
-/// What somebody wants of the meta group.
+/// A requested change to the state of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MetaCommand {
     /// The name of this intent; its scope is the actor.
@@ -33,17 +33,17 @@ pub struct MetaCommand {
     pub actor: PersonId,
     /// The leader's clock, microseconds UTC.
     pub stamp_us: i64,
-    /// The feature level that whoever made it knew to be in force; 0 before the first rise.
+    /// The feature level that the proposer knew to be in force; 0 before the first rise.
     pub level: u64,
     /// The rule that permitted it.
     pub rule: u16,
     /// Drawn by the proposer.
     pub salt: Salt,
-    /// What is wanted.
+    /// What to do.
     pub action: MetaAction,
 }
 
-/// What can be wanted of the meta group.
+/// The actions of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum MetaAction {
     /// The cluster begins.
@@ -70,8 +70,8 @@ pub enum MetaAction {
     RevokeToken {
         /// Its id (`jti`).
         token: String,
-        /// When it expires, or a bound on that; it is remembered until then. Seconds since 1970; 0 if nobody knows, so that
-        /// a repeated request is the same one.
+        /// When it expires, or a bound on that; it is remembered until then. Seconds since 1970; 0 if nobody knows, so
+        /// that a repeated request is the same one.
         expires_s: i64,
     },
     /// Ends all of a person's tokens that were issued until now.
@@ -125,8 +125,8 @@ pub enum MetaAction {
     Book(BookAction),
     /// Likewise: what one account sends to many.
     Brake(BrakeAction),
-    /// The cluster goes on after a restore, under another id and on one node; all nodes of before are gone. While it is down, by who
-    /// restores it.
+    /// The cluster goes on after a restore, under another id and on one node; all nodes of before are gone. While it is
+    /// down, by who restores it.
     Restore {
         /// Its id from now on.
         cluster: ClusterId,
@@ -325,8 +325,8 @@ impl MetaAction {
 }
 
 impl MetaCommand {
-    /// The command that made an entry of `meta`'s record, but for what the record does not keep; none for a refusal, and where the
-    /// content needs a key.
+    /// The command that made an entry of `meta`'s record, but for what the record does not keep; none for a refusal,
+    /// and where the content needs a key.
     pub fn of_entry(entry: &RecordEntry) -> Option<Self> {
         let header = &entry.header;
         if header.refused.is_some() {

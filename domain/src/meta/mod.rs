@@ -1,6 +1,7 @@
-//! The cluster's own state machine: people, nodes, shards and where they are, what is revoked.
+//! The cluster's own state machine: people, nodes, shards and their placement, and revocations.
 //!
-//! One group, `meta`, on every node of the cluster's founding; everybody else holds a copy of its [`MetaView`].
+//! It runs in one Raft group, `meta`, on every node that founded the cluster; all others hold a copy of its
+//! [`MetaView`].
 
 pub mod accounts;
 mod apply;

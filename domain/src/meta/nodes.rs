@@ -41,7 +41,8 @@ fn make_room(stage: &mut Stage<'_>, view: &mut MetaView, new: &NodeInfo) -> bool
     view.living().count() < MAX_NODES && view.nodes.len() < MAX_KNOWN_NODES
 }
 
-/// Learns what a node signs with. Whoever checks a signature checks that the key before has signed this one; here it only must be signed.
+/// Learns what a node signs with. Whoever checks a signature checks that the key before has signed this one; here it
+/// only must be signed.
 pub(super) fn set_key(
     stage: &mut Stage<'_>,
     view: &mut MetaView,

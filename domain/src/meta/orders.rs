@@ -1,4 +1,4 @@
-//! What operators have ordered of a shard's placement. Balance leaves it alone until they give the shard back.
+//! Operators' orders for a shard's placement. Balancing leaves such a shard alone until they give it back.
 
 use super::places;
 use super::view::MetaView;

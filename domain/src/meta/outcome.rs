@@ -1,4 +1,4 @@
-//! What became of a meta command.
+//! The outcome of a command of `meta`.
 
 use crate::base::ids::PersonId;
 use crate::base::refusal::Refusal;

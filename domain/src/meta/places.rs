@@ -1,4 +1,4 @@
-//! Where shards and rooms are.
+//! Commands that change where shards and rooms are placed.
 
 use super::nodes;
 use super::rows::{META_ORDINAL, encode_moved, encode_shard, encode_slots};

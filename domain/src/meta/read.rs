@@ -1,4 +1,4 @@
-//! People, by id or by subject.
+//! Looks up people by id or by subject.
 
 use super::accounts::audit::accepted;
 use super::accounts::{Account, Attribute};

@@ -1,4 +1,4 @@
-//! `meta` as it was at a time: what its record tells up to then, done again.
+//! Rebuilds `meta` as it was at an earlier time, by replaying its record up to then.
 
 use super::accounts::AccountAction;
 use super::command::{MetaAction, MetaBatch, MetaCommand};
@@ -6,7 +6,7 @@ use super::state::Meta;
 use crate::lookup::record::RecordEntry;
 use crate::store::rows::MemRows;
 
-/// See the module. What the record does not keep, such as passwords, is not there.
+/// `meta` rebuilt in memory from its record. It lacks what the record does not keep, such as passwords.
 pub struct Replay {
     meta: Meta,
     rows: MemRows,

@@ -1,5 +1,5 @@
-//! The cluster goes on after a restore: under another id, so that nothing of before is taken for a part of it, and on one node, from
-//! which others take their replicas.
+//! Continues the cluster after a restore. It gets a new id, so that nothing from before is mistaken for a part of it,
+//! and starts on one node, from which the others copy their replicas.
 
 use super::nodes;
 use super::places;

@@ -1,4 +1,4 @@
-//! From when on a person's tokens are good again after a revocation.
+//! The time from which a person's tokens are valid again after a revocation.
 
 use super::command::MetaAction;
 use crate::audit_log::head::Head;
@@ -12,9 +12,9 @@ use crate::store::rows::{Rows, Table, expect_intact};
 
 /// What [`MetaAction::RevokePerson`] should say as `not_before_s`, given who asks, the request, and the time of day.
 ///
-/// Nothing: then tokens are revoked up to the second of the entry's own time. But that time only serves for order. Where a clock was
-/// ahead once, the record's is ahead still, and would revoke tokens that are yet to be issued: there it is the time of day. A
-/// request that is repeated must say the same again, to get its first answer.
+/// Nothing: then tokens are revoked up to the second of the entry's own time. But that time only serves for order.
+/// Where a clock was ahead once, the record's is ahead still, and would revoke tokens that are yet to be issued: there
+/// it is the time of day. A request that is repeated must say the same again, to get its first answer.
 pub fn not_before<R: Rows>(rows: &R, actor: PersonId, request: RequestId, now_us: i64) -> Result<i64, R::Error> {
     let Some(head) = rows.get(Table::Head, keys::SINGLE)? else { return Ok(0) };
     let head = expect_intact(Head::decode(&head), Table::Head);

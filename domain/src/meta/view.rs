@@ -1,4 +1,4 @@
-//! What every node knows of the cluster.
+//! The state of the cluster that every node keeps in memory.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -122,7 +122,8 @@ impl NoticeHead {
 pub struct MetaView {
     /// The cluster; none before its founding.
     pub cluster: Option<ClusterId>,
-    /// What its id was before each time that it was restored, oldest first: rooms of those days have ids that were made with it.
+    /// What its id was before each time that it was restored, oldest first: rooms of those days have ids that were made
+    /// with it.
     pub before: Vec<ClusterId>,
     /// All nodes, those that are gone included.
     pub nodes: BTreeMap<NodeId, Node>,

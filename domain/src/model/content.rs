@@ -1,5 +1,6 @@
-//! Content: whatever must be erasable. A map of numbered values, canonical, so that equal content has equal bytes. One
-//! table says which values there are; a new one is a line, and nothing of an earlier feature level has it.
+//! Content: everything that must be erasable. It is a map of numbered values with a canonical encoding, so that equal
+//! content has equal bytes. One table lists the values; a new value is one line of it, and never occurs at an earlier
+//! feature level.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! How far a worker has come with a shard's record.
+//! A worker's cursor: how far it has processed a shard's record.
 //!
 //! Key: the worker 16, the shard whose record it is 16. Value, version 1: version u8, index u64, time i64 (microseconds
 //! UTC), name blob.

@@ -1,4 +1,4 @@
-//! The types that an action's fields have: how each is written, and an example of it.
+//! The types that the fields of actions can have, each with its encoding and an example for tests.
 
 use crate::base::ids::{ErasureId, GroupId, HoldId, PersonId, RoomId, ScopeId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};

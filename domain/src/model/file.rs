@@ -1,8 +1,9 @@
-//! Files of a message, and what scanners say of them. Both are values of content, so that they are erased with it: a file whose
-//! key is gone can be opened by nobody.
+//! The files of a message, and scanners' verdicts on them. Both are values of content, so that they are erased with it:
+//! a file whose key is erased can no longer be opened.
 //!
-//! [`crate::Content::files`] has a line for each file: id, key, SHA-256, bytes, media type, name. [`crate::Content::verdict`] has
-//! three: which file, its state and the date of the signatures; the scanner; what it found. There is one way to write either.
+//! [`crate::Content::files`] has a line for each file: id, key, SHA-256, bytes, media type, name.
+//! [`crate::Content::verdict`] has three lines: the file, its state and the date of the signatures; the scanner; what
+//! it found. Both encodings are canonical.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! A person's membership of a room: the role, and which stretches of the room the person may see.
+//! A person's membership of a room: the role, and the ranges of seqs that the person may see.
 
 use crate::base::ids::RequestId;
 use crate::base::wire::{CodecError, Reader, Write};
@@ -22,8 +22,8 @@ mod state {
     pub(super) const ALL: u8 = REMOVED | HIDDEN | INVITED | NOTIFY | NOTIFIED_BY;
 }
 
-/// Requests of which a membership knows what notifications they wanted. Four: a router repeats a call for seconds, and nobody changes their
-/// mind oftener meanwhile.
+/// How many requests that set its notifications a membership remembers. Four suffice: a router repeats a call for only
+/// seconds, and people do not change their mind more often in that time.
 const NOTIFIED_BY: usize = 4;
 
 /// Seqs that a person may see.
@@ -50,7 +50,8 @@ pub struct Member {
     pub invited: Option<Role>,
     /// Of what the person wants to be notified, if they have said so.
     pub notify: Option<Notify>,
-    /// The newest requests that said so, the last one last, and what each said: a call that comes again undoes no later one.
+    /// The newest requests that said so, the last one last, and what each said: a call that comes again undoes no later
+    /// one.
     pub notified_by: Vec<(RequestId, Option<Notify>)>,
     /// What the person may see: ascending, not overlapping, at most 64, only the last one without an end.
     pub intervals: Vec<Interval>,
@@ -195,7 +196,7 @@ impl Member {
     }
 }
 
-/// The one rule of sight: entries are seen that lie within a stretch of the membership.
+/// The one rule of visibility: entries are visible if they lie within one interval of the membership.
 pub(crate) fn within(intervals: &[Interval], from: u64, to: u64) -> bool {
     intervals.iter().any(|i| i.from <= from && i.to.is_none_or(|last| to <= last))
 }

@@ -1,9 +1,9 @@
-//! Who is mentioned where, in ids alone: counting needs no look at what was said.
+//! The index of mentions. It holds only ids, so that mentions are counted without reading contents.
 //!
-//! [`crate::Table::Mentioned`], person and room: version u8, and of each message that mentions the person, the newest last,
-//! its seq, the entry that says so (the message, or an edit), that entry's time, and its author. The system's rows are
-//! for messages that mention everybody. [`crate::Table::Mentions`], room and seq of a message: version u8, and the people
-//! whom it mentions.
+//! [`crate::Table::Mentioned`], person and room: version u8, and of each message that mentions the person, the newest
+//! last, its seq, the entry that says so (the message, or an edit), that entry's time, and its author. The system's
+//! rows are for messages that mention everybody. [`crate::Table::Mentions`], room and seq of a message: version u8, and
+//! the people whom it mentions.
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};

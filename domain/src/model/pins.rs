@@ -1,4 +1,4 @@
-//! The pinned messages of a room: [`crate::Table::Pins`], version u8 and their seqs, the one that was pinned last at the end.
+//! The pinned messages of a room, in [`crate::Table::Pins`]: version u8 and their seqs, the most recently pinned last.
 
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::MAX_PINS;

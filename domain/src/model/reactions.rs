@@ -1,5 +1,4 @@
-//! The reactions to a message: what people have reacted with, and how many with each; and which of them are one
-//! person's.
+//! The reactions to a message: a count for each kind of reaction, and for each person the kinds that they chose.
 //!
 //! [`crate::Table::Reaction`], room and seq of the message: version u8, and of each kind the seq of the entry that
 //! brought it, the number of people, and the content of that entry. [`crate::Table::Reacted`], room, person and seq of

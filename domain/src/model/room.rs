@@ -1,5 +1,5 @@
-//! A room's state: the row that every command in the room reads and writes. Without content: the name is that of
-//! entry 1, and the topic that of the entry which set it, so that erasing an entry erases all.
+//! A room's state: the row that every command in the room reads and writes. It holds no content: the name is read from
+//! entry 1 and the topic from the entry that set it, so that erasing an entry leaves no copy.
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};

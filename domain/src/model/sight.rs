@@ -1,5 +1,5 @@
-//! What a person may see of a room's entries. Every path that shows entries asks here: pages of history, replays, and
-//! what is told live.
+//! Which entries of a room a person may see. Every path that shows entries checks here: pages of history, replays and
+//! live events.
 
 use crate::model::entry::{Entry, GapReason};
 use crate::model::member::{Interval, Member, within};
@@ -26,8 +26,8 @@ impl Sight {
         &self.intervals
     }
 
-    /// Why a person does not get an entry; none if it is shown. An edit says anew what its message said, a pin and a reaction
-    /// that there is one, so they are for those who may see that: `told` is the message's seq.
+    /// Why a person does not get an entry; none if it is shown. An edit says anew what its message said, a pin and a
+    /// reaction that there is one, so they are for those who may see that: `told` is the message's seq.
     pub fn withholds(&self, seq: u64, told: Option<u64>) -> Option<GapReason> {
         if !self.covers(seq) {
             return Some(GapReason::BeforeMembership);

@@ -1,6 +1,6 @@
-//! What there is to know of a thread at one look: [`crate::Table::Thread`], room and seq of the message that began it.
-//! Version u8, the number of replies, and of each of the newest its seq, time and author, the newest last. Redacted ones
-//! are neither counted nor named.
+//! The summary of a thread, in [`crate::Table::Thread`] under the room and the seq of its first message: version u8,
+//! the number of replies, and seq, time and author of the latest ones, the newest last. Redacted replies are neither
+//! counted nor listed.
 
 use crate::base::ids::PersonId;
 use crate::base::wire::{CodecError, Reader, Write};

@@ -1,4 +1,4 @@
-//! Where replicas and leaders should be: pure arithmetic over the cluster's view.
+//! Decides where replicas and leaders should be: pure arithmetic over the cluster's view.
 
 use std::collections::BTreeMap;
 
@@ -38,8 +38,8 @@ pub enum Step {
     Retire(NodeId),
 }
 
-/// The first placement of `shards` shards: for each its voters, the preferred leader first. Voters are spread over sites
-/// before nodes; leaders and replicas are balanced within 1. Panics without nodes.
+/// The first placement of `shards` shards: for each its voters, the preferred leader first. Voters are spread over
+/// sites before nodes; leaders and replicas are balanced within 1. Panics without nodes.
 pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     assert!(!nodes.is_empty(), "a cluster has nodes");
     let mut nodes: Vec<&NodeInfo> = nodes.iter().collect();
@@ -68,9 +68,9 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     places
 }
 
-/// What should be done next, if anything: first empty the nodes that go, then fill up shards, then spread over sites, then
-/// even out. `sites` of the same shard are kept apart where there are enough. Nodes that are not `reachable` get nothing. Replicas that
-/// an operator has moved stay, unless their node goes.
+/// What should be done next, if anything: first empty the nodes that go, then fill up shards, then spread over sites,
+/// then even out. `sites` of the same shard are kept apart where there are enough. Nodes that are not `reachable` get
+/// nothing. Replicas that an operator has moved stay, unless their node goes.
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
     leave(view, up).or_else(|| fill(view, up)).or_else(|| spread(view, up)).or_else(|| even(view, up))
@@ -79,9 +79,9 @@ pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<
 /// Whether a node can be reached.
 type Up<'a> = &'a dyn Fn(NodeId) -> bool;
 
-/// Empties a decommissioning node, a lost one first. While a node that could take its place is out of reach, the shard keeps its
-/// voter: with one fewer, the loss of any other would stop it. So it does while too few of the others answer: they could decide
-/// nothing, and the change would never end.
+/// Empties a decommissioning node, a lost one first. While a node that could take its place is out of reach, the shard
+/// keeps its voter: with one fewer, the loss of any other would stop it. So it does while too few of the others answer:
+/// they could decide nothing, and the change would never end.
 fn leave(view: &MetaView, up: Up) -> Option<Step> {
     let leaving = view.nodes.values().filter(|node| node.state == NodeState::Decommissioning);
     let mut leaving: Vec<NodeId> = leaving.map(|node| node.info.id).collect();
@@ -151,8 +151,9 @@ fn best_target(view: &MetaView, up: Up, place: &ShardPlace, instead_of: Option<N
     free.min_by_key(|id| (crowd(view, place, *id, instead_of.unwrap_or_default()), load(view, *id), *id))
 }
 
-/// How many room shards vote on a node. The meta group does little, and sees to its own voters: were it counted, a replica
-/// that an operator has moved would be moved back. What an operator has moved counts where it was: else others would come in its place.
+/// How many room shards vote on a node. The meta group does little, and sees to its own voters: were it counted, a
+/// replica that an operator has moved would be moved back. What an operator has moved counts where it was: else others
+/// would come in its place.
 fn load(view: &MetaView, node: NodeId) -> usize {
     let counts_here = |place: &&ShardPlace| {
         let mut voters = place.voters.iter();
@@ -161,7 +162,8 @@ fn load(view: &MetaView, node: NodeId) -> usize {
     view.shards.iter().filter(counts_here).count()
 }
 
-/// Where something counts that `now` does: where it was before an operator moved it, as long as that node has its share of the cluster.
+/// Where something counts that `now` does: where it was before an operator moved it, as long as that node has its share
+/// of the cluster.
 fn origin(view: &MetaView, moved: Option<&Shift>, now: NodeId) -> NodeId {
     moved.map(|shift| shift.from).filter(|from| is_active(view, *from)).unwrap_or(now)
 }
@@ -177,10 +179,11 @@ fn crowd(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) -> 
     place.voters.iter().filter(|voter| **voter != without && site(**voter) == site(node)).count()
 }
 
-/// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; or from one that
-/// leads at least two more than another voter of the shard. `leaders` are those known now; only `reachable` nodes get anything. Whom an
-/// operator has relieved of a shard gets it back only if nobody else could lead it, and so it is with all shards while the node that was
-/// to take over is away. Where leaderships can't be shared evenly, a relieved node has the smaller share.
+/// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; or
+/// from one that leads at least two more than another voter of the shard. `leaders` are those known now; only
+/// `reachable` nodes get anything. Whom an operator has relieved of a shard gets it back only if nobody else could lead
+/// it, and so it is with all shards while the node that was to take over is away. Where leaderships can't be shared
+/// evenly, a relieved node has the smaller share.
 pub fn next_handover(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,

@@ -1,4 +1,4 @@
-//! The same commands give the same state, however they are cut into batches, whatever is cached, whoever restarts.
+//! The same commands give the same state, regardless of batching, caches and restarts.
 
 use std::collections::HashSet;
 

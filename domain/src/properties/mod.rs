@@ -1,4 +1,4 @@
-//! What holds for every sequence of commands.
+//! Properties that hold for every sequence of commands.
 
 mod codecs;
 mod determinism;

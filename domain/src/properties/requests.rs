@@ -1,4 +1,4 @@
-//! The memory of requests is a map from owner and id to the first answer, whatever the order of ids.
+//! Deduplication behaves as a map from owner and id to the first outcome, whatever the order of ids.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,4 @@
-//! What a person sees of a room does not depend on the way on which it is looked at.
+//! What a person sees of a room does not depend on the path by which it is read.
 
 use std::collections::{BTreeMap, HashMap};
 

@@ -1,4 +1,4 @@
-//! What the third feature level brought, as files: see `golden`.
+//! The golden files of the formats that the third feature level added: see `golden`.
 
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};

@@ -1,5 +1,4 @@
-//! Actions: what can be wanted of a room shard. One table says all that is known of them; `docs/compatibility.md` says
-//! how to add one.
+//! The actions of a room shard. One table defines them all; `docs/compatibility.md` says how to add one.
 
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::base::kind::Kind;
@@ -54,7 +53,7 @@ macro_rules! actions {
         $name:ident $(($room:ident))? { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }
             makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:literal;
     )*) => {
-        /// What can be wanted of a room shard.
+        /// The actions of a room shard.
         #[derive(Clone, Copy, PartialEq, Eq, Debug)]
         pub enum Action {
             $($(#[$doc])* $name {
@@ -297,7 +296,8 @@ actions! {
         notify: Option<Notify>,
     } makes nothing as SET_NOTIFY, takes NOTHING, since 2;
 
-    /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part at a time.
+    /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part
+    /// at a time.
     ForgetMarks {} makes nothing as FORGET_MARKS, takes NOTHING, since 3;
 
     /// Takes a request id in the person's own scope.
@@ -350,7 +350,8 @@ actions! {
     Erase(room) {
         /// The revision of the holds that were looked at; if others are heeded by now, nothing is erased.
         holds: u64,
-        /// The seq of the newest change of these messages that was looked at; if one was changed since, nothing is erased.
+        /// The seq of the newest change of these messages that was looked at; if one was changed since, nothing is
+        /// erased.
         changed: u64,
     } makes Erased, takes ERASED, since 2;
 
@@ -362,7 +363,8 @@ actions! {
         changed: u64,
     } makes Expired, takes EXPIRED, since 2;
 
-    /// Erases texts for good that were held and never said: rejected, or judged by nobody. On a legal ground, or as their time is over.
+    /// Erases texts for good that were held and never said: rejected, or judged by nobody. On a legal ground, or as
+    /// their time is over.
     EraseUnsaid {
         /// As of [`Action::Erase`].
         holds: u64,

@@ -1,4 +1,5 @@
-//! Commands: what a proposer puts into a shard's log. All dice and clocks are read before, by the proposer.
+//! Commands: what a proposer puts into a shard's log. The proposer reads the clock and draws random values beforehand,
+//! so that apply is deterministic.
 
 use crate::base::ids::{PersonId, RequestId};
 use crate::base::wire::{CodecError, Reader, Write};
@@ -8,16 +9,16 @@ use crate::proposal::review::Review;
 
 pub use crate::proposal::action::{Action, FORGET_MARKS, MARK_READ, SET_NOTIFY};
 
-/// What somebody wants done, decided by policy and stamped by the leader.
+/// A requested change, decided by policy and stamped by the leader.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Command {
-    /// The client's name for this intent.
+    /// The id that the client drew for this request, and repeats with every retry.
     pub request: RequestId,
-    /// Who wants it.
+    /// The person who requests it.
     pub actor: PersonId,
     /// The leader's clock, microseconds UTC.
     pub stamp_us: i64,
-    /// The feature level in force for who proposed it.
+    /// The feature level that the proposer knew to be in force.
     pub level: u64,
     /// The rule that permitted it, as the proposer saw the room.
     pub rule: u16,
@@ -27,20 +28,21 @@ pub struct Command {
     pub salt: Salt,
     /// Text, name, topic, reason: see [`crate::Content`].
     pub content: Sealed,
-    /// What is wanted.
+    /// What to do.
     pub action: Action,
-    /// Who is told that a message mentions them: those in the room whom its content names, alone or with a group, as the
-    /// proposer knew them; the system stands for everybody. It is no part of the request, as groups change between tries.
+    /// The members to notify of a mention: those whom the content names, directly or through a group, as the proposer
+    /// knew them. [`PersonId::SYSTEM`] stands for everybody. It is not compared when a request is repeated, as groups
+    /// change between tries.
     pub mentioned: Vec<PersonId>,
-    /// What reviewers have to do with it. It is no part of the request either.
+    /// Its relation to the review queue, if any. It is not compared when a request is repeated either.
     pub review: Option<Box<Review>>,
 }
 
 /// No command has less bytes in a batch: bits, request id, salt, the action's number and an empty envelope.
 pub(crate) const MIN_COMMAND_BYTES: usize = 1 + 16 + 32 + 2 + 2;
 
-/// The bits that say what a command has in common with the one before it in a batch: people send in bursts, to one room, and
-/// what leaves together was stamped together.
+/// The bits that say what a command has in common with the one before it in a batch: people send in bursts, to one
+/// room, and what leaves together was stamped together.
 mod same {
     /// Stamp, level, rule and rule book.
     pub(super) const STAMP: u8 = 1;

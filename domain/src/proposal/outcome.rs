@@ -1,4 +1,4 @@
-//! What became of a command.
+//! The outcome of a command: committed or refused.
 
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};

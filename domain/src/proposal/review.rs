@@ -1,4 +1,5 @@
-//! What reviewers look at: what content rules have held or found, and what was drawn for them, until somebody has decided.
+//! The items of the review queue: messages that a content rule held or flagged, or that were sampled, and the
+//! reviewers' decisions on them.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! Which files are in messages: whoever keeps files asks before it deletes one that its store says is in none.
+//! Checks whether files are attached to messages. The file store asks before it deletes a file that seems unused.
 
 use std::collections::BTreeSet;
 
@@ -31,8 +31,8 @@ pub struct Attached {
     pub was_held: bool,
 }
 
-/// Messages that a person sent with any of these files, and where to go on; none after the last. What is redacted counts: its files are kept.
-/// What is erased does not.
+/// Messages that a person sent with any of these files, and where to go on; none after the last. What is redacted
+/// counts: its files are kept. What is erased does not.
 pub fn attached<R: Rows>(
     rows: &R,
     person: PersonId,

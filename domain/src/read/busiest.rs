@@ -1,4 +1,5 @@
-//! Who has written most since a time: numbers alone, for operators who look for whoever floods the record.
+//! The people who have written most since a given time. It returns only counts, for operators who look for the source
+//! of a flood.
 
 use std::collections::HashMap;
 

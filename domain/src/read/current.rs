@@ -1,4 +1,4 @@
-//! A message as it reads now, for lists that do not show its edits beside it.
+//! A message with its latest edit applied, for lists that do not show edits separately.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! What policy must know before it decides.
+//! Loads the facts that policy needs for a decision.
 
 use crate::audit_log::event::target_of;
 use crate::base::ids::{PersonId, RoomId};
@@ -25,8 +25,8 @@ pub fn facts<R: Rows>(rows: &R, actor: PersonId, action: &Action) -> Result<Load
     Ok(LoadedFacts { room: super::room(rows, room)?, actor: super::member(rows, room, actor)?, subject, target })
 }
 
-/// The answer to a request that was seen before: the first one, or that its id is taken. None if it is new, as far as these
-/// rows know: apply has the last word.
+/// The answer to a request that was seen before: the first one, or that its id is taken. None if it is new, as far as
+/// these rows know: apply has the last word.
 pub fn first_answer<R: Rows>(rows: &R, command: &Command) -> Result<Option<Outcome>, R::Error> {
     let Some(row) = requests::find(rows, &requests::owner(command), command.request)? else {
         return Ok(None);

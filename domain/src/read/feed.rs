@@ -1,4 +1,4 @@
-//! A room's entries as they are fed to routers: all of them, whoever may see them.
+//! A room's entries for the feed to routers: all of them, without regard to who may see them.
 
 use super::history::hide_edits_of_redacted;
 use crate::base::ids::RoomId;
@@ -12,8 +12,8 @@ pub fn room_head<R: Rows>(rows: &R, room: RoomId) -> Result<Option<u64>, R::Erro
     Ok(super::room(rows, room)?.map(|room| room.head))
 }
 
-/// The room's oldest entries above `after`, without holes: at most `limit` (at most 1,000), and at most `limit_bytes` of
-/// content (at most 1 MiB) but for the entry that crosses the bound.
+/// The room's oldest entries above `after`, without holes: at most `limit` (at most 1,000), and at most `limit_bytes`
+/// of content (at most 1 MiB) but for the entry that crosses the bound.
 pub fn feed<R: Rows>(
     rows: &R,
     room: RoomId,

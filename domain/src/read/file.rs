@@ -1,4 +1,4 @@
-//! A file that somebody wants to open.
+//! Looks up a file that a person wants to open.
 
 use super::since;
 use crate::base::ids::{PersonId, RoomId};
@@ -9,7 +9,8 @@ use crate::model::file::{File, FileState, Verdict};
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// The file at a place of a message, from 1 on, for who may see the message as it is now. All others learn nothing of it.
+/// The file at a place of a message, from 1 on, for who may see the message as it is now. All others learn nothing of
+/// it.
 pub fn file<R: Rows>(
     rows: &R,
     person: PersonId,

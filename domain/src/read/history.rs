@@ -49,7 +49,8 @@ pub struct Page {
     pub to: u64,
     /// The newest seq that the person may know of.
     pub head: u64,
-    /// The person's view ends at `to`, and nothing above it will ever be shown unless the person becomes a member again.
+    /// The person's view ends at `to`, and nothing above it will ever be shown unless the person becomes a member
+    /// again.
     pub ended: bool,
     /// What the person may see of the room, for what is told later.
     pub sight: Sight,

@@ -1,4 +1,5 @@
-//! What is to be erased, and what holds keep: judged by a proposer, who says by which holds.
+//! Decides what is due for erasure and what holds protect. The proposer runs this, and its command names the holds that
+//! it went by.
 
 use std::collections::BTreeMap;
 
@@ -132,8 +133,8 @@ pub fn erasable<R: Rows>(
     Ok(found.in_order())
 }
 
-/// What a person has said above a seq, a part of it at a time. What went by this `request` before is counted again: a repetition has the first
-/// answer.
+/// What a person has said above a seq, a part of it at a time. What went by this `request` before is counted again: a
+/// repetition has the first answer.
 pub fn erasable_of<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -174,8 +175,8 @@ pub fn erasable_of<R: Rows>(
     Ok(found.in_order())
 }
 
-/// Entries that are looked at for a message's edits, here and when it is erased: up to the last one. So a few messages that were edited
-/// late are enough for one step.
+/// Entries that are looked at for a message's edits, here and when it is erased: up to the last one. So a few messages
+/// that were edited late are enough for one step.
 fn span(seq: u64, row: &EventRow) -> u64 {
     row.changed_by.saturating_sub(seq)
 }
@@ -206,9 +207,9 @@ pub struct Due {
     pub oldest_us: i64,
 }
 
-/// What of a room, above `after`, is older than its time by now. What an earlier look has found to be done with is left out.
-/// `keep_us`: for how long what a person wrote at a time is kept, microseconds;
-/// `shortest_us`: the least of all of these.
+/// What of a room, above `after`, is older than its time by now. What an earlier look has found to be done with is left
+/// out. `keep_us`: for how long what a person wrote at a time is kept, microseconds; `shortest_us`: the least of all of
+/// these.
 pub fn due<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,4 +1,4 @@
-//! Who is in a room.
+//! The members of a room.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;

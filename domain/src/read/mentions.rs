@@ -1,4 +1,4 @@
-//! What was said to a person: by name, with a group, or to everybody in a room.
+//! The messages that mention a person: by name, through a group, or as one of everybody in a room.
 
 use bytes::Bytes;
 
@@ -30,7 +30,8 @@ pub struct MentionView {
     pub unread: bool,
 }
 
-/// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most `limit`.
+/// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most
+/// `limit`.
 pub fn mentions<R: Rows>(
     rows: &R,
     person: PersonId,

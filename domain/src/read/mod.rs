@@ -1,4 +1,4 @@
-//! Pure reads: what a person may see of a shard, as its rows say.
+//! Reads for clients and workers: pure functions of a shard's rows that return what the caller may see.
 
 pub mod attached;
 pub mod audit;

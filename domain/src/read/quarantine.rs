@@ -1,4 +1,4 @@
-//! Files that nobody can open, since something was found in them, or no scanner can look into them.
+//! Files that cannot be opened, because a scanner found something in them or could not inspect them.
 
 use crate::base::ids::RoomId;
 use crate::crypto::sealed::Body;

@@ -32,8 +32,8 @@ pub struct Reaction {
     pub own: bool,
 }
 
-/// Those to the messages among a page's entries, ascending. Sums are for who sees all that came after a message; to all others it is told
-/// what came of the reactions that they see.
+/// Those to the messages among a page's entries, ascending. Sums are for who sees all that came after a message; to all
+/// others it is told what came of the reactions that they see.
 pub(super) fn of_page<R: Rows>(
     rows: &R,
     (person, sight): (PersonId, &Sight),

@@ -20,8 +20,9 @@ const LOOKED_AT: usize = 5_000;
 /// Something in the queue, with its number.
 pub type Reviewed = (u64, ReviewItem);
 
-/// What waits for reviewers, the oldest first; or what they have decided, the newest first. `after`: the last number that the page
-/// before has looked at, 0 for the first one. At most `limit` that are `wanted`, and the number after which the next page goes on.
+/// What waits for reviewers, the oldest first; or what they have decided, the newest first. `after`: the last number
+/// that the page before has looked at, 0 for the first one. At most `limit` that are `wanted`, and the number after
+/// which the next page goes on.
 pub fn reviews<R: Rows>(
     rows: &R,
     decided: bool,
@@ -73,8 +74,8 @@ pub fn unsaid<R: Rows>(
     Ok((found, next.map(|next| (decided, next)).or((!decided).then_some((true, 0)))))
 }
 
-/// Whether a reach speaks of something in the queue: by who wrote it, where and when, and of what was held by its words. Nobody else
-/// could see that.
+/// Whether a reach speaks of something in the queue: by who wrote it, where and when, and of what was held by its
+/// words. Nobody else could see that.
 pub fn is_about(reach: &Reach, item: &ReviewItem) -> bool {
     let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
     let place = item.action.place().is_some_and(|room| reach.has_room(room));
@@ -83,7 +84,8 @@ pub fn is_about(reach: &Reach, item: &ReviewItem) -> bool {
     writer && place && reach.has_time(item.written_us) && words
 }
 
-/// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held says so itself.
+/// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held
+/// says so itself.
 pub fn addressed<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option<PersonId>), R::Error> {
     let place = item.action.place();
     let room = place.map(|id| super::room(rows, id)).transpose()?.flatten();

@@ -116,8 +116,8 @@ pub(super) fn view<R: Rows>(
     room: &Room,
     member: Option<&Member>,
 ) -> Result<RoomView, R::Error> {
-    // Who was removed learns nothing that came after, nor does who left a room that is not public; other strangers find a
-    // public room as it is.
+    // Who was removed learns nothing that came after, nor does who left a room that is not public; other strangers find
+    // a public room as it is.
     let (head, members) = match member {
         Some(member) if member.removed || (room.visibility != Visibility::Public && !member.is_current()) => {
             (member.visible_head(room.head), 0)

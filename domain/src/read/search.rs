@@ -1,4 +1,4 @@
-//! What a search asks of a shard: which rooms a person may read, and how messages read for the person now.
+//! Reads for search: which rooms a person may read, and messages as that person sees them now.
 
 use super::current;
 use crate::base::ids::{PersonId, RoomId};
@@ -16,8 +16,8 @@ pub struct RoomSight {
     pub sight: Sight,
 }
 
-/// Rooms of a person in this shard with what the person may read of them: those that are asked for, left and hidden ones included; or
-/// (`None`) all that are on the person's list, above `after`, at most `limit`.
+/// Rooms of a person in this shard with what the person may read of them: those that are asked for, left and hidden
+/// ones included; or (`None`) all that are on the person's list, above `after`, at most `limit`.
 pub fn sights<R: Rows>(
     rows: &R,
     person: PersonId,

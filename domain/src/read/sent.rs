@@ -1,5 +1,5 @@
-//! What somebody has sent since a time, for operators who undo it: where, to how many people, and no word of it. Rooms that they have left
-//! since are among it, as what they asked for there is remembered.
+//! What a person has sent since a given time, for operators who undo it: the rooms and the number of recipients, but no
+//! text. Rooms that the person has since left are included, as their requests there are remembered.
 
 use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
@@ -93,7 +93,8 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
     Ok(seqs)
 }
 
-/// Whether the newest thing that was said in a room is somebody else's, and since that time: whoever speaks now answers it.
+/// Whether the newest thing that was said in a room is somebody else's, and since that time: whoever speaks now answers
+/// it.
 pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
     let (mut found, mut left) = (false, MAX_PAGE);
     events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {

@@ -1,5 +1,5 @@
-//! What came after an entry, as far as a person sees it: for what is told in sums to those who see everything since, and to all others by
-//! the entries that they see.
+//! Visits the later entries that a person may see. A person who sees everything since a message can be given the stored
+//! totals; for all others they are computed from these entries.
 
 use crate::audit_log::event::EventRow;
 use crate::base::ids::RoomId;
@@ -8,7 +8,8 @@ use crate::lookup::events;
 use crate::model::sight::Sight;
 use crate::store::rows::Rows;
 
-/// Entries that one look visits: it ends in milliseconds, however long the room is. What came later is not told then, which is never too much.
+/// Entries that one look visits: it ends in milliseconds, however long the room is. What came later is not told then,
+/// which is never too much.
 const VISITED: usize = 4 * MAX_PAGE;
 
 /// Visits the entries from a seq on that a person sees, ascending, until `visit` says false.

@@ -1,5 +1,5 @@
-//! A shard's record in the order in which it is stored: the fastest way to look at all of it. Nothing is taken on trust: what can't be read
-//! is told, and the next row follows.
+//! A shard's record in storage order, which is the fastest way to read all of it. Nothing is trusted: a row that cannot
+//! be decoded is reported, and the scan continues.
 
 use bytes::Bytes;
 

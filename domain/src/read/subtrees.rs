@@ -1,7 +1,8 @@
-//! The record's tree by its complete subtrees: what roots of earlier sizes and proofs are made of.
+//! The complete subtrees of the record's tree, from which earlier roots and proofs are computed.
 //!
-//! Rows hold the leaves in full rows of 256, and above them the hash of each complete subtree at each eighth height. All else is a few
-//! hundred hashes away. Where a record is older than the second feature level, the subtrees of its first part are made again from leaves.
+//! Leaves are stored in full rows of 256, and above them the hash of each complete subtree at every eighth height. Any
+//! other hash takes a few hundred hashes to compute. For the part of a record that is older than the second feature
+//! level, subtrees are recomputed from the leaves.
 
 use crate::audit_log::record::leaf_hashes;
 use crate::audit_log::subtree::{STORED_EVERY, key};
@@ -11,8 +12,8 @@ use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
 use crate::lookup::record::record;
 use crate::store::rows::{Rows, Table};
 
-/// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them from the one at place
-/// `first`, or as many as there are.
+/// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them
+/// from the one at place `first`, or as many as there are.
 pub fn subtrees<R: Rows>(
     rows: &R,
     shard: ShardId,

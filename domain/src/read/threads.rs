@@ -1,4 +1,4 @@
-//! Threads: what pages of history say of them, and the messages of one.
+//! Threads: their summaries for pages of history, and the messages of one thread.
 
 use super::reactions::{self, Reactions};
 use super::{HistoryRequest, current};
@@ -125,8 +125,8 @@ fn view<R: Rows>(
     }))
 }
 
-/// Visits the replies of a thread above the first and up to the second of `range` that a person may see, each with whether it
-/// is shown; until `visit` says false.
+/// Visits the replies of a thread above the first and up to the second of `range` that a person may see, each with
+/// whether it is shown; until `visit` says false.
 fn visit<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,7 +1,7 @@
-//! How much a person has not read: what others said and nobody has redacted.
+//! Unread counts: the messages that others wrote and that are not redacted.
 //!
-//! A row knows how many messages a room has up to an entry, so the difference to the head costs two reads. Whose they are and what
-//! became of them, their own rows tell alone; those are looked at, within bounds.
+//! Each entry stores the number of messages in its room up to there, so the difference to the head costs two reads.
+//! Author and redaction are known only to the entries themselves, so a bounded number of them is scanned.
 
 use super::mentions;
 use crate::audit_log::event::EventRow;
@@ -12,8 +12,8 @@ use crate::lookup::listing::Listing;
 use crate::lookup::{events, mark};
 use crate::store::rows::{Rows, Table};
 
-/// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too. Nobody tells 1,000
-/// from more.
+/// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too.
+/// Nobody tells 1,000 from more.
 const LOOKED_AT: usize = 1_000;
 /// Entries that are looked at for one answer, whatever the number of rooms.
 const LOOKED_AT_IN_ALL: usize = 10_000;

@@ -1,4 +1,4 @@
-//! What waits for somebody who is away: numbers and places, no texts.
+//! What is unread for a person who is away: counts and rooms, but no texts.
 
 use super::{Unread, room_view, unread};
 use crate::base::ids::{PersonId, RoomId};
@@ -10,10 +10,11 @@ use crate::store::rows::{Rows, Table};
 /// Rooms of one person in a shard that are looked at.
 const ROOMS: usize = 10_000;
 
-/// See the module.
+/// What is unread for a person in one shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Waiting {
-    /// When the person last read anything here, microseconds UTC; 0 if that was never, or before the second feature level.
+    /// When the person last read anything here, microseconds UTC; 0 if that was never, or before the second feature
+    /// level.
     pub read_us: i64,
     /// Since when something waits, microseconds UTC; 0 if nothing does.
     pub oldest_us: i64,

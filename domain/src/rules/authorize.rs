@@ -1,4 +1,5 @@
-//! The rules of rooms: who may do what. Asked twice: by policy before a proposal, and by apply, where it counts.
+//! The rules of rooms: who may do what. They are checked twice: by policy before a proposal, and again by apply, whose
+//! result is final.
 
 use crate::base::ids::PersonId;
 use crate::base::kind::Kind;

@@ -1,8 +1,8 @@
-//! What the company's rule book says of people whom an action would bring together.
+//! The rule book's verdict on the people whom an action would bring together.
 
 use crate::rules::rule_id::RuleId;
 
-/// Whether people may meet. Whoever proposes finds it in the rule book; replicas go by the rule that the command names.
+/// Whether people may meet. The proposer looks it up in the rule book; replicas go by the rule that the command names.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 #[repr(u8)]
 pub enum Meeting {

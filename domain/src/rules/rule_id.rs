@@ -112,7 +112,8 @@ impl RuleId {
         self as u16
     }
 
-    /// Why a command is refused that rooms would take, by the number of its rule: whoever proposed it has looked at what replicas can't.
+    /// The refusal that a command's rule stands for, if any. The proposer has checked things that replicas cannot, so
+    /// the command is refused even though the rules of rooms would allow it.
     pub(crate) const fn refuses(number: u16) -> Option<Refusal> {
         match number {
             number if number == Self::FilesAreBarred as u16 => Some(Refusal::FileBarred),

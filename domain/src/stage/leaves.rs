@@ -1,4 +1,4 @@
-//! The leaves that batches add to the record's tree: hashed when their batch ends, together.
+//! The leaves that a batch adds to the record's tree. They are hashed together when the batch ends, which is cheaper.
 
 use crate::audit_log::record::Header;
 use crate::audit_log::subtree::{STORED_EVERY, key};

@@ -1,6 +1,7 @@
-//! What batches do, before they are committed together: the rows that they have read, and those that they will change.
+//! The staging area of apply: the rows that batches have read, and their changes until these are committed together.
 //!
-//! Entries stand in blocks that end with their batch: so replicas that commit other batches together write the same rows.
+//! A block of entries always ends with its batch, so that replicas write the same rows however they group batches into
+//! commits.
 
 mod leaves;
 pub(crate) mod news;
@@ -34,20 +35,21 @@ use crate::store::dyn_rows::{DynRows, ReadFailed};
 use crate::store::keys;
 use crate::store::rows::{Change, Key, Rows, Table, expect_intact};
 
-/// A row that was lately used, or the knowledge that there is none.
+/// A cached row, or the cached fact that there is none.
 pub(crate) struct CachedRow<T> {
     value: Option<T>,
-    /// The batches under way have changed it.
+    /// An uncommitted batch has changed it.
     dirty: bool,
 }
 
-/// A room, and the number of its blocks while batches under way add to them or change them.
+/// A cached room, and its number in [`RoomBlocks`] while uncommitted batches add or change its entries.
 pub(crate) struct CachedRoom {
     row: CachedRow<Room>,
     blocks: Option<u32>,
 }
 
-/// A room that was loaded, be it there or not; until the stage is finished. Only [`Stage::load_room`] makes one.
+/// A handle to a loaded room, which may not exist. It is valid until the stage is finished, and only
+/// [`Stage::load_room`] makes one.
 #[derive(Clone, Copy)]
 pub(crate) struct RoomAt {
     id: RoomId,
@@ -60,7 +62,7 @@ impl RoomAt {
     }
 }
 
-/// A person's membership of a room, likewise. Only [`Stage::load_member`] makes one.
+/// A handle to a loaded membership, like [`RoomAt`]. Only [`Stage::load_member`] makes one.
 #[derive(Clone, Copy)]
 pub(crate) struct MemberAt {
     person: PersonId,
@@ -73,7 +75,7 @@ impl MemberAt {
     }
 }
 
-/// What stays in memory from batch to batch.
+/// The state that stays in memory from one commit to the next.
 pub(crate) struct WarmState {
     pub(crate) head: Head,
     /// The version of the rule book that the shard goes by; 0 without one.
@@ -82,18 +84,18 @@ pub(crate) struct WarmState {
     rooms: Cache<RoomId, CachedRoom>,
     members: Cache<(RoomId, PersonId), CachedRow<Member>>,
     owner_cache: OwnerCache,
-    /// Empty between batches: their memory is used again.
+    /// Empty between commits, and kept so that its memory is reused.
     blocks: RoomBlocks,
     requests: Requests,
     record: RecordBlock,
-    /// To the contents of those commands of the batch under way that make an entry.
+    /// The commitments to the contents of those commands of the current batch that make an entry.
     commitments: Vec<Commitment>,
-    /// Where answers to requests are made.
+    /// A buffer in which deduplication rows are encoded.
     scratch: Vec<u8>,
 }
 
 impl WarmState {
-    /// Nothing but a shard's head is known; so many rooms and members will be remembered.
+    /// Starts with empty caches, which hold at most so many `rooms` and `members`.
     pub(crate) fn new(head: Head, tail: Vec<Hash>, rooms: usize, members: usize) -> Self {
         let (rooms, owner_cache, members) = (Cache::new(rooms), Cache::new(members), Cache::new(members));
         Self {
@@ -112,7 +114,7 @@ impl WarmState {
     }
 }
 
-/// Batches under way.
+/// The batches that are being applied and are not yet committed.
 pub(crate) struct Stage<'a> {
     pub(crate) shard: ShardId,
     pub(crate) rows: DynRows<'a>,
@@ -120,14 +122,14 @@ pub(crate) struct Stage<'a> {
     dirty_rooms: Vec<CacheIndex>,
     dirty_members: Vec<CacheIndex>,
     changes: Changes,
-    /// The batch under way and the command in it.
+    /// The numbers of the current batch and of the current command in it.
     at: (u32, u32),
-    /// Commitments of the batch up to this command's.
+    /// How many of the batch's commitments are used, including the current command's.
     committed: usize,
     news: News,
     /// Rows from which something was erased.
     erased: Vec<(Table, Key)>,
-    /// Blocks of requests that are to be lighter, or gone.
+    /// Blocks of requests to be replaced by smaller ones, or deleted.
     forgotten: Vec<(Key, Option<Vec<u8>>)>,
 }
 
@@ -148,7 +150,7 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Begins a batch, the last one having been ended: what can be hashed already is hashed, together.
+    /// Begins a batch; the one before must have been ended. Its commitments are hashed together here, which is cheaper.
     pub(crate) fn begin_batch(&mut self, number: u32, commands: &[Command]) {
         let commitments = &mut self.warm.commitments;
         commitments.clear();
@@ -157,7 +159,7 @@ impl<'a> Stage<'a> {
         (self.at, self.committed) = ((number, 0), 0);
     }
 
-    /// Begins the next command of a batch, the one at this place.
+    /// Begins the command at position `at` of the current batch.
     pub(crate) fn begin(&mut self, at: u32, command: &Command) {
         self.at.1 = at;
         self.committed += usize::from(is_recorded(command));
@@ -171,7 +173,7 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Loads a room. By what is returned, and by nothing else, it is read and changed.
+    /// Loads a room. The returned handle is the only way to read or change it.
     pub(crate) fn load_room(&mut self, id: RoomId) -> Result<RoomAt, ReadFailed> {
         let rooms = &mut self.warm.rooms;
         let index = match rooms.find(&id) {
@@ -185,7 +187,7 @@ impl<'a> Stage<'a> {
         Ok(RoomAt { id, index })
     }
 
-    /// Loads a membership, which is read and changed likewise.
+    /// Loads a membership. The returned handle is the only way to read or change it.
     pub(crate) fn load_member(&mut self, room: RoomAt, person: PersonId) -> Result<MemberAt, ReadFailed> {
         let members = &mut self.warm.members;
         let index = match members.find(&(room.id, person)) {
@@ -204,7 +206,7 @@ impl<'a> Stage<'a> {
         self.warm.rooms.at(at.index).row.value.as_ref()
     }
 
-    /// The room, to be changed by a command that the rules allow only where it is.
+    /// The room, for changing it. Panics if there is none: authorization must have checked that.
     pub(crate) fn room_mut(&mut self, at: RoomAt) -> &mut Room {
         let cached = change(&mut self.warm.rooms.at_mut(at.index).row, at.index, &mut self.dirty_rooms);
         cached.as_mut().expect("the rules have seen the room")
@@ -220,7 +222,7 @@ impl<'a> Stage<'a> {
         self.warm.members.at(at.index).value.as_ref()
     }
 
-    /// The membership, to be changed by a command that the rules allow only where it is.
+    /// The membership, for changing it. Panics if there is none: authorization must have checked that.
     pub(crate) fn member_mut(&mut self, at: MemberAt) -> &mut Member {
         let cached = change(self.warm.members.at_mut(at.index), at.index, &mut self.dirty_members);
         cached.as_mut().expect("the rules have seen the member")
@@ -239,8 +241,8 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// The keys of such rows that these batches change, in no order. Whoever scans a table has to look at them, too: other replicas may have
-    /// committed the batches before one by one.
+    /// The keys of the rows that these batches change in a table, in no order. A scan of the table must take them into
+    /// account, since other replicas may have committed the earlier batches already.
     pub(crate) fn changed(&self, table: Table) -> impl Iterator<Item = &[u8]> {
         self.changes.keys(table)
     }
@@ -250,7 +252,7 @@ impl<'a> Stage<'a> {
         self.changes.put(table, key, value);
     }
 
-    /// Goes by another version of the rule book. It never goes back to an earlier one.
+    /// Moves to another version of the rule book. The version never decreases.
     pub(crate) fn take_book(&mut self, version: u64) {
         self.warm.book = version;
         let row = BookHead { in_force: version, ..BookHead::default() };
@@ -291,8 +293,8 @@ impl<'a> Stage<'a> {
         self.warm.blocks.replace(&self.rows, number, seq, row).map(drop)
     }
 
-    /// The entries of a room from this seq on that stand in one block with it, as the batches have left them; none where the
-    /// room has no such seq.
+    /// The entries of a room from this seq on that stand in one block with it, as the batches have left them; none
+    /// where the room has no such seq.
     pub(crate) fn events_from(&self, room: RoomAt, seq: u64) -> Result<Vec<(u64, EventRow)>, ReadFailed> {
         let number = self.warm.rooms.at(room.index).blocks;
         let block = match number.and_then(|number| self.warm.blocks.near_block(number, seq)) {
@@ -302,7 +304,7 @@ impl<'a> Stage<'a> {
         Ok(block.into_iter().skip_while(|(at, _)| *at < seq).collect())
     }
 
-    /// Puts a row in the place of an entry from which something was erased: what the disk has of it must go.
+    /// Replaces an entry whose content was erased, and notes that the old bytes must leave the disk.
     pub(crate) fn erase_event(&mut self, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
         let number = self.blocks_of(room);
         let last = self.warm.blocks.replace(&self.rows, number, seq, row)?;
@@ -336,7 +338,7 @@ impl<'a> Stage<'a> {
         self.push_leaf(header, commitment);
     }
 
-    /// The same, of whose content the commitment alone is kept.
+    /// Like [`Stage::record`], but stores only the commitment instead of the content.
     pub(crate) fn record_withheld(&mut self, header: &Header, commitment: &Commitment) {
         self.warm.record.push_withheld(header, commitment);
         self.push_leaf(header, commitment);
@@ -354,7 +356,7 @@ impl<'a> Stage<'a> {
         self.forgotten.push((key, lighter));
     }
 
-    /// Ends a batch, and with it the blocks of its entries, but for what `finish` will do.
+    /// Ends a batch and closes its blocks. The last batch is ended by [`Stage::finish`] instead.
     pub(crate) fn end_batch(&mut self) {
         self.warm.blocks.end_batch();
         self.warm.requests.end_batch();
@@ -371,7 +373,8 @@ impl<'a> Stage<'a> {
         }
     }
 
-    /// Ends the last batch. All changes, one for each row; and the rows from which something was erased.
+    /// Ends the last batch. Returns the changes, one for each row, the news, and the rows from which something was
+    /// erased.
     pub(crate) fn finish(mut self) -> (Vec<Change>, News, Vec<(Table, Key)>) {
         self.end_record();
         let Self { warm, mut changes, forgotten, .. } = self;

@@ -1,5 +1,5 @@
-//! What batches have added to rooms: enough to tell it to those who follow. Most replicas have nobody to tell it to, so that
-//! the events themselves are made only where they are wanted.
+//! The entries that batches have added to rooms, in just enough detail to build the events for followers. Most replicas
+//! have no followers, so the events are built only on demand.
 
 use crate::audit_log::event::EventRow;
 use crate::model::entry::{Entry, RoomEvent};
@@ -14,7 +14,7 @@ pub struct News {
     entries: Vec<AddedEntry>,
 }
 
-/// An entry, but for what its command says.
+/// Those fields of an entry that cannot be read from its command.
 #[derive(Clone, Copy, Debug)]
 struct AddedEntry {
     batch: u32,

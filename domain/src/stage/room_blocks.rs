@@ -1,4 +1,4 @@
-//! The blocks of entries that batches under way add to rooms or change.
+//! The blocks of entries that uncommitted batches add to rooms or change.
 
 use crate::audit_log::event::EventRow;
 use crate::audit_log::event_block::EventBlock;
@@ -9,13 +9,13 @@ use crate::store::changes::{Changes, RETAINED_CAPACITY, put_block};
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
-/// See the module.
+/// The uncommitted blocks of all rooms that the batches have touched.
 #[derive(Default)]
 pub(crate) struct RoomBlocks {
     rooms: Vec<PendingRoom>,
     /// Those with entries in the batch under way.
     in_batch: Vec<u32>,
-    /// Memory of blocks that are done with.
+    /// The buffers of finished blocks, for reuse.
     spare: Vec<Vec<u8>>,
 }
 
@@ -24,10 +24,10 @@ const SPARE: usize = 32;
 /// Of a buffer that is kept: a full block's, but for the entry that crosses its bound.
 const SPARE_BYTES: usize = 64 * 1_024;
 
-/// A room's blocks.
+/// A room's uncommitted blocks.
 struct PendingRoom {
     room: RoomId,
-    /// Where the room is remembered.
+    /// The room's index in the cache of rooms.
     index: CacheIndex,
     /// Its place in the list of the record's block, if it is there yet.
     listed: Option<u64>,
@@ -62,7 +62,8 @@ impl RoomBlocks {
         self.rooms.len() as u32 - 1
     }
 
-    /// Adds a room's next entry. Says where the room stands in the list of the record's block; `list` gives it a place there.
+    /// Adds a room's next entry. Says where the room stands in the list of the record's block; `list` gives it a place
+    /// there.
     pub(crate) fn push(&mut self, number: u32, seq: u64, row: &EventRow, list: impl FnOnce(RoomId) -> u64) -> u64 {
         let room = &mut self.rooms[number as usize];
         let listed = *room.listed.get_or_insert_with(|| {
@@ -124,7 +125,7 @@ impl RoomBlocks {
         }
     }
 
-    /// The rows to change; the last batch ends. `done` is told where each of the rooms is remembered.
+    /// Ends the last batch, and adds the blocks to `changes`. `done` is called with the cache index of each room.
     pub(crate) fn finish(&mut self, changes: &mut Changes, mut done: impl FnMut(CacheIndex)) {
         self.in_batch.clear();
         for PendingRoom { room, index, fresh, ended, .. } in self.rooms.drain(..) {

@@ -1,19 +1,20 @@
-//! A bounded memory of rows that were lately used. What it holds never changes what apply does, only how fast.
+//! A bounded cache of recently used rows. Its contents affect only the speed of apply, never its result.
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher, Hash, Hasher, RandomState};
 
-/// Where a value is, until the next [`Cache::trim`].
+/// The position of a value in its cache, valid until the next [`Cache::trim`].
 pub(crate) type CacheIndex = u32;
 
-/// Values, each at a place of its own. It grows as it is told to keep values; [`Cache::trim`] brings it back to its bound.
+/// A map whose values are addressed by index. It grows with each insertion; [`Cache::trim`] brings it back within its
+/// capacity.
 pub(crate) struct Cache<K, V> {
     indexes: HashMap<K, CacheIndex, KeyedHashing>,
     entries: Vec<CacheEntry<K, V>>,
     capacity: usize,
     /// Counts the uses.
     now: u64,
-    /// What was found last: most keys are asked for several times in a row.
+    /// The most recent hit, since most keys are looked up several times in a row.
     last: Option<(K, CacheIndex)>,
 }
 
@@ -67,7 +68,7 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
         index
     }
 
-    /// Forgets values where there are more than its capacity: the half of the capacity that was used last stays.
+    /// If the cache is over its capacity, evicts all but the most recently used half of the capacity.
     pub(crate) fn trim(&mut self) {
         if self.entries.len() <= self.capacity {
             return;
@@ -82,8 +83,8 @@ impl<K: Hash + Eq + Copy, V> Cache<K, V> {
     }
 }
 
-/// Hashes keys made of ids: a multiplication for 16 bytes. Ids are drawn or are hashes, but a client can grind for rooms that share
-/// bits; so each map has a key that nobody knows.
+/// Hashes keys that consist of ids, with one multiplication for 16 bytes. Ids are random or hashes, but a client can
+/// search for room ids that share bits, so each map has a secret key.
 #[derive(Clone)]
 struct KeyedHashing([u64; 2]);
 

@@ -1,4 +1,4 @@
-//! The rows that a commit will change, while they are gathered: most values are short, and stand in one piece of memory.
+//! Collects the row changes of one commit. Most values are short, so they share one buffer.
 
 use std::collections::HashMap;
 use std::ops::Range;
@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use crate::store::rows::{Change, Key, MAX_KEY_BYTES, Table};
 
-/// Rooms and owners that memory is kept for from one commit to the next.
+/// How many rooms or owners the lists of pending blocks keep memory for from one commit to the next.
 pub(crate) const RETAINED_CAPACITY: usize = 1_024;
 
 /// A key, padded with zeros: unambiguous, as all keys of a table are equally long.

@@ -1,5 +1,5 @@
-//! Rows whose kind and errors are forgotten, so that the state machines are compiled once, here, and not again in each crate that
-//! has rows of its own.
+//! [`Rows`] behind a trait object, with one opaque error. The state machines take these, so that they are compiled
+//! once, here, instead of in each crate that implements [`Rows`].
 
 use std::cell::OnceCell;
 
@@ -7,12 +7,12 @@ use bytes::Bytes;
 
 use crate::store::rows::{Rows, Table};
 
-/// Rows can't be read; the reason is with [`ErrorTrap`].
+/// A read failed. The actual error is held by the [`ErrorTrap`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("rows can't be read")]
 pub(crate) struct ReadFailed;
 
-/// Lends rows to a state machine, and keeps the error that one of them fails with.
+/// Lends rows to a state machine, and holds the first error that a read returns.
 pub(crate) struct ErrorTrap<'a, R: Rows> {
     rows: &'a R,
     error: OnceCell<R::Error>,
@@ -23,7 +23,7 @@ impl<'a, R: Rows> ErrorTrap<'a, R> {
         Self { rows, error: OnceCell::new() }
     }
 
-    /// Gives the error back that a result stands for.
+    /// Turns a [`ReadFailed`] back into the error that caused it.
     pub(crate) fn release<T>(self, result: Result<T, ReadFailed>) -> Result<T, R::Error> {
         result.map_err(|ReadFailed| self.error.into_inner().expect("what was not read has a reason"))
     }
@@ -62,7 +62,7 @@ impl<R: Rows> Readable for ErrorTrap<'_, R> {
     }
 }
 
-/// See the module.
+/// Rows of any type, whose errors appear as [`ReadFailed`].
 #[derive(Clone, Copy)]
 pub(crate) struct DynRows<'a>(pub(super) &'a dyn Readable);
 

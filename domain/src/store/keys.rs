@@ -1,5 +1,5 @@
-//! Row keys. Every key of a table has the same length, so that one table's keys never are each other's prefixes. Where a table has several
-//! kinds of rows, their keys begin with the kind, and this is so of each.
+//! Row keys. All keys of a table have the same length, so that none is a prefix of another. Where a table has several
+//! kinds of rows, keys begin with the kind, and all keys of one kind have the same length.
 
 use crate::base::ids::{PersonId, RequestId, RoomId};
 

@@ -1,5 +1,5 @@
-//! Rows as they will be once some changes are committed: for batches that have to see what those before them did, row by row, on every
-//! replica, whichever of them it commits together.
+//! Rows with uncommitted changes laid over them. Some batches must see exactly the rows that earlier batches wrote, on
+//! every replica, whichever batches that replica commits together.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -9,6 +9,7 @@ use bytes::Bytes;
 use crate::store::dyn_rows::{DynRows, ReadFailed, Visit};
 use crate::store::rows::{Change, Key, Rows, Table};
 
+/// Committed rows, and uncommitted changes that take precedence over them.
 pub(crate) struct Overlay<'a> {
     rows: DynRows<'a>,
     changes: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,

@@ -26,8 +26,8 @@ macro_rules! tables {
 }
 
 impl Table {
-    /// Whether rows hold nothing but ids, numbers and hashes, so that a store that seals texts leaves them as they are. Whatever is
-    /// not named here is sealed.
+    /// Whether rows hold nothing but ids, numbers and hashes, so that a store that seals texts leaves them as they are.
+    /// Whatever is not named here is sealed.
     pub const fn is_bare(self) -> bool {
         matches!(
             self,
@@ -143,7 +143,8 @@ tables! {
     Act = 49,
     /// meta: one row: operators, acts that wait.
     Board = 50,
-    /// meta: version -> a rule book; 0 -> which one is in force. In a shard of rooms the latter alone: by which one it goes.
+    /// meta: version -> a rule book; 0 -> which one is in force. In a shard of rooms the latter alone: by which one it
+    /// goes.
     Book = 51,
     /// meta: two people -> since and until when they are an approved contact.
     Contact = 52,
@@ -159,9 +160,11 @@ tables! {
     Hold = 57,
     /// meta: index of an entry -> its kind: what was done with the record.
     Audited = 58,
-    /// meta: how long contents are kept, notices, who accepted them. One row also in the others: which holds are heeded.
+    /// meta: how long contents are kept, notices, who accepted them. One row also in the others: which holds are
+    /// heeded.
     Keeping = 59,
-    /// Of no rule: room, seq of the last of an `Event` row, number -> the keys of its contents, where a store seals them.
+    /// Of no rule: room, seq of the last of an `Event` row, number -> the keys of its contents, where a store seals
+    /// them.
     ContentKey = 60,
     /// height, index -> the hash of a complete subtree of the record's tree, at each eighth height above the leaves.
     Subtree = 63,
@@ -187,7 +190,8 @@ pub trait Rows {
     /// The row with this key.
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, Self::Error>;
 
-    /// Rows from `from` (included) to `to` (excluded), ascending, or descending if `reverse`; stops when `visit` says false.
+    /// Rows from `from` (included) to `to` (excluded), ascending, or descending if `reverse`; stops when `visit` says
+    /// false.
     fn scan(
         &self,
         table: Table,
@@ -315,8 +319,8 @@ impl Rows for MemRows {
     }
 }
 
-/// A row that was read, decoded. Damage that storage's checksums let through can't be repaired here, and going on would
-/// make this replica differ from the others: it stops.
+/// Unwraps a decoded row. Damage that got past storage's checksums cannot be repaired here, and continuing would make
+/// this replica diverge from the others, so it panics.
 pub(crate) fn expect_intact<T>(decoded: Result<T, CodecError>, table: Table) -> T {
     decoded.unwrap_or_else(|error| {
         panic!("a row of table {table:?} is damaged ({error}): wipe this node and let it join again")

@@ -1,6 +1,6 @@
-//! Eight messages side by side by AVX2: a register holds the same word of each. Many servers have it that have no instructions for
-//! SHA-256, and a message costs a seventh of one alone there. With the instructions of AVX-512 for such registers it takes a third less, but all
-//! that runs beside it takes longer (Skylake).
+//! Compresses eight messages at once with AVX2: a register holds the same word of each. Many servers have AVX2 but no
+//! SHA-256 instructions, and there a message costs a seventh of what it costs alone. AVX-512 instructions on the same
+//! registers would save another third, but slow down everything else that runs (on Skylake).
 
 use std::arch::is_x86_feature_detected;
 use std::arch::x86_64::*;
@@ -20,8 +20,8 @@ pub(super) fn compress(states: &mut [State; 8], blocks: [Blocks<'_>; 8]) {
     unsafe { compress_eight(states, blocks) }
 }
 
-/// Rounds of the compression, one behind the other: a loop would keep words and state in memory. The message's first sixteen words are
-/// there; for each later round the next one is made.
+/// Rounds of the compression, one behind the other: a loop would keep words and state in memory. The message's first
+/// sixteen words are there; for each later round the next one is made.
 macro_rules! rounds {
     ($state:ident, $words:ident, $k:ident, $later:expr, $($at:literal)*) => {$(
         if $later {

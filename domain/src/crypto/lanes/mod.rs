@@ -1,5 +1,6 @@
-//! SHA-256's compression of several messages at once. Each step of one message waits for the step before, so that others fill its
-//! gaps: two messages where the processor has instructions for SHA-256, eight side by side in wide registers where it has not.
+//! SHA-256 compression of several messages at once. Each step of a message depends on the step before, so interleaving
+//! messages fills the processor's idle slots: two messages where it has SHA-256 instructions, otherwise eight in wide
+//! registers.
 
 #[cfg(target_arch = "x86_64")]
 mod eight;
@@ -49,8 +50,8 @@ pub(crate) fn absorb_all(runs: &mut [Run<'_>]) {
     }
 }
 
-/// Takes in blocks on as many lanes as `compress` has, until one message is left at most. `compress` is given as many blocks for each
-/// lane.
+/// Takes in blocks on as many lanes as `compress` has, until one message is left at most. `compress` is given as many
+/// blocks for each lane.
 #[cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "lanes are known for one kind of processor"))]
 fn side_by_side<const N: usize>(runs: &mut [Run<'_>], compress: impl Fn(&mut [State; N], [Blocks<'_>; N])) {
     let mut next = 0..runs.len();

@@ -1,4 +1,4 @@
-//! Two messages in turns by the processor's own instructions for SHA-256.
+//! Compresses two messages, interleaved, with the processor's SHA-256 instructions.
 
 use std::arch::is_x86_feature_detected;
 use std::arch::x86_64::*;

@@ -1,4 +1,4 @@
-//! What can be wanted of accounts, credentials, groups and acts.
+//! The actions on accounts, credentials, groups and acts.
 
 use std::borrow::Cow;
 
@@ -38,7 +38,7 @@ impl NotesKind {
     }
 }
 
-/// See the module.
+/// An action on an account, a credential, a group or an act.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum AccountAction {
     /// Somebody gets an account, and an id unless the subject has one.
@@ -215,7 +215,8 @@ impl AccountAction {
         }
     }
 
-    /// By whose name it gives somebody an account: whoever has that name is whom it is about, and has perhaps another id than it says.
+    /// By whose name it gives somebody an account: whoever has that name is whom it is about, and has perhaps another
+    /// id than it says.
     pub fn subject(&self) -> Option<(Cow<'_, str>, Cow<'_, str>)> {
         match self {
             Self::MakeAccount { issuer, subject, .. } => Some((issuer.into(), subject.into())),
@@ -255,7 +256,8 @@ impl AccountAction {
         matches!(self, Self::ChangeAccount { changes, .. } if changes.speaks_of(Attribute::Owner))
     }
 
-    /// What the record keeps, and knows a repeated request by: all but what nobody shall ever read, which may differ from try to try.
+    /// What the record keeps, and knows a repeated request by: all but what nobody shall ever read, which may differ
+    /// from try to try.
     pub(crate) fn recorded(&self) -> Self {
         let mut kept = self.clone();
         if let Self::MakeCredential { data, .. } | Self::AcceptInvitation { data, .. } = &mut kept {

@@ -1,4 +1,5 @@
-//! Acts of two people: what one operator asks for waits for another's yes, or, where there is no other, for a day that all see.
+//! Acts that need two people: one operator's request waits for another's approval or, if there is no other operator,
+//! for a day during which all can see it.
 
 use super::attributes::Attribute;
 use super::deed::Deed;
@@ -118,8 +119,8 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     }
 }
 
-/// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the other's. Neither is a
-/// second person thereby.
+/// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the
+/// other's. Neither is a second person thereby.
 pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     voice_by(&|person| account(stage, person), person)
 }
@@ -280,8 +281,8 @@ fn give(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> 
     Ok(Ok(()))
 }
 
-/// Who was invited as an operator has come. An invitation that was made on a node's machine gives the role itself; any other asks for
-/// it, as whoever invited would.
+/// Who was invited as an operator has come. An invitation that was made on a node's machine gives the role itself; any
+/// other asks for it, as whoever invited would.
 pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: PersonId) -> Checked {
     if by != PersonId::SYSTEM {
         return ask(cx, by, Deed::SetOperator { person, operator: true });

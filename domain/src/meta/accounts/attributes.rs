@@ -1,4 +1,5 @@
-//! What is known of an account, a credential or a group: values by number, so that rows and commands can grow.
+//! The attributes of an account, a credential or a group. They are numbered values, so that rows and commands can gain
+//! new ones.
 
 use std::collections::BTreeMap;
 
@@ -54,8 +55,8 @@ attributes! {
     Name = 1, Form::Text(256);
     /// What a person signs in with, unique whatever its case.
     UserName = 2, Form::Text(256);
-    /// What the company's directory calls the person or group, unique; of a browser's session, what the company's sign-in calls it;
-    /// of a passkey, what its authenticator does.
+    /// What the company's directory calls the person or group, unique; of a browser's session, what the company's
+    /// sign-in calls it; of a passkey, what its authenticator does.
     ExternalId = 3, Form::Text(256);
     /// The given name.
     GivenName = 4, Form::Text(128);
@@ -97,8 +98,8 @@ attributes! {
     Officer = 24, Form::Flag;
     /// The company's directory says by LDAP who the person is: a word for how it stands there.
     Ldap = 27, Form::Text(16);
-    /// When the person last came as an operator by the company's word, seconds since 1970; negative once two people have taken the role, after
-    /// which that word counts for nothing.
+    /// When the person last came as an operator by the company's word, seconds since 1970; negative once two people
+    /// have taken the role, after which that word counts for nothing.
     Claimed = 28, Form::Number;
     /// From when on the person is absent, microseconds UTC.
     AbsentFrom = 29, Form::Number;
@@ -126,11 +127,13 @@ attributes! {
     Reach = 66, Form::Number;
     /// Who the person is: the account was found to be another one's, and has nothing of its own any more.
     Joined = 67, Form::Id;
-    /// Since when the account has its e-mail address, seconds since 1970; not said if it is older than the third feature level.
+    /// Since when the account has its e-mail address, seconds since 1970; not said if it is older than the third
+    /// feature level.
     EmailSince = 70, Form::Number;
     /// Who put the e-mail address into the account of somebody who had come in before, if it was not that person.
     EmailBy = 71, Form::Id;
-    /// A directory's token has made the account, and nobody has come in by it yet: the key of the one subject that leads to it.
+    /// A directory's token has made the account, and nobody has come in by it yet: the key of the one subject that
+    /// leads to it.
     Awaited = 72, Form::Bytes(32);
     /// Until when a directory may change by what names people sign in, microseconds UTC.
     SignInsOpenUntil = 73, Form::Number;

@@ -1,4 +1,5 @@
-//! By what people come in. No secret is kept: of a password its hash, of all else the SHA-256 of what only its holder has.
+//! The credentials with which people sign in. No secret is stored: only a password's hash, and the SHA-256 of any other
+//! secret.
 
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
@@ -128,7 +129,8 @@ fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, ReadFailed> {
     Ok(row.map_or_else(Vec::new, |row| expect_intact(decode_keyring(&row), Table::Keyring)))
 }
 
-/// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an operator.
+/// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an
+/// operator.
 fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     let own = cx.actor == person || cx.rule != RuleId::PeopleKeepAccounts.number();
     Ok(own || account(cx.stage, person)?.attributes.id(Attribute::Owner) == Some(cx.actor))
@@ -278,7 +280,8 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     Ok(Ok(()))
 }
 
-/// Takes the row away. Routers must know of it for as long as they may go by what they remember, or by what was derived from it.
+/// Takes the row away. Routers must know of it for as long as they may go by what they remember, or by what was derived
+/// from it.
 fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     let until_s = expires_s.min(cx.time_us.div_euclid(1_000_000) + DERIVED_TOKEN_LIFE_S);
     if let Err(refusal) = revocations::revoke_token(cx.stage, cx.view, &id.to_string(), until_s.max(1), cx.time_us)? {
@@ -302,8 +305,8 @@ fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     Ok(())
 }
 
-/// Somebody comes by an invitation: gets an account, or, if the invitation is for somebody who has one, another password. `data`:
-/// the password's hash; none for who makes a passkey instead.
+/// Somebody comes by an invitation: gets an account, or, if the invitation is for somebody who has one, another
+/// password. `data`: the password's hash; none for who makes a passkey instead.
 pub(super) fn accept(
     cx: &mut Cx<'_, '_>,
     invitation: CredentialId,

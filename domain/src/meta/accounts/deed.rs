@@ -1,4 +1,4 @@
-//! What acts of two people can do, and how that is written.
+//! The changes that an act of two people can make, and their encoding.
 
 use super::attributes::Attribute;
 use super::audit::{Kept, LeastTime};

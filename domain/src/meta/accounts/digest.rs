@@ -1,11 +1,11 @@
-//! What somebody has set about e-mails that tell them that something waits.
+//! A person's settings for digests: the e-mails that say that unread messages are waiting.
 
 /// The longest time that one can be away before, hours: a month.
 pub const MAX_AFTER_HOURS: u16 = 31 * 24;
 /// Minutes of a day.
 const DAY: u16 = 24 * 60;
 
-/// See the module. Nothing set: as the company has it, at any time of the day.
+/// A person's settings for digests. The default is the company's setting, at any time of the day.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct DigestWish {
     /// Never.

@@ -1,6 +1,6 @@
-//! What a directory's token can't do alone, since the third feature level. One operator makes such a token and knows
-//! its secret, so it is that operator's word: it neither lets anybody in as somebody else nor keeps out those who say
-//! yes and no to acts. A directory that routers read by LDAP is not concerned, as no operator speaks for it.
+//! Limits on a directory's token, since the third feature level. One operator creates such a token and knows its
+//! secret, so it has no more authority than that operator: it can neither let one person sign in as another nor lock
+//! out those who approve acts. A directory that routers read by LDAP is exempt, as no operator controls it.
 
 use super::attributes::{Attribute, Attributes};
 use super::credentials::{self, password_id};

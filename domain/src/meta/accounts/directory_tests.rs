@@ -1,4 +1,4 @@
-//! What the operator who has a directory's token can do by it, and what waits for a second person.
+//! What an operator can do with a directory's token, and what needs a second person.
 
 use super::audit::{AuditAction, Extent, Grant};
 use super::directory::SIGN_INS_OPEN_US;

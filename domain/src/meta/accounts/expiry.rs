@@ -1,4 +1,4 @@
-//! Accounts that last until a day, as those of guests do. The node that leads meta locks them then.
+//! Accounts with an end date, such as those of guests. The leader of `meta` locks them when it has passed.
 
 use super::attributes::{Attribute, Attributes};
 use super::rows::Account;
@@ -13,8 +13,8 @@ fn is_over(account: &Attributes, now_us: i64) -> bool {
     account.number(Attribute::Ends).is_some_and(|ends_us| ends_us <= now_us)
 }
 
-/// At most `limit` accounts that have come to their end and are not locked yet, each with its revision. Whoever has become an operator or a
-/// records officer since stays, as it takes two people to get rid of them.
+/// At most `limit` accounts that have come to their end and are not locked yet, each with its revision. Whoever has
+/// become an operator or a records officer since stays, as it takes two people to get rid of them.
 pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<Vec<(PersonId, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Account, &[], &keys::end_of(&[]), false, &mut |key, row| {
@@ -28,7 +28,8 @@ pub fn overdue_accounts<R: Rows>(rows: &R, limit: usize, now_us: i64) -> Result<
     Ok(found)
 }
 
-/// Judges what a change says of an account's end, and makes the account fit it. `is_second`: others need this person's yes.
+/// Judges what a change says of an account's end, and makes the account fit it. `is_second`: others need this person's
+/// yes.
 pub(super) fn settle(
     cx: &Cx<'_, '_>,
     changes: &Attributes,
@@ -44,7 +45,8 @@ pub(super) fn settle(
     }
     let lets_in = changes.speaks_of(Attribute::Inactive) && !after.has(Attribute::Inactive);
     if lets_in && is_over(after, cx.time_us) {
-        // An operator who lets somebody in again takes the end away. The company's directory knows nothing of it, and can't.
+        // An operator who lets somebody in again takes the end away. The company's directory knows nothing of it, and
+        // can't.
         let change = if by_operator { (Attribute::Ends, &[][..]) } else { (Attribute::Inactive, &[1][..]) };
         *after = after.changed(&Attributes::default().with(change.0, change.1));
     }

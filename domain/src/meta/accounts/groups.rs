@@ -1,4 +1,4 @@
-//! Groups of people, such as a department: for mentions, and for who may do what. They come from the company's directory.
+//! Groups of people, such as a department, used for mentions and permissions. They come from the company's directory.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::Unique;

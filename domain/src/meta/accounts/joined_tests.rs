@@ -1,4 +1,4 @@
-//! One person is one person, whatever their accounts were; and whom an operator cuts off stays out.
+//! Joined accounts count as one person, and a person whom an operator has cut off stays out.
 
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;

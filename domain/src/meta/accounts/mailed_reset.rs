@@ -1,4 +1,5 @@
-//! A link for another password that goes to the person's own e-mail address: nobody else gets it, so it waits for no second person.
+//! A link to reset a password that is sent to the person's own e-mail address. Only they receive it, so it needs no
+//! second person's approval.
 
 use super::acts::{self, Act, ActState};
 use super::attributes::{Attribute, Attributes};
@@ -13,15 +14,16 @@ use crate::level::SECOND_PEOPLE;
 use crate::limits::{EMAIL_SETTLED_S, RESET_LIFE_US};
 use crate::store::rows::{Table, expect_intact};
 
-/// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the link. Of an address that is
-/// as it was when the feature level came it is known since then.
+/// Whether an account has had its e-mail address for so long that nobody can have put another one there to get the
+/// link. Of an address that is as it was when the feature level came it is known since then.
 fn is_settled(cx: &Cx<'_, '_>, known: &Attributes, created_us: i64) -> bool {
     let since_s = known.number(Attribute::EmailSince);
     let since_s = since_s.unwrap_or_else(|| created_us.max(cx.view.raised_us).div_euclid(1_000_000));
     known.has(Attribute::Email) && since_s <= cx.time_us.div_euclid(1_000_000) - EMAIL_SETTLED_S
 }
 
-/// Answers an act that asks for such a link by one whose secret has this hash; whoever has the secret sends it to that address alone.
+/// Answers an act that asks for such a link by one whose secret has this hash; whoever has the secret sends it to that
+/// address alone.
 pub(super) fn reset(cx: &mut Cx<'_, '_>, number: u64, hash: &[u8; 32]) -> Checked {
     if cx.level < SECOND_PEOPLE || cx.actor != PersonId::SYSTEM {
         return Ok(Err(Refusal::NotAllowed));

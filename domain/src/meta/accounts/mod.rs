@@ -1,7 +1,7 @@
-//! Who people are, how they come in, and what asks for two of them.
+//! Accounts, credentials and groups, and the acts that need the approval of a second person.
 //!
-//! Rows are looked up, never listed in memory. What every router must know at once, such as a credential that has ended or a person
-//! who is locked out, is told as a revocation.
+//! Rows are looked up, never held in memory as lists. What every router must learn at once, such as an ended credential
+//! or a locked account, is published as a revocation.
 
 mod action;
 mod acts;
@@ -58,10 +58,10 @@ use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 
-/// Refused, or done.
+/// The result of a change: done, refused (the inner error), or a failed read (the outer one).
 pub(super) type Checked = Result<Result<(), Refusal>, ReadFailed>;
 
-/// A command under way.
+/// The context of the command that is being applied.
 pub(super) struct Cx<'a, 'b> {
     pub(super) stage: &'a mut Stage<'b>,
     pub(super) view: &'a mut MetaView,

@@ -1,5 +1,5 @@
-//! How names are compared and found. Replicas of all releases must agree on it, so only letters count whose capitals are settled for
-//! good, and it goes by no library's tables but for those.
+//! How names are compared and searched. Replicas of all releases must agree on it, so case is folded only for letters
+//! whose mapping will never change, and a library's tables are used only for those.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! People's accounts: made, changed, found by what is unique in them, joined when two of them are one person.
+//! Creates and changes accounts, indexes their unique attributes, and joins two accounts that belong to one person.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
@@ -70,7 +70,8 @@ const OWN: &[Attribute] = &[
     Attribute::Claimed,
 ];
 
-/// For how long the company's word that somebody is an operator protects them, seconds: nobody is away for longer and still one.
+/// For how long the company's word that somebody is an operator protects them, seconds: nobody is away for longer and
+/// still one.
 const CLAIM_LIFE_S: i64 = 60 * 24 * 3_600;
 
 /// A person's account; one without revision if the person has none.
@@ -243,8 +244,8 @@ pub(super) fn check_zone(cx: &Cx<'_, '_>, told: &Attributes) -> Result<(), Refus
     }
 }
 
-/// This subject is this person from now on. If somebody else was enrolled for it, who then is nobody else, that one's account
-/// becomes the person's.
+/// This subject is this person from now on. If somebody else was enrolled for it, who then is nobody else, that one's
+/// account becomes the person's.
 pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject: &str) -> Checked {
     if issuer.is_empty() || subject.is_empty() {
         return Ok(Err(Refusal::InvalidContent));
@@ -269,7 +270,8 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     if let Some(other) = other {
         let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
         if !theirs.attributes.has(Attribute::Joined) {
-            // What is unique in it must be free before it is somebody else's. What was done by it stays this person's doing.
+            // What is unique in it must be free before it is somebody else's. What was done by it stays this person's
+            // doing.
             let left = Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
             put(cx, other, &theirs, &left)?;
             if theirs.revision > 0 {

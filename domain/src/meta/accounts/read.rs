@@ -1,4 +1,4 @@
-//! People, groups, credentials and acts, looked up.
+//! Looks up people, groups, credentials and acts.
 
 use std::collections::BTreeSet;
 
@@ -49,8 +49,8 @@ pub struct Found<T> {
     pub next: Vec<u8>,
 }
 
-/// People of whose names, user names and addresses some words begin so, as far as whoever asks `sees` them. `after`: where the page before
-/// ended.
+/// People of whose names, user names and addresses some words begin so, as far as whoever asks `sees` them. `after`:
+/// where the page before ended.
 pub fn find_people<R: Rows>(
     rows: &R,
     query: &str,

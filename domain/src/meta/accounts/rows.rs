@@ -1,4 +1,4 @@
-//! The rows of accounts, credentials, groups and acts. What people can read in them is sealed, as in all rows.
+//! The rows of accounts, credentials, groups and acts. As in all rows, readable text is sealed.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! People come, change and go; what one of them alone may not do waits for another.
+//! Accounts are created, changed and ended; what one person may not do alone waits for a second.
 
 use super::*;
 use crate::base::ids::{ClusterId, CredentialId, GroupId, RequestId, ShardId};

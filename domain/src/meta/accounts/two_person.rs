@@ -1,5 +1,6 @@
-//! Who decides, since the third feature level: nobody ends what is about themselves, nobody's word counts whose role is over, and one operator
-//! alone comes in as nobody else.
+//! Safeguards of the two-person rule, since the third feature level: people cannot decide acts that are about
+//! themselves, a request lapses when its author loses the role, and one operator alone cannot sign in as another
+//! person.
 
 use super::acts::{self, Act, ActState, voice};
 use super::attributes::{Attribute, Attributes};
@@ -58,8 +59,8 @@ pub(super) fn is_operator(known: &Attributes, time_us: i64) -> bool {
     known.has(Attribute::Operator) || people::is_claimed(known, time_us)
 }
 
-/// Whether the actor alone may make a link by which somebody chooses another password: whoever opens it comes in as that person. A second
-/// person's yes is good for one link.
+/// Whether the actor alone may make a link by which somebody chooses another password: whoever opens it comes in as
+/// that person. A second person's yes is good for one link.
 pub(super) fn check_reset(cx: &mut Cx<'_, '_>, guest: PersonId) -> Checked {
     if cx.level < SECOND_PEOPLE || cx.actor == PersonId::SYSTEM {
         return Ok(Ok(()));
@@ -93,7 +94,8 @@ pub(super) fn were_ended_lately(cx: &Cx<'_, '_>, person: PersonId) -> bool {
     cx.view.epoch_of(person).not_before_s > cx.time_us.div_euclid(1_000_000) - END_TOKENS_AGAIN_S
 }
 
-/// Ends all tokens of a person. Of another operator one does it once a day: again it waits for a second person, or one could keep them out.
+/// Ends all tokens of a person. Of another operator one does it once a day: again it waits for a second person, or one
+/// could keep them out.
 pub(in crate::meta) fn end_tokens(cx: &mut Cx<'_, '_>, person: PersonId, not_before_s: i64) -> Checked {
     if were_ended_lately(cx, person) && is_protected(cx, person)? {
         return match acts::enter(cx, Deed::EndTokens(person))? {
@@ -115,8 +117,8 @@ pub(in crate::meta) fn check_ends(cx: &Cx<'_, '_>, token: &str) -> Checked {
     Ok(if protected { Err(Refusal::IsOperator) } else { Ok(()) })
 }
 
-/// Whether a bot gets another owner: from an operator, once its own has left. Whoever owns a bot reads what it reads, so the operator gives it to
-/// somebody else.
+/// Whether a bot gets another owner: from an operator, once its own has left. Whoever owns a bot reads what it reads,
+/// so the operator gives it to somebody else.
 pub(super) fn check_owner(cx: &Cx<'_, '_>, bot: &Attributes, changes: &Attributes) -> Checked {
     if !changes.speaks_of(Attribute::Owner) {
         return Ok(Ok(()));

@@ -1,4 +1,4 @@
-//! What one person alone could do until the third feature level, and what they could end about themselves.
+//! What one person could do alone before the third feature level, and what they could end that was about themselves.
 
 use super::audit::{self, AuditAction, Extent, Grant};
 use super::tests::{ANN, BEN, CID, OLGA, World, invitation};

@@ -1,4 +1,4 @@
-//! What can be wanted of the rule book and of contacts.
+//! The actions on the rule book and on contacts.
 
 use bytes::Bytes;
 
@@ -8,7 +8,7 @@ use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
 
-/// See the module.
+/// An action on the rule book or on contacts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BookAction {
     /// A book is proposed. It comes into force by an act of two people.

@@ -1,5 +1,5 @@
-//! By what contacts are found while they last: by each of the two people, and by when they are to end. Contacts of before the index are
-//! brought into it once, some at a time.
+//! Indexes of current contacts: by each of the two people, and by end date. Contacts that are older than the index are
+//! added to it once, a few at a time.
 
 use super::contacts::Contact;
 use super::read::pair_of;

@@ -1,4 +1,4 @@
-//! Approved contacts: pairs of people who may talk though a rule asks for somebody's yes, and who asks for one.
+//! Approved contacts: pairs of people who may talk although a rule requires approval, and the requests for one.
 
 use super::contact_index;
 use super::rows::{contact_key, head, put_head};
@@ -219,8 +219,8 @@ fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> C
     Ok(Ok(()))
 }
 
-/// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A bot is wherever
-/// its owner is.
+/// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A
+/// bot is wherever its owner is.
 fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);

@@ -1,6 +1,7 @@
-//! What the rule book says of texts: what is looked for and between whom, what the writer is answered, and how much reviewers see.
+//! The rule book's content rules: what to look for and between whom, what happens to a match, and how much reviewers
+//! see.
 //!
-//! Here it is data. Nothing that replicas agree on depends on what is found: the leader looks, before it proposes.
+//! Here they are only data. The leader searches texts before it proposes, so replicas never have to agree on a match.
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};

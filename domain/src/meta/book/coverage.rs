@@ -1,4 +1,5 @@
-//! Which rules speak of whom: so that nobody loses one without a word, as by another zone, another group or another book.
+//! Which rules apply to which people, so that a change of zone, group or book does not free a person of a rule
+//! unnoticed.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! Files that the book keeps out of rooms: by who sends them, who is there, what they are, and how large.
+//! The rule book's file rules, which keep files out of rooms by sender, members, type and size.
 
 use super::segments::Segments;
 use crate::base::wire::{CodecError, Reader, Write};

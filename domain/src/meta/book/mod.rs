@@ -1,9 +1,10 @@
 //! The rule book: who may talk to whom, as data.
 //!
-//! A book is proposed by one operator and comes into force by a second one's yes; each version is an entry of the record. It speaks
-//! of *segments*, which are groups and people under one name, and of *zones*. Two people may talk unless a wall stands between them,
-//! or a rule asks for an approved *contact*: [`may_meet`] says so, to everybody who brings people together. *Content rules* say what is
-//! looked for in their texts. Without a book all is free, and nobody is asked.
+//! One operator proposes a book and a second one's approval puts it into force; each version is an entry of the record.
+//! A book names *segments*, which are groups and people under one name, and *zones*. Two people may talk unless a wall
+//! separates them or a rule requires an approved *contact*; all code that brings people together asks [`may_meet`].
+//! *Content rules* say what to look for in their texts. Without a book everything is allowed and nothing needs
+//! approval.
 
 mod action;
 mod contact_index;
@@ -94,7 +95,8 @@ fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
     Ok(Ok(()))
 }
 
-/// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards compare them.
+/// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards
+/// compare them.
 pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
     let newer = version > rows::head(stage)?.in_force;
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())

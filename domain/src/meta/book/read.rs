@@ -1,4 +1,4 @@
-//! What the rule book says of people, by the rows of `meta`.
+//! Evaluates the rule book for given people, from the rows of `meta`.
 
 use super::contact_index::end_key;
 use super::contacts::{Ask, AskState, Contact, as_contact};
@@ -76,7 +76,8 @@ pub fn contact<R: Rows>(rows: &R, pair: [PersonId; 2]) -> Result<Option<Contact>
     Ok(rows.get(Table::Contact, &contact_key(pair))?.map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
-/// Whether two people may talk, by this book and as the rows know them. The one question that all who bring people together ask.
+/// Whether two people may talk, by this book and as the rows know them. The one question that all who bring people
+/// together ask.
 pub fn may_meet<'a, R: Rows>(
     rows: &R,
     book: &'a Book,
@@ -220,7 +221,8 @@ fn scan<R: Rows>(
     Ok(listing)
 }
 
-/// Questions for contacts below a number, the newest first, at most `limit`, that `wanted` takes; from the newest if it is 0.
+/// Questions for contacts below a number, the newest first, at most `limit`, that `wanted` takes; from the newest if it
+/// is 0.
 pub fn asks<R: Rows>(
     rows: &R,
     before: u64,
@@ -247,7 +249,8 @@ pub fn is_open(ask: &Ask) -> bool {
     ask.state == AskState::Open
 }
 
-/// Of whom the book may say something else since an entry of `meta`'s record, whose rows these are: their rooms are to be looked at.
+/// Of whom the book may say something else since an entry of `meta`'s record, whose rows these are: their rooms are to
+/// be looked at.
 pub fn concerned<R: Rows>(rows: &R, entry: &RecordEntry) -> Result<Vec<PersonId>, R::Error> {
     if entry.header.refused.is_some() {
         return Ok(Vec::new());

@@ -1,4 +1,5 @@
-//! For whom a rule book holds messages that nobody could release: reviewers are whoever has a scope that shows what somebody writes.
+//! Finds the people whose held messages no reviewer could release. A reviewer is anyone with a scope that shows what
+//! the writer writes.
 
 use std::collections::BTreeSet;
 

@@ -1,5 +1,5 @@
-//! The rules of a book, turned round: which of them speak of a segment or a zone. So two people are compared by all rules at once, 64 in
-//! a step, however many there are.
+//! An inverted index of a book's rules: which of them name each segment or zone. With these bit sets two people are
+//! checked against 64 rules in one step.
 
 use super::rules::{Effect, Rule};
 use super::segments::{Segments, Zone};
@@ -11,10 +11,11 @@ const WORDS: usize = MAX_BOOK_RULES.div_ceil(64);
 /// Rules, by their places in the book.
 type Set = [u64; WORDS];
 
-/// See the module.
+/// The rules of a book as bit sets, by segment, zone and effect.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct RuleIndex {
-    /// Of each segment, and behind them of each zone: the rules that have it on their first side, and on their second one.
+    /// Of each segment, and behind them of each zone: the rules that have it on their first side, and on their second
+    /// one.
     of: Vec<[Set; 2]>,
     /// By [`Effect`].
     effects: [Set; 3],

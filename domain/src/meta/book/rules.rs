@@ -1,4 +1,4 @@
-//! The rule book: who may talk to whom. Typed, so that nothing in it can fail when it is asked.
+//! The rule book and its rules of who may talk to whom. It is fully typed, so that evaluating it cannot fail.
 
 use super::content::{Answer, ContentRule, Share};
 use super::files::{self, FileRule};
@@ -69,7 +69,8 @@ pub struct Chapters {
     pub content: Vec<ContentRule>,
     /// How much reviewers see of whom; at most 100.
     pub shares: Vec<Share>,
-    /// Who needs an approval to talk needs it in rooms, too: so it is in all books that come into force since the third feature level.
+    /// Who needs an approval to talk needs it in rooms, too: so it is in all books that come into force since the third
+    /// feature level.
     pub contacts_in_rooms: bool,
 }
 
@@ -225,8 +226,8 @@ impl Book {
         })
     }
 
-    /// Whether a content rule looks at what `writer` writes only where `reader` reads it: what was said before a reader came was not
-    /// looked at for them.
+    /// Whether a content rule looks at what `writer` writes only where `reader` reads it: what was said before a reader
+    /// came was not looked at for them.
     pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
         let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
         self.chapters.content.iter().any(|rule| rule.answer != Answer::Log && only_then(rule))

@@ -1,4 +1,4 @@
-//! A book comes into force by two people, and says who may talk to whom.
+//! Two people put a book into force, and it decides who may talk to whom.
 
 use super::*;
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};

@@ -1,4 +1,5 @@
-//! Entries that are asked for by their places, as a search, a collection and an export have them: shown by the same rules as a talk.
+//! Entries that an auditor requests by seq, for a search, a collection or an export. The same rules apply as to a page
+//! of a room.
 
 use super::{ScopedReader, Shown, in_scope, versions, views};
 use crate::audit_log::event::{ContentState, EventRow};
@@ -58,8 +59,8 @@ pub fn speaks_of<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<b
     Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, reaches)?.is_empty())
 }
 
-/// Whether some messages of a room, or all of a person's there, are looked for in a case about `who`, or were written by them or in a talk of
-/// theirs and are looked for in any.
+/// Whether some messages of a room, or all of a person's there, are looked for in a case about `who`, or were written
+/// by them or in a talk of theirs and are looked for in any.
 pub fn is_own_case<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,4 +1,5 @@
-//! A room as an auditor sees it: what the scopes cover, as its people saw it at a moment, or all that was written.
+//! A room as an auditor sees it: what the scopes cover, either as members saw it at a given time or with all that was
+//! ever written.
 
 mod by_seq;
 
@@ -362,8 +363,8 @@ impl Presence {
 /// A room that reaches speak of, with the two people of a direct one.
 pub type Found = (RoomView, Option<[PersonId; 2]>);
 
-/// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are looked at. With
-/// where to go on, if there may be more.
+/// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are
+/// looked at. With where to go on, if there may be more.
 pub fn rooms<R: Rows>(
     rows: &R,
     reaches: &[Reach],

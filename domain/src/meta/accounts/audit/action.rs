@@ -1,4 +1,4 @@
-//! What can be wanted of the record's keepers, and by auditors.
+//! The actions of records officers and auditors.
 
 use super::{Extent, Grant, LeastTime, MessageAt};
 use crate::base::ids::{GroupId, HoldId, PersonId, RoomId, ScopeId};
@@ -11,7 +11,7 @@ macro_rules! wanted {
         $(#[$doc:meta])*
         $name:ident { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* } makes $kind:ident;
     )*) => {
-        /// See the module.
+        /// An action of a records officer or an auditor.
         #[derive(Clone, PartialEq, Eq, Debug)]
         pub enum AuditAction {
             $($(#[$doc])* $name { $($(#[$field_doc])* $field: $type,)* },)*
@@ -79,7 +79,8 @@ wanted! {
         scope: ScopeId,
     } makes ScopeEnded;
 
-    /// An auditor looks; or, for no case, whoever has a role at what that shows. Nothing is shown before this is committed.
+    /// An auditor looks; or, for no case, whoever has a role at what that shows. Nothing is shown before this is
+    /// committed.
     Look {
         /// The number of the case.
         case: String,
@@ -125,7 +126,8 @@ wanted! {
         rule: Option<u64>,
     } makes RetentionSet;
 
-    /// Says for how long contents must be kept at least. Less than now, and what can't be taken back, waits for a second person.
+    /// Says for how long contents must be kept at least. Less than now, and what can't be taken back, waits for a
+    /// second person.
     SetLeast {
         /// What it is for: not everything.
         of: Kept,

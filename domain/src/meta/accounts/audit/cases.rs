@@ -1,4 +1,4 @@
-//! Cases, the scopes of their auditors, and looks.
+//! Cases, the scopes of their auditors, and the authorization of each look at the record.
 
 use bytes::Bytes;
 
@@ -149,8 +149,8 @@ pub(in crate::meta::accounts) fn is_auditor(cx: &Cx<'_, '_>, person: PersonId) -
     Ok(!open_scopes(cx, acts::voice(cx.stage, person)?)?.is_empty())
 }
 
-/// Whether a scope is about the actor, so that they don't decide about it. To be looked at as one of a group one may agree. Who asked for it may
-/// take it back, whomever it is about.
+/// Whether a scope is about the actor, so that they don't decide about it. To be looked at as one of a group one may
+/// agree. Who asked for it may take it back, whomever it is about.
 pub(in crate::meta::accounts) fn is_about_actor(
     cx: &Cx<'_, '_>,
     id: ScopeId,

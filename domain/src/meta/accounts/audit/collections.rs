@@ -1,7 +1,8 @@
-//! Collections: messages that an auditor puts together in a case, with notes and tags. They name places alone: whoever looks at one is shown
-//! what their own scopes show.
+//! Collections: messages that an auditor gathers in a case, with notes and tags. They hold only rooms and seqs, so that
+//! each reader of a collection sees only what their own scopes show.
 //!
-//! Their keys in [`Table::Keeping`]: what it is, u8, the collection's id of 16 bytes, and of a message its room and seq.
+//! Their keys in [`Table::Keeping`]: the kind of row u8, the collection's id of 16 bytes, and for a message its room
+//! and seq.
 
 use super::cases::{get, is_reading};
 use super::keeping::{key, what};

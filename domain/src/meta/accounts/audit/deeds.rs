@@ -1,4 +1,4 @@
-//! What was done with the record: a row for each entry that tells of it, and how officers are told.
+//! The index of what was done with the record: a row for each such entry, and the form in which officers see it.
 
 use bytes::Bytes;
 

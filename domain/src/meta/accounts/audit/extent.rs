@@ -1,4 +1,4 @@
-//! Which contents something is about: what an auditor may read, or what a hold keeps.
+//! Selects contents by people, rooms, words and time: what an auditor may read, or what a hold protects.
 
 use crate::audit_log::event::EventRow;
 use crate::base::ids::{GroupId, PersonId, RoomId};

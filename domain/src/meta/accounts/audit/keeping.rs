@@ -1,6 +1,7 @@
-//! Holds, how long contents are kept, erasures on request, and the notice.
+//! Legal holds, retention, erasures on request, and the notice.
 //!
-//! The keys of [`Table::Keeping`]: what it is, u8, and an id of 16 bytes; of a message in a collection more, see `collections`.
+//! The keys of [`Table::Keeping`]: the kind of row u8, and an id of 16 bytes. Those of messages in a collection are
+//! longer: see `collections`.
 
 use super::cases::{check_open, get};
 use super::rows::{Acceptance, Hold, Notice, encode};
@@ -16,7 +17,8 @@ use crate::store::rows::Table;
 
 /// The kinds of rows.
 pub(crate) mod what {
-    /// One row: the revision of the holds, and how many are in force. In the shards of rooms: the revision that is heeded.
+    /// One row: the revision of the holds, and how many are in force. In the shards of rooms: the revision that is
+    /// heeded.
     pub(crate) const HOLDS: u8 = 0;
     pub(crate) const EVERYTHING: u8 = 1;
     pub(crate) const ROOM: u8 = 2;

@@ -1,5 +1,6 @@
-//! Least times: for so long contents of a room, or of what a group writes, must be kept. An erasure before takes two people, or, where the
-//! law asks for it, is refused until the day. There is none for everything: what nobody may erase is more than most laws allow.
+//! Minimum retention ("least times") for the contents of a room, or for what a group writes. An earlier erasure needs
+//! two people or, where the law demands it, is refused until the time has passed. There is no minimum for everything at
+//! once, since most laws do not allow making all contents unerasable.
 
 use super::Kept;
 use super::cases::{check_open, get};

@@ -1,6 +1,6 @@
-//! Who answers for the record, and who may look at it: cases, scopes, holds, how long contents are kept, the notice.
+//! Oversight of the record: cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
 //!
-//! Whoever looks is judged here, by a command that is an entry: so nothing is shown that is not on the record.
+//! Every look at the record is authorized here, by a command that makes an entry. So nothing is shown without a trace.
 
 mod action;
 mod cases;

@@ -1,4 +1,4 @@
-//! What is looked for of somebody, who then must not erase it.
+//! Finds the scopes that are about a given person, who must not erase what they cover.
 
 use super::read::reach;
 use super::rows::{Scope, ScopeState, decode};

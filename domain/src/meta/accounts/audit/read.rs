@@ -1,4 +1,4 @@
-//! What is known of cases, scopes, holds, retention and the notice, looked up and listed.
+//! Looks up and lists cases, scopes, holds, retention and the notice.
 
 use super::action::{AuditAction, Kept};
 use super::cases::key;
@@ -241,8 +241,8 @@ pub fn scopes<R: Rows>(
     Ok(found)
 }
 
-/// Whether two people have let it be counted, for a case, how much was said within this time. Days begin where people are: one more or less is let
-/// pass.
+/// Whether two people have let it be counted, for a case, how much was said within this time. Days begin where people
+/// are: one more or less is let pass.
 pub fn may_count<R: Rows>(rows: &R, case: &str, time_us: Range<i64>, now_us: i64) -> Result<bool, R::Error> {
     for id in case_of(rows, case)?.map_or_else(Vec::new, |case| case.scopes) {
         let lets = |scope: Scope| {
@@ -273,8 +273,8 @@ pub fn scope_about<R: Rows>(rows: &R, auditor: PersonId, person: PersonId, now_u
     }
 }
 
-/// What a scope shows, with the members of its groups; none if they are more than can be looked for. Whom its auditor has brought into a group
-/// since the scope was asked for is not among them: nobody widens their own scope.
+/// What a scope shows, with the members of its groups; none if they are more than can be looked for. Whom its auditor
+/// has brought into a group since the scope was asked for is not among them: nobody widens their own scope.
 pub fn reach<R: Rows>(rows: &R, scope: &Scope) -> Result<Option<Reach>, R::Error> {
     let (extent, auditor) = (&scope.extent, voice_of(rows, scope.auditor)?);
     let own = |group: &GroupId, member: &PersonId| -> Result<bool, R::Error> {
@@ -323,7 +323,8 @@ pub(crate) fn expired<R: Rows>(rows: &R, room: RoomId) -> Result<u64, R::Error> 
 
 /// All holds that are in force, and their revision.
 pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
-    // Before the holds: `rows` may go on meanwhile, and what is judged without a hold must not bear a revision that has it.
+    // Before the holds: `rows` may go on meanwhile, and what is judged without a hold must not bear a revision that has
+    // it.
     let revision = heeded(rows)?;
     let mut found = Vec::new();
     rows.scan(Table::Hold, &[], &[0xff; 17], false, &mut |_, value| {

@@ -1,4 +1,4 @@
-//! The rows of who answers for the record. What people can read in them is sealed, as in all rows.
+//! The rows of cases, scopes, holds and notices. As in all rows, readable text is sealed.
 
 use bytes::Bytes;
 

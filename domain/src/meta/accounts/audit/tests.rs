@@ -1,4 +1,5 @@
-//! Auditors see what they were given by two people, for a case and with a reason; records officers keep what must be kept.
+//! Auditors see what they were given by two people, for a case and with a reason; records officers keep what must be
+//! kept.
 
 mod single_operator;
 

@@ -1,6 +1,6 @@
-//! What time the cluster believes that it is. What ends for good goes by this, as the clocks of all nodes may be wrong together, and as
-//! entries are dated by one of them: contents whose time is over, acts that take effect by themselves, credentials that are forgotten.
-//! Nodes judge it, see `hansard-node`; here it outlives them.
+//! The time that the cluster trusts. Irreversible steps go by it: the end of retention, acts that take effect by
+//! themselves, and forgetting credentials. The times of entries would not do, since one node's clock sets them and all
+//! clocks may be wrong together. Nodes determine it (see `hansard-node`); it is stored here to outlive them.
 
 use super::cases::get;
 use super::keeping::what;
@@ -17,13 +17,14 @@ use crate::store::dyn_rows::ReadFailed;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
-    /// See the module.
+    /// The time that the cluster trusts, and what its clocks said when that was noted.
     struct BelievedTime {
         /// How often it was noted, this time included.
         revision: u64,
         /// The time that is believed, microseconds UTC.
         believed_us: i64,
-        /// The time that the clocks of most nodes said then, microseconds UTC. If it is far ahead, it waits until it is believed.
+        /// The time that the clocks of most nodes said then, microseconds UTC. If it is far ahead, it waits until it is
+        /// believed.
         said_us: i64,
         /// For how long they had agreed on that, while nodes ran, microseconds.
         said_for_us: i64,

@@ -1,4 +1,4 @@
-//! Scopes by which nobody reads, and what operators do alone.
+//! Scopes that grant no reading, and what an operator can do alone.
 
 use super::*;
 use crate::level::{OPERATORS_TOLD, REVIEWS_ALONE};
