@@ -1,35 +1,35 @@
-//! For `tests/fuzz`, not part of the library's interface: the readers of rows, which are private to the crate, each followed
-//! by its writer. Bytes that a reader takes must be what the writer makes of them.
+//! For `tests/fuzz`, not part of the library's interface: decodes a row with the crate's private decoders and encodes
+//! it again. Any bytes that a decoder accepts must come out of the encoder unchanged.
 
 use std::collections::HashMap;
 
 use bytes::Bytes;
 
+use crate::audit_log::event_block::{EventBlock, decode_events};
+use crate::audit_log::head::Head;
+use crate::audit_log::record_block::{RecordBlock, Recorded, decode_record};
+use crate::base::wire::CodecError;
+use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
-use crate::event::Body;
-use crate::event_block::{EventBlock, decode_events};
-use crate::head::Head;
-use crate::keys;
-use crate::made::Day;
-use crate::member::Member;
-use crate::mentions;
+use crate::dedup::request_block::{RequestBlock, items};
+use crate::lookup::mark::Mark;
 use crate::meta;
-use crate::pins;
-use crate::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
-use crate::read::mark::Mark;
-use crate::record_block::{RecordBlock, Recorded, decode_record};
-use crate::request_block::{RequestBlock, items};
-use crate::review::ReviewItem;
-use crate::room::Room;
-use crate::rows::Table;
-use crate::thread::Thread;
-use crate::wire::CodecError;
+use crate::model::member::Member;
+use crate::model::reactions::{decode_kinds, decode_own, encode_kinds, encode_own};
+use crate::model::room::Room;
+use crate::model::thread::Thread;
+use crate::model::{mentions, pins};
+use crate::proposal::review::ReviewItem;
+use crate::quota::DailyCounts;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// Bytes of an event row's key.
 pub const EVENT_KEY_BYTES: usize = 24;
 
 /// Reads a row's value as its table's format, and writes it again. `key` matters in [`Table::Book`], and in
-/// [`Table::Event`], where it has [`EVENT_KEY_BYTES`]. Tables whose rows say nothing but by their key give the bytes back.
+/// [`Table::Event`], where it has [`EVENT_KEY_BYTES`]. Tables whose rows say nothing but by their key give the bytes
+/// back.
 ///
 /// # Errors
 /// The reader's.
@@ -86,7 +86,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::ReadMark => Mark::decode(bytes)?.encode(),
         Table::Reaction => encode_kinds(&decode_kinds(bytes)?),
         Table::Reacted => encode_own(&decode_own(bytes)?),
-        Table::Made => Day::decode(bytes)?.encode(),
+        Table::Made => DailyCounts::decode(bytes)?.encode(),
         Table::Thread => Thread::decode(bytes)?.encode(),
         Table::Mentioned => mentions::encode(&mentions::decode(bytes)?),
         Table::Mentions => mentions::encode_people(&mentions::decode_people(bytes)?),
@@ -119,5 +119,5 @@ fn written(write: impl FnOnce(&mut Vec<u8>)) -> Vec<u8> {
 /// The reader's.
 pub fn answer(bytes: &Bytes) -> Result<Vec<u8>, CodecError> {
     let row = DedupRow::decode(bytes)?;
-    Ok(DedupRow::encode(row.action, &row.outcome, &row.proof, |out| out.extend_from_slice(&row.fields)))
+    Ok(DedupRow::encode(row.action, &row.outcome, &row.fingerprint, |out| out.extend_from_slice(&row.fields)))
 }

@@ -1,34 +1,31 @@
 //! The state machine of a room shard. [`Shard::apply`] is its sole transition.
 
-use crate::ahead::Ahead;
-use crate::authorize::{Facts, RuleId, Target, authorize};
-use crate::batch::Batch;
-use crate::command::{Action, Command};
-use crate::commands::{self, Allowed, Done, Loaded};
-use crate::dedup::DedupRow;
-use crate::erase;
-use crate::erased::{Erased, Guard, Unread};
-use crate::event::{ContentState, EventRow};
-use crate::head::Head;
-use crate::ids::{PersonId, RoomId, ShardId};
-use crate::keys;
+use crate::audit_log::event::{ContentState, target_of};
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::commands::{self, Allowed, Done, Loaded, erase_contents};
+use crate::crypto::tree::Frontier;
+use crate::dedup::{DedupRow, requests};
 use crate::level::FIRST;
-use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS, LEAVES_PER_ROW};
-use crate::meeting::Meeting;
+use crate::limits::{CACHED_MEMBERS, CACHED_ROOMS};
+use crate::lookup::head::load_head;
 use crate::meta::book;
-use crate::news::News;
-use crate::outcome::Outcome;
-use crate::read;
-use crate::refusal::Refusal;
-use crate::requests;
-use crate::rows::{Change, Key, Rows, Table};
-use crate::stage::{Stage, Warm, sound};
-use crate::tree::{Frontier, Hash};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::rules::authorize::{Facts, authorize};
+use crate::rules::meeting::Meeting;
+use crate::rules::rule_id::RuleId;
+use crate::stage::news::News;
+use crate::stage::{Stage, WarmState};
+use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
+use crate::store::overlay::Overlay;
+use crate::store::rows::{Change, Key, Rows, Table};
 
 /// A room shard: its head, its record's tree, and the rooms and members that were lately used.
 pub struct Shard {
     id: ShardId,
-    warm: Warm,
+    warm: WarmState,
     /// A batch failed half-way: the memory may be ahead of the rows.
     torn: bool,
 }
@@ -40,9 +37,10 @@ pub struct Applied {
     pub outcomes: Vec<Outcome>,
     /// To be committed, all at once, before anything else is applied. One for each row.
     pub changes: Vec<Change>,
-    /// To be told to followers, once the changes are committed; by a serving replica only.
+    /// To be sent to followers once the changes are committed, and only by a serving replica.
     pub news: News,
-    /// Rows from which something was erased: what the disk still has of them must go in time, and so must the log up to here.
+    /// The rows from which something was erased. Their old versions must leave the disk in time, and so must the log up
+    /// to here.
     pub erased: Vec<(Table, Key)>,
 }
 
@@ -55,7 +53,7 @@ impl Shard {
     /// The same, with other bounds on what it remembers, in rows.
     pub fn load_with_caches<R: Rows>(id: ShardId, rows: &R, rooms: usize, members: usize) -> Result<Self, R::Error> {
         let (head, tail) = load_head(id, rows)?;
-        let mut warm = Warm::new(head, tail, rooms, members);
+        let mut warm = WarmState::new(head, tail, rooms, members);
         warm.book = book::version_of_shard(rows)?;
         Ok(Self { id, warm, torn: false })
     }
@@ -90,39 +88,40 @@ impl Shard {
         self.warm.head.last_us
     }
 
-    /// Applies batches, in order, to `rows`, which must hold the changes of all batches before. Deterministic: the same
-    /// commands in the same order give the same outcomes, however they are cut into batches; and the same batches give the
-    /// same rows, however many are applied together. Only to a read mark that is set again the answer may be a newer one. After an error only a new [`Shard::load`] helps; this one refuses to
-    /// go on.
+    /// Applies batches, in order, to `rows`, which must hold the changes of all earlier batches. It is deterministic:
+    /// the same commands in the same order give the same outcomes however they are cut into batches, and the same
+    /// batches give the same rows however many are applied together. The one exception is a repeated read mark, which
+    /// may get a newer outcome. After an error a further call panics: call [`Shard::load`] again.
     pub fn apply<R: Rows>(&mut self, rows: &R, batches: &[&Batch]) -> Result<Applied, R::Error> {
         assert!(!self.torn, "a batch failed half-way: load the shard again");
         self.torn = true;
-        let guard = Guard::new(rows);
+        let guard = ErrorTrap::new(rows);
         let forgets = |batch: &&Batch| batch.commands.iter().any(|c| matches!(c.action, Action::ForgetMarks {}));
         let applied = match batches {
-            [_, _, ..] if batches.iter().any(forgets) => self.apply_one_by_one(Erased::new(&guard), batches),
-            _ => self.apply_together(Erased::new(&guard), batches, 0),
+            [_, _, ..] if batches.iter().any(forgets) => self.apply_one_by_one(DynRows::new(&guard), batches),
+            _ => self.apply_together(DynRows::new(&guard), batches, 0),
         };
         let applied = guard.release(applied)?;
         self.torn = false;
         Ok(applied)
     }
 
-    /// What is forgotten depends on how requests stand in blocks: each batch sees those before it as if they were committed.
-    fn apply_one_by_one(&mut self, rows: Erased<'_>, batches: &[&Batch]) -> Result<Applied, Unread> {
-        let (mut ahead, mut all) = (Ahead::new(rows), Applied::default());
+    /// Applies each batch as if those before it were committed. `ForgetMarks` needs this, since what it deletes depends
+    /// on how requests are grouped into blocks.
+    fn apply_one_by_one(&mut self, rows: DynRows<'_>, batches: &[&Batch]) -> Result<Applied, ReadFailed> {
+        let (mut overlay, mut all) = (Overlay::new(rows), Applied::default());
         for (batch, number) in batches.iter().zip(0..) {
-            let applied = self.apply_together(Erased::ahead(&ahead), &[batch], number)?;
-            ahead.add(applied.changes);
+            let applied = self.apply_together(overlay.as_dyn(), &[batch], number)?;
+            overlay.add(applied.changes);
             all.outcomes.extend(applied.outcomes);
             all.news.append(applied.news);
             all.erased.extend(applied.erased);
         }
-        Ok(Applied { changes: ahead.finish(), ..all })
+        Ok(Applied { changes: overlay.finish(), ..all })
     }
 
     /// `first`: the number of the first batch among those that are committed together.
-    fn apply_together(&mut self, rows: Erased<'_>, batches: &[&Batch], first: u32) -> Result<Applied, Unread> {
+    fn apply_together(&mut self, rows: DynRows<'_>, batches: &[&Batch], first: u32) -> Result<Applied, ReadFailed> {
         let commands = batches.iter().map(|batch| batch.commands.len()).sum();
         let mut stage = Stage::new(self.id, rows, &mut self.warm, commands);
         let mut outcomes = Vec::with_capacity(commands);
@@ -143,11 +142,11 @@ impl Shard {
     /// Erases what was said at a seq, outside of any command: for tests of what forgets it. Replicas do it by one.
     #[doc(hidden)]
     pub fn erase_for_tests<R: Rows>(&mut self, rows: &R, room: RoomId, seq: u64) -> Result<Applied, R::Error> {
-        let guard = Guard::new(rows);
+        let guard = ErrorTrap::new(rows);
         let mut erase = || {
-            let mut stage = Stage::new(self.id, Erased::new(&guard), &mut self.warm, 1);
+            let mut stage = Stage::new(self.id, DynRows::new(&guard), &mut self.warm, 1);
             let room = stage.load_room(room)?;
-            erase::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
+            erase_contents::entries(&mut stage, room, &[seq], 0, ContentState::Redacted)?;
             let (changes, news, erased) = stage.finish();
             Ok(Applied { outcomes: Vec::new(), changes, news, erased })
         };
@@ -156,7 +155,7 @@ impl Shard {
     }
 }
 
-fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, Unread> {
+fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFailed> {
     let owner = requests::owner(command);
     if let Some(row) = stage.first_answer(&owner, command.request)? {
         let outcome = row.settle(command, |seq| match command.action.place() {
@@ -171,7 +170,7 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, Unread
         }
         return Ok(outcome);
     }
-    // Barriers and the first commands after them bring it: whatever the proposer knew, it never falls.
+    // A barrier or the first command after it raises the level. It never falls, whatever level the proposer knew.
     stage.warm.head.level = stage.warm.head.level.max(command.level);
     if command.book > stage.warm.book {
         stage.take_book(command.book);
@@ -184,26 +183,28 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, Unread
         },
         Err(refusal) => Done::Refused(refusal),
     };
-    let (outcome, proof) = match done {
-        Done::New(outcome, proof) => (outcome, proof),
+    let (outcome, fingerprint) = match done {
+        Done::New(outcome, fingerprint) => (outcome, fingerprint),
         Done::Already(outcome) => return Ok(outcome),
         Done::Refused(refusal) => {
-            let proof = commands::refused::record(stage, command, refusal);
+            let fingerprint = commands::refused::record(stage, command, refusal);
             if !refusal.is_final() {
                 return Ok(Outcome::Refused(refusal));
             }
-            (Outcome::Refused(refusal), proof)
+            (Outcome::Refused(refusal), fingerprint)
         }
     };
     commands::review::note(stage, command, &outcome)?;
     stage.keep_answer(&owner, command.request, |out| {
-        DedupRow::encode_to(out, command.action.number(), &outcome, &proof, |out| command.action.encode_fields(out));
+        DedupRow::encode_to(out, command.action.number(), &outcome, &fingerprint, |out| {
+            command.action.encode_fields(out)
+        });
     })?;
     Ok(outcome)
 }
 
 /// Loads what a command in a room is about.
-fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Unread> {
+fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, ReadFailed> {
     let Some(room) = command.action.place() else { return Ok(None) };
     let room = stage.load_room(room)?;
     let actor = stage.load_member(room, command.actor)?;
@@ -215,12 +216,12 @@ fn load(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Loaded>, Unre
 }
 
 /// Checks again what may have changed since the permit; says by which rule it is still allowed.
-fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, Unread> {
+fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Result<Result<RuleId, Refusal>, ReadFailed> {
     let level = stage.warm.head.level;
     let Some(Loaded { room, actor, subject }) = loaded else {
         return Ok(authorize(command.actor, &command.action, &Facts { level, ..Facts::default() }));
     };
-    // Of what the cluster and its workers do by themselves, and of what officers and reviewers do, no book speaks.
+    // The rule book does not apply to the cluster itself, to its workers, or to what officers and reviewers do.
     let judged = || {
         let keeps_record = matches!(
             command.action,
@@ -249,42 +250,11 @@ fn decide(stage: &Stage<'_>, command: &Command, loaded: Option<Loaded>) -> Resul
         redacts: command.rule == RuleId::OperatorsRedact.number(),
     };
     Ok(match authorize(command.actor, &command.action, &facts) {
-        // Nobody has asked the book about what was refused: if it has become possible meanwhile, that comes first.
+        // The book was not consulted for a command that policy refused. If it is allowed by now, the book must be
+        // consulted first.
         Ok(_) if command.rule == 0 && command.book > 0 => Err(Refusal::PolicyChanged),
         // Replicas do not count what goes where, nor do they know whose files may go to whom.
         Ok(rule) => RuleId::refuses(command.rule).map_or(Ok(rule), Err),
         refused => refused,
     })
-}
-
-pub(crate) fn target_of(row: &EventRow) -> Target {
-    Target { author: row.actor, kind: row.kind, redacted: row.state.is_hidden() }
-}
-
-/// Reads a shard's head, and makes the leaf hashes again that no full row holds yet; they must be those of the tree.
-pub(crate) fn load_head<R: Rows>(id: ShardId, rows: &R) -> Result<(Head, Vec<Hash>), R::Error> {
-    let head = match rows.get(Table::Head, keys::SINGLE)? {
-        Some(row) => sound(Head::decode(&row), Table::Head),
-        None => Head::default(),
-    };
-    let size = head.frontier.size();
-    let full = size - size % LEAVES_PER_ROW;
-    let mut tail = Vec::with_capacity(LEAVES_PER_ROW as usize);
-    let mut again = Frontier::default();
-    for index in full..size {
-        let leaf = read::leaf(rows, id, index)?;
-        let leaf = leaf.unwrap_or_else(|| {
-            panic!("record entry {index} of shard {id} is lost: wipe this node and let it join again")
-        });
-        tail.push(leaf.hash());
-        again.push(leaf.hash());
-    }
-    let nodes = head.frontier.nodes();
-    let partial = &nodes[nodes.len() - again.nodes().len()..];
-    assert_eq!(
-        partial,
-        again.nodes(),
-        "the record of shard {id} does not fit its tree: wipe this node and let it join again"
-    );
-    Ok((head, tail))
 }

@@ -1,10 +1,10 @@
-//! The shard goes by another version of the rule book. Any command that was judged by a newer one brings it; this one is for shards
-//! where nobody says anything, and an entry that tells since when.
+//! Moves the shard to a newer version of the rule book. Any command that was judged by a newer version does that too;
+//! this one serves idle shards, and makes an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
-use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::base::kind::Kind;
+use crate::dedup::Fingerprint;
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) -> Done {
@@ -12,22 +12,22 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, version: u64) 
         header.rule = allowed.rule;
         header.epoch = Some(version);
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::authorize::RuleId;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::entry::GapReason;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::meta::book::version_of_shard;
-    use crate::outcome::Outcome;
+    use crate::model::content::Content;
+    use crate::model::entry::GapReason;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::read::{RoomFilter, list_rooms, room_view, unread_all};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     /// A command that was permitted by a version of the book; `rule` says what it found, if it speaks of it.

@@ -1,23 +1,24 @@
-//! A room comes to be, with its creator as its first owner; or two people get their room.
+//! Creates a room with its creator as first owner, or the direct room of two people.
 
 use super::{Allowed, Done, Draft, add_entry, hide, join, list};
-use crate::erased::Unread;
-use crate::kind::Kind;
-use crate::made::{self, Made};
-use crate::member::Member;
-use crate::outcome::Outcome;
-use crate::room::{Role, Room, Visibility};
-use crate::rows::Table;
+use crate::base::kind::Kind;
+use crate::model::member::Member;
+use crate::model::room::{Role, Room, Visibility};
+use crate::proposal::outcome::Outcome;
+use crate::quota::{self, Quota};
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::Table;
 
-/// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants to see it.
+/// `people`: who creates it, and the other of the two where it is direct. Who opens a direct room that is there wants
+/// to see it.
 pub(super) fn apply(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
     at: RoomAt,
     people: (MemberAt, Option<MemberAt>),
     visibility: Visibility,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let has_ended = |member| stage.member(member).is_some_and(|member| !member.is_current());
     if stage.room(at).is_some() && [Some(people.0), people.1].into_iter().flatten().any(has_ended) {
         return Ok(reopen(stage, allowed, at, people));
@@ -25,8 +26,8 @@ pub(super) fn apply(
     if let Some(room) = stage.room(at) {
         let time_us = room.created_us;
         if stage.member(people.0).is_some_and(|member| member.hidden) {
-            let (_, proof) = hide::show(stage, allowed, at, people.0);
-            return Ok(Done::New(Outcome::Committed { seq: 1, time_us, repeated: false }, proof));
+            let (_, fingerprint) = hide::show(stage, allowed, at, people.0);
+            return Ok(Done::New(Outcome::Committed { seq: 1, time_us, repeated: false }, fingerprint));
         }
         return Ok(Done::Already(Outcome::Committed { seq: 1, time_us, repeated: true }));
     }
@@ -34,7 +35,7 @@ pub(super) fn apply(
     let peer = people.1.map(MemberAt::person);
     // It is in somebody else's list from now on.
     if peer.is_some()
-        && let Err(refusal) = made::count(stage, actor, Made::Invitation, allowed.command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, actor, Quota::Invitation, allowed.command.stamp_us)?
     {
         return Ok(Done::Refused(refusal));
     }
@@ -81,12 +82,12 @@ fn reopen(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, people: (Mem
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::{PersonId, RoomId};
+    use crate::base::ids::{PersonId, RoomId};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::Action;
     use crate::read::{RoomFilter, list_rooms, room_view};
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
     use crate::testkit::{ANN, BOB, CID, ROOM, World, named};
 
     fn direct(peer: PersonId) -> Action {

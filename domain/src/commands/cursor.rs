@@ -1,25 +1,30 @@
-//! A worker says how far it has come with a record. That it begins, and that it ends, are entries; its steps are not:
-//! each would be one more entry to be done.
+//! A worker saves its position in a record. Creating and removing a cursor make entries; advancing it does not, since
+//! each such entry would be more work for the worker.
 
 use super::{Allowed, Done, add_whole};
-use crate::content::Content;
-use crate::cursor::{Cursor, key};
-use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::ids::ShardId;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
+use crate::base::ids::ShardId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::dedup::Fingerprint;
+use crate::model::content::Content;
+use crate::model::cursor::{Cursor, key};
+use crate::proposal::outcome::Outcome;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId, index: u64) -> Result<Done, Unread> {
+pub(super) fn advance(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    of: ShardId,
+    index: u64,
+) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     let Some(name) = Content::decode(&command.content.open()).ok().and_then(|content| content.name) else {
         return Ok(Done::Refused(Refusal::InvalidContent));
     };
     let key = key(command.actor, of);
-    let before = stage.get(Table::Cursor, &key)?.map(|row| sound(Cursor::decode(&key, &row), Table::Cursor));
+    let before = stage.get(Table::Cursor, &key)?.map(|row| expect_intact(Cursor::decode(&key, &row), Table::Cursor));
     // One that says more than there is would skip what comes.
     let index = if of == stage.shard { index.min(stage.warm.head.size) } else { index };
     let time_us = command.stamp_us.max(stage.warm.head.last_us);
@@ -30,7 +35,7 @@ pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId,
             header.target = Some(index);
             header.subject_shard = Some(of);
         });
-        return Ok(Done::New(Outcome::Committed { seq: index, time_us, repeated: false }, Proof::Nothing));
+        return Ok(Done::New(Outcome::Committed { seq: index, time_us, repeated: false }, Fingerprint::Nothing));
     };
     let index = index.max(before.index);
     if index > before.index {
@@ -39,7 +44,7 @@ pub(super) fn advance(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId,
     Ok(Done::Already(Outcome::Committed { seq: index, time_us, repeated: false }))
 }
 
-pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> Result<Done, Unread> {
+pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> Result<Done, ReadFailed> {
     let key = key(allowed.command.actor, of);
     if stage.get(Table::Cursor, &key)?.is_none() {
         let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
@@ -50,14 +55,14 @@ pub(super) fn end(stage: &mut Stage<'_>, allowed: &Allowed<'_>, of: ShardId) -> 
         header.rule = allowed.rule;
         header.subject_shard = Some(of);
     });
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Proof::Nothing))
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Fingerprint::Nothing))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Action, Command};
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::proposal::command::{Action, Command};
     use crate::read;
     use crate::testkit::{ANN, SHARD, World, command, named};
 
@@ -72,7 +77,7 @@ mod tests {
 
     #[test]
     fn a_cursor_moves_forward_and_only_its_begin_and_its_end_are_entries() {
-        let mut world = World::with_room(crate::room::Visibility::Private);
+        let mut world = World::with_room(crate::model::room::Visibility::Private);
         for _ in 0..5 {
             assert!(world.say(ANN, "x").is_ok());
         }

@@ -1,19 +1,19 @@
-//! Contents are erased for good: on a legal ground, or as their time is over. What is left of each is its place, its header and
-//! its commitment, so that the record's tree stays as it was.
+//! Erases contents for good, on a legal ground or because their retention has ended. Position, header and commitment of
+//! each entry remain, so that the record's tree does not change.
 //!
-//! Which holds keep what is judged by the proposer, who can read all contents. Here counts by which holds, and up to which edit: a hold
-//! is in force in a shard as soon as that has heard of it.
+//! The proposer, which can read all contents, decides what legal holds protect. Apply checks only which holds and which
+//! edits that decision was based on: a hold is in force in a shard as soon as the shard has learned of it.
 
 use super::{Allowed, Done, Draft, add_entry, add_whole, review};
-use crate::content::{Content, seqs};
-use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::event::ContentState;
-use crate::kind::Kind;
+use crate::audit_log::event::ContentState;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::dedup::Fingerprint;
 use crate::meta::accounts::audit::{count_erasure, holds_row, put_expired, put_holds_row};
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
+use crate::model::content::{Content, seqs};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
 
 /// `judged`: by which holds, and up to which change of the messages.
 pub(super) fn apply(
@@ -21,7 +21,7 @@ pub(super) fn apply(
     allowed: &Allowed<'_>,
     room: RoomAt,
     judged: (u64, u64),
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let (holds, changed) = judged;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
@@ -43,7 +43,7 @@ pub(super) fn apply(
     }
     let done = add_entry(stage, allowed, kind, room, Draft::default());
     let by = stage.room(room).expect("the rules have seen the room").head;
-    crate::erase::entries(stage, room, &seqs, by, state)?;
+    super::erase_contents::entries(stage, room, &seqs, by, state)?;
     if let Some(through) = content.through.and_then(|through| through.parse().ok()) {
         put_expired(stage, room.id(), through);
     }
@@ -52,7 +52,7 @@ pub(super) fn apply(
 }
 
 /// The same of texts that were held and never said. No room has them, so that none is told.
-pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, Unread> {
+pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 != holds {
         return Ok(Done::Refused(Refusal::PolicyChanged));
@@ -66,12 +66,12 @@ pub(super) fn unsaid(stage: &mut Stage<'_>, allowed: &Allowed<'_>, holds: u64) -
     }
     count_erasure(stage)?;
     let (time_us, commitment) = add_whole(stage, command, Kind::UnsaidErased, |header| header.rule = allowed.rule);
-    let proof = Proof::Salted(command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof))
+    let fingerprint = Fingerprint::Salted(command.salt, commitment);
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
 /// From now on nothing is erased here that was judged by earlier holds. They never go back.
-pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, Unread> {
+pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     if holds_row(stage)?.0 >= revision {
         let time_us = command.stamp_us.max(stage.warm.head.last_us);
@@ -82,21 +82,23 @@ pub(super) fn follow(stage: &mut Stage<'_>, allowed: &Allowed<'_>, revision: u64
         header.rule = allowed.rule;
         header.epoch = Some(revision);
     });
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Proof::Nothing))
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, Fingerprint::Nothing))
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
-    use crate::outcome::Outcome;
-    use crate::read::{RecordEntry, keeping, leaf, record, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
+    use crate::lookup::leaf::leaf;
+    use crate::lookup::record::{RecordEntry, record};
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::read::{keeping, unread};
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 
     fn gone(seqs: &str, ground: Option<&str>) -> Content {

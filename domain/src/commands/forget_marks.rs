@@ -1,17 +1,19 @@
-//! Before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS) each read mark left its request behind, to be answered again; three readers of a message
-//! doubled what it takes on the disk. Marks never move back, so whoever asks again gets a right answer without that: the requests go, a
-//! part of them with each command.
+//! Deletes the deduplication rows of old read marks, some with each command.
+//!
+//! Before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS) the request of each read mark was remembered, and three readers of
+//! a message doubled its size on disk. Marks never move back, so a repeated request gets a correct answer without that
+//! row.
 
 use super::{Allowed, Done};
-use crate::command::MARK_READ;
+use crate::base::ids::RequestId;
 use crate::dedup::DedupRow;
-use crate::erased::Unread;
-use crate::ids::RequestId;
+use crate::dedup::request_block::{RequestBlock, items};
 use crate::meta::accounts::audit::marks_key;
-use crate::outcome::Outcome;
-use crate::request_block::{RequestBlock, items};
-use crate::rows::{Key, MAX_KEY_BYTES, Rows, Table};
-use crate::stage::{Stage, sound};
+use crate::proposal::command::MARK_READ;
+use crate::proposal::outcome::Outcome;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Key, MAX_KEY_BYTES, Rows, Table, expect_intact};
 
 /// Blocks of requests that one command looks at. A thousand: some milliseconds in which the shard applies nothing else.
 const LOOKED_AT: usize = 1_000;
@@ -20,7 +22,7 @@ const LOOKED_AT: usize = 1_000;
 const OWNER: usize = 32;
 
 /// A block that was looked at.
-struct Seen {
+struct ScannedBlock {
     key: Key,
     /// It holds nothing but marks.
     bare: bool,
@@ -28,11 +30,11 @@ struct Seen {
     lighter: Option<Vec<u8>>,
 }
 
-impl Seen {
+impl ScannedBlock {
     fn new(key: &[u8], block: &[u8]) -> Self {
-        let all = sound(items(block), Table::Dedup);
+        let all = expect_intact(items(block), Table::Dedup);
         let is_mark = |(_, row): &(RequestId, &[u8])| {
-            let row = sound(DedupRow::decode(&bytes::Bytes::copy_from_slice(row)), Table::Dedup);
+            let row = expect_intact(DedupRow::decode(&bytes::Bytes::copy_from_slice(row)), Table::Dedup);
             // What was refused once is refused for ever.
             row.action == MARK_READ && matches!(row.outcome, Outcome::Committed { .. })
         };
@@ -44,7 +46,8 @@ impl Seen {
         Self { key: Key::new(key), bare, lighter: lighter.map(|block| block.bytes().to_vec()) }
     }
 
-    /// Keeps what is to be kept of it. By the highest request of a person and scope new ones are told, so that one stays.
+    /// Keeps what is to be kept of it. By the highest request of a person and scope new ones are told, so that one
+    /// stays.
     fn forget(self, stage: &mut Stage<'_>, highest: bool) {
         if self.bare && !highest {
             stage.forget_requests(self.key, None);
@@ -54,21 +57,21 @@ impl Seen {
     }
 }
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, Unread> {
+pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, ReadFailed> {
     let time_us = allowed.command.stamp_us.max(stage.warm.head.last_us);
     let done = Done::Already(Outcome::Committed { seq: 0, time_us, repeated: false });
     let from = stage.get(Table::Keeping, &marks_key())?;
     if from.as_ref().is_some_and(|from| from.is_empty()) {
         return Ok(done);
     }
-    let mut seen: Vec<Seen> = Vec::new();
+    let mut seen: Vec<ScannedBlock> = Vec::new();
     stage.rows.scan(
         Table::Dedup,
         &from.unwrap_or_default(),
         &[0xff; MAX_KEY_BYTES + 1],
         false,
         &mut |key, block| {
-            seen.push(Seen::new(key, block));
+            seen.push(ScannedBlock::new(key, block));
             seen.len() < LOOKED_AT
         },
     )?;
@@ -87,14 +90,14 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
     use crate::level::LIGHT_MARKS;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
     use crate::read::keeping::has_marks_to_forget;
     use crate::read::unread;
-    use crate::room::{Role, Visibility};
     use crate::shard::Shard;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
@@ -107,7 +110,8 @@ mod tests {
         world.rows.iter().filter(|(table, ..)| *table == Table::Dedup).count()
     }
 
-    /// Marks of the second level, more than one command looks at, each with a request of its own, and messages between them.
+    /// Marks of the second level, more than one command looks at, each with a request of its own, and messages between
+    /// them.
     fn marked(marks: u64) -> World {
         let mut world = World::with_bob(Role::Member);
         for drawn in 1_000..1_000 + marks {

@@ -1,29 +1,35 @@
-//! Somebody leaves a room that stays theirs, a direct or a closed one: it is hidden and muted for them, until they want to
-//! see it. Nothing of the room changes, so that nobody in it is told; the record has it.
+//! Leaves a room whose membership cannot end (a direct or a closed one): it is hidden and muted for that person until
+//! they ask to see it again. The room does not change, so its members are not told; the record has an entry.
 
 use super::{Allowed, Done, add_whole, list};
-use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::base::kind::Kind;
+use crate::dedup::Fingerprint;
+use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
-    let (time_us, proof) = mark(stage, allowed, room, actor, true);
-    done(stage, room, time_us, proof)
+    let (time_us, fingerprint) = mark(stage, allowed, room, actor, true);
+    done(stage, room, time_us, fingerprint)
 }
 
 /// Shows the room again, as its own request.
 pub(super) fn undo(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> Done {
-    let (time_us, proof) = show(stage, allowed, room, actor);
-    done(stage, room, time_us, proof)
+    let (time_us, fingerprint) = show(stage, allowed, room, actor);
+    done(stage, room, time_us, fingerprint)
 }
 
 /// Shows the room again; says when, and how the request is known again.
-pub(super) fn show(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> (i64, Proof) {
+pub(super) fn show(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt) -> (i64, Fingerprint) {
     mark(stage, allowed, room, actor, false)
 }
 
-fn mark(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: MemberAt, hidden: bool) -> (i64, Proof) {
+fn mark(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    actor: MemberAt,
+    hidden: bool,
+) -> (i64, Fingerprint) {
     stage.member_mut(actor).hidden = hidden;
     list(stage, actor, room, !hidden);
     let kind = if hidden { Kind::Left } else { Kind::Joined };
@@ -31,23 +37,23 @@ fn mark(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, actor: Membe
         header.rule = allowed.rule;
         header.room = Some(room.id());
     });
-    (time_us, Proof::Salted(allowed.command.salt, commitment))
+    (time_us, Fingerprint::Salted(allowed.command.salt, commitment))
 }
 
 /// The seq is the newest that the room has.
-fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, proof: Proof) -> Done {
+fn done(stage: &Stage<'_>, room: RoomAt, time_us: i64, fingerprint: Fingerprint) -> Done {
     let seq = stage.room(room).expect("the rules have seen the room").head;
-    Done::New(Outcome::Committed { seq, time_us, repeated: false }, proof)
+    Done::New(Outcome::Committed { seq, time_us, repeated: false }, fingerprint)
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::Action;
     use crate::read::{RoomFilter, list_rooms, room_view, unread, unread_all};
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     const JOIN: Action = Action::Join { room: ROOM };

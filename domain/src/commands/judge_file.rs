@@ -1,21 +1,28 @@
-//! What is known of a file changes: an entry for all who see the message, whose row knows it from then on. What is known already makes none.
+//! Changes the state of a file. This makes an entry for all who see the message, and updates the message's row; a state
+//! that is already known makes no entry.
 //!
-//! Scanners say what they have found. A records officer can release a file that no scanner can look into.
+//! Scanners report what they found. A records officer can release a file that no scanner can inspect.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::content::Content;
-use crate::erased::Unread;
-use crate::event::{Body, EventRow};
-use crate::file::{FileState, Verdict};
-use crate::keys;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::audit_log::event::EventRow;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
+use crate::model::content::Content;
+use crate::model::file::{FileState, Verdict};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 /// A scanner says it.
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let (row, said) = match about(stage, allowed, room, target)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Done::Refused(refusal)),
@@ -29,7 +36,12 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 }
 
 /// A records officer releases it.
-pub(super) fn release(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn release(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let (row, said) = match about(stage, allowed, room, target)? {
         Ok(found) => found,
         Err(refusal) => return Ok(Done::Refused(refusal)),
@@ -49,7 +61,7 @@ fn about(
     allowed: &Allowed<'_>,
     room: RoomAt,
     target: u64,
-) -> Result<Result<(EventRow, Verdict), Refusal>, Unread> {
+) -> Result<Result<(EventRow, Verdict), Refusal>, ReadFailed> {
     let said = Content::decode(&allowed.command.content.open()).unwrap_or_default();
     let Some(said) = said.verdict.as_deref().and_then(Verdict::read) else { return Ok(Err(Refusal::InvalidContent)) };
     let row = stage.event(room, target)?.expect("the rules have seen the target");
@@ -71,7 +83,7 @@ fn become_known(
     (room, target): (RoomAt, u64),
     mut row: EventRow,
     said: &Verdict,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     let done = add_entry(stage, allowed, kind, room, Draft { target: Some(target), ..Draft::default() });
     let seq = stage.room(room).map_or(0, |room| room.head);
     row.files = row.files.with(said.file, said.state);
@@ -84,13 +96,13 @@ fn become_known(
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::file::{File, FileKey, FileState, Verdict, files_text};
-    use crate::ids::{FileId, PersonId};
+    use crate::base::ids::{FileId, PersonId};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::file::{File, FileKey, FileState, Verdict, files_text};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     /// A message with two files.

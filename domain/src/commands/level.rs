@@ -1,10 +1,10 @@
-//! The shard goes on at a higher feature level. Any command that says a higher one raises it; this one is for shards
-//! where nobody says anything, and an entry that tells since when.
+//! Raises the shard's feature level. Any command of a higher level does that too; this one serves idle shards, and
+//! makes an entry that records the time of the change.
 
 use super::{Allowed, Done, add_whole};
-use crate::dedup::Proof;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
+use crate::base::kind::Kind;
+use crate::dedup::Fingerprint;
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, level: u64) -> Done {
@@ -12,21 +12,21 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, level: u64) ->
         header.rule = allowed.rule;
         header.epoch = Some(level);
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
     use crate::level;
-    use crate::outcome::Outcome;
-    use crate::read::leaf;
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
+    use crate::lookup::leaf::leaf;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, ROOM, SHARD, World, command};
 
     fn at_level(level: u64, drawn: u64, actor: PersonId, action: Action) -> Command {

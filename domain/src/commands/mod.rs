@@ -1,23 +1,23 @@
-//! What commands do once they are allowed: one file each.
+//! What each command does once it is allowed, one file per command.
 
-use crate::bug::{self, Bug};
-use crate::command::{Action, Command};
-use crate::content::Content;
-use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::event::{Body, ContentState, EventRow};
-use crate::file::FileStates;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::audit_log::record::Header;
+use crate::base::bug::{self, Bug};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::{Body, Commitment, Sealed};
+use crate::dedup::Fingerprint;
 use crate::level::COMMITMENTS_ALONE;
-use crate::outcome::Outcome;
-use crate::record::Header;
-use crate::refusal::Refusal;
-use crate::room::{Role, Visibility};
-use crate::rows::Table;
-use crate::sealed::{Commitment, Sealed};
+use crate::model::content::Content;
+use crate::model::file::FileStates;
+use crate::model::room::{Role, Visibility};
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::Table;
 
 mod book;
 mod claim;
@@ -26,6 +26,7 @@ mod create_room;
 mod cursor;
 mod edit;
 mod erase;
+pub(crate) mod erase_contents;
 mod forget_marks;
 mod hide;
 mod invite;
@@ -34,14 +35,14 @@ mod judge_file;
 mod leave;
 mod level;
 mod mark_read;
-pub(crate) mod mention;
+mod mention;
 mod notify;
-pub(crate) mod pin;
-pub(crate) mod react;
+mod pin;
+mod react;
 mod redact;
 pub(crate) mod refused;
 mod remove;
-pub(crate) mod reply;
+mod reply;
 mod restore;
 pub(crate) mod review;
 mod role;
@@ -57,7 +58,7 @@ pub(crate) struct Allowed<'a> {
 /// What a command did.
 pub(crate) enum Done {
     /// Something new, to be remembered with the means to know the request again.
-    New(Outcome, Proof),
+    New(Outcome, Fingerprint),
     /// Nothing: it was so already.
     Already(Outcome),
     /// Nothing: what the rules have not seen forbids it.
@@ -83,7 +84,7 @@ pub(crate) struct Loaded {
 }
 
 /// Does what the command wants. `loaded`: what it is about, if it is done in a room.
-pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option<Loaded>) -> Result<Done, Unread> {
+pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option<Loaded>) -> Result<Done, ReadFailed> {
     let Some(Loaded { room, actor, subject }) = loaded else { return apply_outside(stage, allowed) };
     match (allowed.command.action, subject) {
         (Action::SendMessage { .. }, _) => send::apply(stage, allowed, room),
@@ -118,7 +119,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
     }
 }
 
-fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, Unread> {
+fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, ReadFailed> {
     match allowed.command.action {
         Action::Claim { method } => claim::apply(stage, allowed, method),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
@@ -163,7 +164,7 @@ fn add_entry(stage: &mut Stage<'_>, allowed: &Allowed<'_>, kind: Kind, at: RoomA
     };
     let commitment = stage.commitment(allowed.command);
     stage.add_event(at, seq, &row, &commitment);
-    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Proof::Event)
+    Done::New(Outcome::Committed { seq, time_us, repeated: false }, Fingerprint::Event)
 }
 
 /// Adds an entry that is in no room. `fill` completes the header.
@@ -179,7 +180,8 @@ fn add_whole(
     (header.time_us, commitment)
 }
 
-/// The same, but for the content, of which the commitment alone is kept: what is not shown anywhere can't be erased either.
+/// The same, but for the content, of which the commitment alone is kept: what is not shown anywhere can't be erased
+/// either.
 fn add_withheld(
     stage: &mut Stage<'_>,
     command: &Command,

@@ -1,15 +1,15 @@
-//! A message is pinned to the room, for everybody in it, or the pin is taken away.
+//! Pins a message for the whole room, or unpins it.
 
 use super::{Allowed, Done, Draft, add_entry};
-use crate::erased::Unread;
-use crate::kind::Kind;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_PINS;
-use crate::pins;
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{RoomAt, Stage, sound};
+use crate::model::pins;
+use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
-pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn add(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, ReadFailed> {
     let mut pins = of(stage, room)?;
     if pins.contains(&target) {
         return Ok(Done::Refused(Refusal::IsPinned));
@@ -27,15 +27,16 @@ pub(super) fn take_away(
     allowed: &Allowed<'_>,
     room: RoomAt,
     target: u64,
-) -> Result<Done, Unread> {
+) -> Result<Done, ReadFailed> {
     if !drop(stage, room, target)? {
         return Ok(Done::Refused(Refusal::NotPinned));
     }
     Ok(add_entry(stage, allowed, Kind::Unpinned, room, Draft { target: Some(target), ..Draft::default() }))
 }
 
-/// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its own.
-pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, Unread> {
+/// Takes a message out of the room's pins; whether it was among them. A redaction does that without an entry of its
+/// own.
+pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<bool, ReadFailed> {
     let mut pins = of(stage, room)?;
     let Some(at) = pins.iter().position(|pin| *pin == target) else { return Ok(false) };
     pins.remove(at);
@@ -43,9 +44,9 @@ pub(crate) fn drop(stage: &mut Stage<'_>, room: RoomAt, target: u64) -> Result<b
     Ok(true)
 }
 
-fn of(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, Unread> {
+fn of(stage: &Stage<'_>, room: RoomAt) -> Result<Vec<u64>, ReadFailed> {
     let row = stage.get(Table::Pins, room.id().as_bytes())?;
-    Ok(row.map(|row| sound(pins::decode(&row), Table::Pins)).unwrap_or_default())
+    Ok(row.map(|row| expect_intact(pins::decode(&row), Table::Pins)).unwrap_or_default())
 }
 
 fn save(stage: &mut Stage<'_>, room: RoomAt, pins: &[u64]) {
@@ -54,14 +55,14 @@ fn save(stage: &mut Stage<'_>, room: RoomAt, pins: &[u64]) {
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::entry::{Gap, GapReason};
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_PINS;
+    use crate::model::content::Content;
+    use crate::model::entry::{Gap, GapReason};
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::pins;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn pin(world: &mut World, actor: PersonId, target: u64) -> Result<u64, Refusal> {

@@ -1,13 +1,18 @@
-//! A message is hidden, and its edits with it; the texts stay in the record. Pins, mentions and counts lose it; its thread
-//! stays.
+//! Hides a message and its edits; the texts stay in the record. The message leaves pins, mentions and counts; its
+//! thread stays.
 
 use super::{Allowed, Done, Draft, add_entry, edit, mention, pin, reply};
-use crate::erased::Unread;
-use crate::event::ContentState;
-use crate::kind::Kind;
+use crate::audit_log::event::ContentState;
+use crate::base::kind::Kind;
 use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
 
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let draft = Draft { target: Some(target), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Redaction, room, draft);
     let row = edit::change(stage, room, target, ContentState::Redacted)?;
@@ -19,11 +24,11 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::event::Body;
-    use crate::refusal::Refusal;
-    use crate::room::Role;
+    use crate::base::refusal::Refusal;
+    use crate::crypto::sealed::Body;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     const REDACT: Action = Action::RedactMessage { room: ROOM, target: 3 };
@@ -38,7 +43,7 @@ mod tests {
         assert_eq!(world.run(ANN, REDACT, &why), Ok(5));
         for seq in [3, 4] {
             assert_eq!(world.entry(BOB, seq).content.len(), 0, "{seq}");
-            let Ok(Some(row)) = crate::read::event(&world.rows, ROOM, seq) else { panic!("kept") };
+            let Ok(Some(row)) = crate::lookup::events::event(&world.rows, ROOM, seq) else { panic!("kept") };
             let Body::Kept { content, .. } = row.body else { panic!("kept") };
             assert!(Content::decode(&content.bytes).expect("content").text.expect("text").contains("secret"));
         }

@@ -1,13 +1,13 @@
-//! Refusals in the record: those that apply finds, and those that a proposer has counted.
+//! Records refusals: those that apply finds, and those that a proposer has counted.
 
 use super::{Allowed, Done, add_whole, add_withheld};
-use crate::command::{Action, Command};
-use crate::dedup::Proof;
-use crate::kind::Kind;
+use crate::audit_log::record::{Header, RefusedCount};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::dedup::Fingerprint;
 use crate::level::COMMITMENTS_ALONE;
-use crate::outcome::Outcome;
-use crate::record::{Header, RefusedCount};
-use crate::refusal::Refusal;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
 use crate::stage::Stage;
 
 /// Records refusals that were counted outside.
@@ -20,13 +20,13 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Done {
         header.room = room;
         header.refused = Some(RefusedCount { action: 0, reason, count, first_us, last_us });
     });
-    let proof = Proof::Salted(allowed.command.salt, commitment);
-    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof)
+    let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
+    Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint)
 }
 
-/// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not kept:
-/// what waits for a reviewer has a row of its own.
-pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Proof {
+/// Records that this command was refused here, after its permit: who was refused what, and why. What they said is not
+/// kept: what waits for a reviewer has a row of its own.
+pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal) -> Fingerprint {
     let fill = |header: &mut Header| {
         header.room = command.action.room();
         header.person = command.action.person();
@@ -37,24 +37,24 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
     };
     if command.level < COMMITMENTS_ALONE {
         let (_, commitment) = add_whole(stage, command, Kind::Refused, fill);
-        return Proof::Salted(command.salt, commitment);
+        return Fingerprint::Salted(command.salt, commitment);
     }
     add_withheld(stage, command, Kind::Refused, fill);
     // By its salt one could guess what it was. So the request is known again by its id and its action.
-    Proof::Nothing
+    Fingerprint::Nothing
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::event::Body;
-    use crate::kind::Kind;
-    use crate::outcome::Outcome;
-    use crate::read::leaf;
-    use crate::record::RefusedCount;
-    use crate::refusal::Refusal;
-    use crate::room::Visibility;
+    use crate::audit_log::record::RefusedCount;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
+    use crate::crypto::sealed::Body;
+    use crate::lookup::leaf::leaf;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
     use crate::testkit::{ANN, BOB, ROOM, SHARD, World, command};
 
     #[test]

@@ -1,21 +1,21 @@
-//! Something is said in reply to a message: an entry like any other, which is counted beside the message that began the
-//! thread.
+//! Replies to a message. A reply is an ordinary entry, and is also counted in the summary of its thread.
 
 use super::{Allowed, Done, Draft, add_entry, mention};
-use crate::erased::Unread;
-use crate::event::EventRow;
-use crate::keys;
-use crate::kind::Kind;
+use crate::audit_log::event::EventRow;
+use crate::base::kind::Kind;
 use crate::limits::MAX_LATEST_REPLIES;
-use crate::rows::Table;
-use crate::stage::{RoomAt, Stage, sound};
-use crate::thread::{Reply, Thread};
+use crate::model::thread::{REDACTED, Reply, SHOWN, Thread};
+use crate::stage::{RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Table, expect_intact};
 
-/// A row of [`Table::Reply`] that says that the reply is shown, or redacted.
-pub(crate) const SHOWN: &[u8] = &[1];
-const REDACTED: &[u8] = &[2];
-
-pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, target: u64) -> Result<Done, Unread> {
+pub(super) fn apply(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    room: RoomAt,
+    target: u64,
+) -> Result<Done, ReadFailed> {
     let replied_to = stage.event(room, target)?.expect("the rules have seen the target");
     let root = root_of(&replied_to).unwrap_or(target);
     let done = add_entry(stage, allowed, Kind::Reply, room, Draft { target: Some(root), ..Draft::default() });
@@ -33,7 +33,7 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 }
 
 /// A message is redacted: if it was a reply, its thread counts it no more.
-pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), Unread> {
+pub(crate) fn redact(stage: &mut Stage<'_>, room: RoomAt, seq: u64, row: &EventRow) -> Result<(), ReadFailed> {
     let Some(root) = root_of(row) else { return Ok(()) };
     stage.put(Table::Reply, &keys::reply(room.id(), root, seq), Some(REDACTED.to_vec()));
     change(stage, room, root, |thread| {
@@ -47,10 +47,10 @@ fn root_of(row: &EventRow) -> Option<u64> {
     row.target.filter(|_| row.kind == Kind::Reply)
 }
 
-fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut Thread)) -> Result<(), Unread> {
+fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut Thread)) -> Result<(), ReadFailed> {
     let key = keys::event(room.id(), root);
     let row = stage.get(Table::Thread, &key)?;
-    let mut thread = row.map(|row| sound(Thread::decode(&row), Table::Thread)).unwrap_or_default();
+    let mut thread = row.map(|row| expect_intact(Thread::decode(&row), Table::Thread)).unwrap_or_default();
     work(&mut thread);
     stage.put(Table::Thread, &key, Some(thread.encode()));
     Ok(())
@@ -58,13 +58,13 @@ fn change(stage: &mut Stage<'_>, room: RoomAt, root: u64, work: impl FnOnce(&mut
 
 #[cfg(test)]
 mod tests {
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::ids::PersonId;
+    use crate::base::ids::PersonId;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_LATEST_REPLIES;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::read::{HistoryRequest, ThreadPage, ThreadView, thread, unread};
-    use crate::refusal::Refusal;
-    use crate::room::Role;
     use crate::testkit::{ANN, BOB, CID, ROOM, World};
 
     fn reply(world: &mut World, actor: PersonId, target: u64, text: &str) -> Result<u64, Refusal> {

@@ -1,22 +1,22 @@
-//! What content rules do to commands, and what reviewers decide.
+//! Applies content rules to commands, and carries out reviewers' decisions.
 //!
-//! The proposer has looked at the text; its verdict comes as the command's rule, and as what the command says of reviewers.
+//! Only the proposer inspects the text. Its verdict arrives as the command's `rule` and `review`.
 
 use super::{Allowed, Done, add_besides, add_whole};
-use crate::authorize::RuleId;
-use crate::command::Command;
-use crate::content::Content;
-use crate::dedup::Proof;
-use crate::erased::Unread;
-use crate::keys;
-use crate::kind::Kind;
-use crate::made::{self, Made};
-use crate::outcome::Outcome;
-use crate::record::Header;
-use crate::refusal::Refusal;
-use crate::review::{Decided, Decision, Review, ReviewItem, Why};
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
+use crate::audit_log::record::Header;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::dedup::Fingerprint;
+use crate::model::content::Content;
+use crate::proposal::command::Command;
+use crate::proposal::outcome::Outcome;
+use crate::proposal::review::{Decided, Decision, Review, ReviewItem, Why};
+use crate::quota::{self, Quota};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Table, expect_intact};
 
 /// The refusal that a content rule has decided on.
 fn refusal_of(rule: u16) -> Option<Refusal> {
@@ -29,13 +29,13 @@ fn refusal_of(rule: u16) -> Option<Refusal> {
 }
 
 /// Why a command that the rules of rooms allow has no effect all the same.
-pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, Unread> {
+pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
     if let Some(Review::Release { item, .. }) = command.review.as_deref() {
         return Ok(waiting(stage, *item, Why::Held)?.err());
     }
     let refusal = refusal_of(command.rule);
     if refusal == Some(Refusal::HeldForReview)
-        && let Err(refusal) = made::count(stage, command.actor, Made::Held, command.stamp_us)?
+        && let Err(refusal) = quota::count(stage, command.actor, Quota::Held, command.stamp_us)?
     {
         return Ok(Some(refusal));
     }
@@ -43,9 +43,9 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
 }
 
 /// Something that waits for this reason, or for another one than that it is held.
-fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, Refusal>, Unread> {
+fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
-        let found = sound(ReviewItem::decode(&row), Table::Review);
+        let found = expect_intact(ReviewItem::decode(&row), Table::Review);
         let fits = (found.why == Why::Held) == (why == Why::Held);
         return Ok(if fits { Ok(found) } else { Err(Refusal::InvalidAction) });
     }
@@ -54,7 +54,7 @@ fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, 
 }
 
 /// Notes for reviewers what has become of a command, in the record and in their queue.
-pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), Unread> {
+pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) -> Result<(), ReadFailed> {
     let Some(review) = command.review.as_deref() else { return Ok(()) };
     let (seq, time_us) = match *outcome {
         Outcome::Committed { seq, time_us, .. } => (seq, time_us),
@@ -121,12 +121,13 @@ fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided)
     stage.put(Table::Review, &keys::review(true, item), Some(row.encode()));
 }
 
-/// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a reviewer has decided stays.
-pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), Unread> {
+/// Erases what was held and never said. What waits leaves the queue with it: nobody can judge it any more. What a
+/// reviewer has decided stays.
+pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), ReadFailed> {
     for decided in [false, true] {
         let key = keys::review(decided, item);
         let Some(row) = stage.get(Table::Review, &key)? else { continue };
-        let found = sound(ReviewItem::decode(&row), Table::Review);
+        let found = expect_intact(ReviewItem::decode(&row), Table::Review);
         if !found.held.is_empty() {
             let left = ReviewItem { held: "".into(), ..found };
             stage.put(Table::Review, &key, decided.then(|| left.encode()));
@@ -137,7 +138,12 @@ pub(super) fn forget(stage: &mut Stage<'_>, item: u64) -> Result<(), Unread> {
 }
 
 /// A reviewer rejects what is held, or has seen what had passed.
-pub(super) fn decide(stage: &mut Stage<'_>, allowed: &Allowed<'_>, item: u64, rejected: bool) -> Result<Done, Unread> {
+pub(super) fn decide(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    item: u64,
+    rejected: bool,
+) -> Result<Done, ReadFailed> {
     let command = allowed.command;
     let found = match waiting(stage, item, if rejected { Why::Held } else { Why::Found })? {
         Ok(found) if found.action.place() == command.action.place() => found,
@@ -154,26 +160,27 @@ pub(super) fn decide(stage: &mut Stage<'_>, allowed: &Allowed<'_>, item: u64, re
     let note = Content::decode(&command.content.open()).unwrap_or_default().reason.unwrap_or_default();
     let decided = Decided { decision, by: command.actor, request: command.request, time_us, note };
     settle(stage, item, found, decided);
-    let proof = Proof::Salted(command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, proof))
+    let fingerprint = Fingerprint::Salted(command.salt, commitment);
+    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
 }
 
 #[cfg(test)]
 mod tests {
-    use crate::authorize::RuleId;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::{Content, seqs_text};
-    use crate::ids::PersonId;
-    use crate::kind::Kind;
+    use crate::base::ids::PersonId;
+    use crate::base::kind::Kind;
+    use crate::base::refusal::Refusal;
     use crate::limits::MAX_HELD_A_DAY;
+    use crate::lookup::record::{RecordEntry, record};
     use crate::meta::accounts::audit::Reach;
-    use crate::outcome::Outcome;
-    use crate::read::{RecordEntry, is_about, record, review, reviewed_content, reviews, unsaid};
-    use crate::refusal::Refusal;
-    use crate::review::{Decision, Review, ReviewItem, Why};
-    use crate::room::Role;
-    use crate::rows::Table;
+    use crate::model::content::{Content, seqs_text};
+    use crate::model::room::Role;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::proposal::review::{Decision, Review, ReviewItem, Why};
+    use crate::read::{is_about, review, reviewed_content, reviews, unsaid};
+    use crate::rules::rule_id::RuleId;
+    use crate::store::rows::Table;
     use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command};
 
     const SEND: Action = Action::SendMessage { room: ROOM };

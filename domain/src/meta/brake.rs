@@ -1,5 +1,6 @@
-//! The brake: what one account suddenly sends to many goes no further, and the account speaks in few talks, until an operator lets it
-//! go on or a day has passed. Nodes count, in memory; what they have stopped stands here, so that no change of a leader lets it pass.
+//! The brake: content that one account suddenly sends to many is stopped, and the account may write in only a few rooms
+//! until an operator releases it or a day has passed. Nodes count in memory; what they have stopped is stored here, so
+//! that it survives a change of leader.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,23 +11,23 @@ use super::accounts::audit::surely;
 use super::accounts::{Checked, is_known, voice};
 use super::command::MetaCommand;
 use super::view::MetaView;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::Sealed;
 use crate::level::ACCOUNTS;
 use crate::limits::{MAX_HOST_BYTES, MAX_STOPPED, STOP_LIFE_US};
-use crate::read::Listing;
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::sealed::Sealed;
-use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
+use crate::lookup::listing::Listing;
+use crate::stage::Stage;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 /// Of [`Stop::what`]: nothing is sent, but the company's directory would lock out as many people as `talks` says.
 pub const LEAVERS: u64 = u64::MAX;
 
-/// What can be wanted of the brake.
+/// The actions on the brake.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BrakeAction {
     /// Something goes no further.
@@ -172,7 +173,8 @@ pub(super) fn apply(
         return Ok(Err(Refusal::LevelTooLow));
     }
     let person = action.person();
-    let before = stage.get(Table::Stopped, person.as_bytes())?.map(|row| sound(Stop::decode(&row), Table::Stopped));
+    let before =
+        stage.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped));
     let after = match action {
         // Only nodes have counted.
         BrakeAction::Stop { .. } if command.actor != PersonId::SYSTEM => return Ok(Err(Refusal::NotAllowed)),
@@ -222,7 +224,7 @@ fn forget_some(stage: &mut Stage<'_>, view: &mut MetaView, time_us: i64) {
 pub(super) fn load<R: Rows>(rows: &R) -> Result<BTreeMap<PersonId, i64>, R::Error> {
     let mut found = BTreeMap::new();
     rows.scan(Table::Stopped, &[], &keys::end_of(&[]), false, &mut |key, value| {
-        let stop = sound(Stop::decode(value), Table::Stopped);
+        let stop = expect_intact(Stop::decode(value), Table::Stopped);
         if stop.released_us == 0 {
             found.insert(person_of(key), stop.ends_us());
         }
@@ -237,7 +239,7 @@ fn person_of(key: &[u8]) -> PersonId {
 
 /// What was stopped of somebody last, if anything was.
 pub fn stop<R: Rows>(rows: &R, person: PersonId) -> Result<Option<Stop>, R::Error> {
-    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| sound(Stop::decode(&row), Table::Stopped)))
+    Ok(rows.get(Table::Stopped, person.as_bytes())?.map(|row| expect_intact(Stop::decode(&row), Table::Stopped)))
 }
 
 /// People above `after`, at most `limit`, with what was stopped of them and goes no further.
@@ -251,7 +253,7 @@ pub fn stops<R: Rows>(
     let mut listing = Listing { items: Vec::new(), more: false };
     rows.scan(Table::Stopped, &from, &keys::end_of(&[]), false, &mut |key, value| {
         listing.more = listing.items.len() == limit;
-        let stop = sound(Stop::decode(value), Table::Stopped);
+        let stop = expect_intact(Stop::decode(value), Table::Stopped);
         if !listing.more && stop.holds(now_us) {
             listing.items.push((person_of(key), stop));
         }
@@ -263,10 +265,10 @@ pub fn stops<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::{ClusterId, RequestId, ShardId};
+    use crate::base::ids::{ClusterId, RequestId, ShardId};
+    use crate::crypto::sealed::Salt;
     use crate::meta::{Meta, MetaAction, MetaBatch, MetaOutcome, NodeInfo};
-    use crate::rows::MemRows;
-    use crate::sealed::Salt;
+    use crate::store::rows::MemRows;
 
     const ANN: PersonId = PersonId::from_bytes([0xa1; 16]);
     const OLGA: PersonId = PersonId::from_bytes([1; 16]);

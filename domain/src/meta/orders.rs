@@ -1,13 +1,13 @@
-//! What operators have ordered of a shard's placement. Balance leaves it alone until they give the shard back.
+//! Operators' orders for a shard's placement. Balancing leaves such a shard alone until they give it back.
 
 use super::places;
 use super::view::MetaView;
-use crate::ids::{NodeId, ShardId};
+use crate::base::ids::{NodeId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::PLACEMENT_ORDERS;
 use crate::limits::MAX_VOTERS;
-use crate::refusal::Refusal;
 use crate::stage::Stage;
-use crate::wire::{CodecError, Reader, Write};
 
 /// A node does what another one did.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,20 +1,19 @@
-//! Which files are in messages: whoever keeps files asks before it deletes one that its store says is in none.
+//! Checks whether files are attached to messages. The file store asks before it deletes a file that seems unused.
 
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
 
-use super::events;
-use crate::content::Content;
+use crate::base::ids::{FileId, PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::crypto::sealed::Body;
 use crate::dedup::DedupRow;
-use crate::event::Body;
-use crate::ids::{FileId, PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
-use crate::outcome::Outcome;
-use crate::request_block::items;
-use crate::rows::{Rows, Table};
-use crate::stage::sound;
+use crate::dedup::request_block::items;
+use crate::lookup::events;
+use crate::model::content::Content;
+use crate::proposal::outcome::Outcome;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A person's requests that one look visits; it ends with the row that reaches as many.
 const VISITED: usize = 2_000;
@@ -32,8 +31,8 @@ pub struct Attached {
     pub was_held: bool,
 }
 
-/// Messages that a person sent with any of these files, and where to go on; none after the last. What is redacted counts: its files are kept.
-/// What is erased does not.
+/// Messages that a person sent with any of these files, and where to go on; none after the last. What is redacted
+/// counts: its files are kept. What is erased does not.
 pub fn attached<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -45,9 +44,9 @@ pub fn attached<R: Rows>(
     // Each message is the answer to a request of whoever sent it, and requests are remembered as long as the room.
     rows.scan(Table::Dedup, &from, &keys::end_of(person.as_bytes()), false, &mut |key, value| {
         let Ok(room) = RoomId::from_slice(&key[16..32]) else { return true };
-        for (_, answer) in sound(items(value), Table::Dedup) {
+        for (_, answer) in expect_intact(items(value), Table::Dedup) {
             visited += 1;
-            let row = sound(DedupRow::decode(&Bytes::copy_from_slice(answer)), Table::Dedup);
+            let row = expect_intact(DedupRow::decode(&Bytes::copy_from_slice(answer)), Table::Dedup);
             if let Outcome::Committed { seq, .. } = row.outcome
                 && Kind::from_number(row.action).is_some_and(Kind::is_message)
             {
@@ -73,9 +72,9 @@ pub fn attached<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::{Action, Command};
-    use crate::file::{File, FileKey, files_text};
-    use crate::room::Role;
+    use crate::model::file::{File, FileKey, files_text};
+    use crate::model::room::Role;
+    use crate::proposal::command::{Action, Command};
     use crate::testkit::{ANN, BOB, ROOM, World, command};
 
     fn with_file(id: u8) -> Content {

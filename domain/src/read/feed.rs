@@ -1,19 +1,19 @@
-//! A room's entries as they are fed to routers: all of them, whoever may see them.
+//! A room's entries for the feed to routers: all of them, without regard to who may see them.
 
-use super::events;
 use super::history::hide_edits_of_redacted;
-use crate::entry::Entry;
-use crate::ids::RoomId;
+use crate::base::ids::RoomId;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::rows::Rows;
+use crate::lookup::events;
+use crate::model::entry::Entry;
+use crate::store::rows::Rows;
 
 /// The room's newest seq; none if it is not in this shard.
 pub fn room_head<R: Rows>(rows: &R, room: RoomId) -> Result<Option<u64>, R::Error> {
     Ok(super::room(rows, room)?.map(|room| room.head))
 }
 
-/// The room's oldest entries above `after`, without holes: at most `limit` (at most 1,000), and at most `limit_bytes` of
-/// content (at most 1 MiB) but for the entry that crosses the bound.
+/// The room's oldest entries above `after`, without holes: at most `limit` (at most 1,000), and at most `limit_bytes`
+/// of content (at most 1 MiB) but for the entry that crosses the bound.
 pub fn feed<R: Rows>(
     rows: &R,
     room: RoomId,

@@ -1,14 +1,13 @@
-//! Who is in a room.
+//! The members of a room.
 
-use crate::authorize::outside;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::limits::MAX_PAGE;
-use crate::member::Member;
-use crate::refusal::Refusal;
-use crate::room::Role;
-use crate::rows::{Rows, Table};
-use crate::stage::sound;
+use crate::model::member::Member;
+use crate::model::room::Role;
+use crate::rules::authorize::outside;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one call visits, those of former members included, who are passed over: a room may have had many.
 const MAX_VISITED: usize = 2 * MAX_PAGE;
@@ -63,7 +62,7 @@ pub fn members<R: Rows>(
         visited += 1;
         let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
         last = Some(person);
-        let found = sound(Member::decode(value), Table::Member);
+        let found = expect_intact(Member::decode(value), Table::Member);
         if found.is_current() {
             page.items.push(MemberView { person, role: found.role, since: found.since });
         }
@@ -77,7 +76,7 @@ pub fn present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<MemberView>, R::Erro
     let mut people = Vec::new();
     rows.scan(Table::Member, id.as_bytes(), &keys::end_of(id.as_bytes()), false, &mut |key, value| {
         let person = PersonId::from_bytes(*key.last_chunk().expect("member keys end with the person"));
-        let found = sound(Member::decode(value), Table::Member);
+        let found = expect_intact(Member::decode(value), Table::Member);
         people.extend(found.is_current().then_some(MemberView { person, role: found.role, since: found.since }));
         true
     })?;
@@ -97,8 +96,8 @@ pub fn ever_present<R: Rows>(rows: &R, id: RoomId) -> Result<Vec<PersonId>, R::E
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::room::Visibility;
-    use crate::rows::{Change, Key};
+    use crate::model::room::Visibility;
+    use crate::store::rows::{Change, Key};
     use crate::testkit::{ANN, ROOM, World};
 
     fn numbered(number: u64) -> PersonId {

@@ -1,17 +1,18 @@
-//! What was said to a person: by name, with a group, or to everybody in a room.
+//! The messages that mention a person: by name, through a group, or as one of everybody in a room.
 
 use bytes::Bytes;
 
-use super::{Listing, current, mark};
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use super::current;
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
-use crate::member::Member;
-use crate::mentions::{Mention, decode};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
-use crate::stage::sound;
+use crate::lookup::listing::Listing;
+use crate::lookup::mark;
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::mentions::{Mention, decode};
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rooms of one person in this shard whose mentions are looked at.
 const ROOMS: usize = 10_000;
@@ -29,7 +30,8 @@ pub struct MentionView {
     pub unread: bool,
 }
 
-/// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most `limit`.
+/// The newest mentions of a person in the rooms of this shard, newest first: those before a time and room, at most
+/// `limit`.
 pub fn mentions<R: Rows>(
     rows: &R,
     person: PersonId,
@@ -71,7 +73,7 @@ pub(super) fn in_room<R: Rows>(
     member: &Member,
 ) -> Result<Vec<Mention>, R::Error> {
     let row = |whom: PersonId| rows.get(Table::Mentioned, &keys::person_room(whom, room));
-    let read = |row: Bytes| sound(decode(&row), Table::Mentioned);
+    let read = |row: Bytes| expect_intact(decode(&row), Table::Mentioned);
     let mut found: Vec<Mention> = row(person)?.map(read).unwrap_or_default();
     let to_all: Vec<Mention> = row(PersonId::SYSTEM)?.map(read).unwrap_or_default();
     // Everybody: who was there. Nobody is told of what they said themselves.

@@ -1,26 +1,22 @@
-//! Pure reads: what a person may see of a shard, as its rows say.
+//! Reads for clients and workers: pure functions of a shard's rows that return what the caller may see.
 
 pub mod attached;
 pub mod audit;
 pub mod busiest;
 mod current;
-pub(crate) mod events;
 pub mod facts;
 pub mod feed;
 pub mod file;
-pub mod found;
 pub mod history;
 pub mod keeping;
-pub mod leaf;
-pub(crate) mod mark;
 pub mod members;
 pub mod mentions;
 pub mod pins;
 pub mod quarantine;
 pub mod reactions;
-pub mod record;
 pub mod reviews;
 pub mod rooms;
+pub mod search;
 pub mod sent;
 mod since;
 pub mod stored;
@@ -31,21 +27,18 @@ pub mod waiting;
 
 pub use attached::{Attached, attached};
 pub use busiest::{Busiest, Written, busiest};
-pub(crate) use events::event;
 pub use facts::{facts, first_answer, membership};
 pub use feed::{feed, room_head};
 pub use file::{file, file_state, opened};
-pub use found::{RoomSight, messages, sights};
 pub use history::{HistoryRequest, Page, history};
-pub use leaf::{Leaf, leaf};
 pub use members::{MemberView, Members, ever_present, members, present};
 pub use mentions::{MentionView, mentions};
 pub use pins::pins;
 pub use quarantine::{Quarantined, quarantine};
 pub use reactions::{Reaction, Reactions};
-pub use record::{RecordEntry, cursors, record, record_root, record_size};
 pub use reviews::{QueuePlace, Reviewed, addressed, is_about, review, reviewed_content, reviews, unsaid};
 pub use rooms::{RoomFilter, RoomView, list_rooms, room_ids, room_state, room_view};
+pub use search::{RoomSight, messages, sights};
 pub use sent::{Sent, SentIn, answers, sent};
 pub use stored::{Place, StoredBlock, each_block};
 pub use subtrees::{root_at, subtrees};
@@ -53,65 +46,37 @@ pub use threads::{ThreadPage, ThreadView, thread};
 pub use unread::{Unread, unread, unread_all};
 pub use waiting::{Waiting, WaitingRoom, waiting};
 
-use crate::head::Head;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
-use crate::level::FIRST;
-use crate::member::Member;
-use crate::room::Room;
-use crate::rows::{Rows, Table};
-use crate::stage::sound;
+pub use crate::lookup::leaf::{self, Leaf, leaf};
+pub use crate::lookup::listing::Listing;
+pub use crate::lookup::record::{self, RecordEntry, cursors, record, record_root, record_size};
 
-/// A part of a list, ascending by id.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Listing<T> {
-    /// The items.
-    pub items: Vec<T>,
-    /// There may be more after the last one.
-    pub more: bool,
-}
+use crate::audit_log::head::Head;
+use crate::base::ids::{PersonId, RoomId};
+use crate::level::FIRST;
+use crate::lookup::events::event;
+use crate::lookup::listing::ids_after;
+use crate::model::member::Member;
+use crate::model::room::Room;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The feature level that a shard's record has come to; none if the record is empty.
 pub fn level<R: Rows>(rows: &R) -> Result<Option<u64>, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map(|head| head.level.max(FIRST)))
 }
 
 /// The time of a record's newest entry, microseconds UTC; 0 if it is empty.
 pub fn last_us<R: Rows>(rows: &R) -> Result<i64, R::Error> {
-    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| sound(Head::decode(&row), Table::Head));
+    let head = rows.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
     Ok(head.map_or(0, |head| head.last_us))
 }
 
 pub(crate) fn room<R: Rows>(rows: &R, id: RoomId) -> Result<Option<Room>, R::Error> {
-    Ok(rows.get(Table::Room, id.as_bytes())?.map(|row| sound(Room::decode(&row), Table::Room)))
+    Ok(rows.get(Table::Room, id.as_bytes())?.map(|row| expect_intact(Room::decode(&row), Table::Room)))
 }
 
 pub(crate) fn member<R: Rows>(rows: &R, room: RoomId, person: PersonId) -> Result<Option<Member>, R::Error> {
     let row = rows.get(Table::Member, &keys::member(room, person))?;
-    Ok(row.map(|row| sound(Member::decode(&row), Table::Member)))
-}
-
-/// Ids that follow `prefix` in a table's keys, above `after`: at most `limit`, and whether there are more.
-pub(crate) fn ids_after<R: Rows>(
-    rows: &R,
-    table: Table,
-    prefix: &[u8],
-    after: Option<&[u8; 16]>,
-    limit: usize,
-) -> Result<Listing<[u8; 16]>, R::Error> {
-    let from = match after {
-        Some(after) => keys::after(&[prefix, after].concat()),
-        None => prefix.to_vec(),
-    };
-    let mut listing = Listing { items: Vec::new(), more: false };
-    rows.scan(table, &from, &keys::end_of(prefix), false, &mut |key, _| {
-        if listing.items.len() == limit {
-            listing.more = true;
-            return false;
-        }
-        listing.items.push(*key.last_chunk().expect("keys of this table end with an id"));
-        true
-    })?;
-    Ok(listing)
+    Ok(row.map(|row| expect_intact(Member::decode(&row), Table::Member)))
 }

@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::since;
-use crate::content::Content;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
-use crate::reactions::{decode_kinds, decode_own};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
-use crate::stage::sound;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::model::content::Content;
+use crate::model::entry::Entry;
+use crate::model::reactions::{decode_kinds, decode_own};
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// The reactions to a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -33,8 +32,8 @@ pub struct Reaction {
     pub own: bool,
 }
 
-/// Those to the messages among a page's entries, ascending. Sums are for who sees all that came after a message; to all others it is told
-/// what came of the reactions that they see.
+/// Those to the messages among a page's entries, ascending. Sums are for who sees all that came after a message; to all
+/// others it is told what came of the reactions that they see.
 pub(super) fn of_page<R: Rows>(
     rows: &R,
     (person, sight): (PersonId, &Sight),
@@ -125,7 +124,7 @@ fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) 
     rows.scan(Table::Reaction, &from, &to, false, &mut |key, value| {
         let seq = keys::last_seq(key);
         if is_shown(entries, seq) {
-            found.push((seq, sound(decode_kinds(value), Table::Reaction)));
+            found.push((seq, expect_intact(decode_kinds(value), Table::Reaction)));
         }
         true
     })?;
@@ -136,7 +135,7 @@ fn summed<R: Rows>(rows: &R, person: PersonId, room: RoomId, entries: &[Entry]) 
     let reacted = |seq| keys::reacted(room, person, seq);
     let (from, to) = (reacted(first.seq), keys::after(&reacted(last.seq)));
     rows.scan(Table::Reacted, &from, &to, false, &mut |key, value| {
-        let kinds = sound(decode_own(value), Table::Reacted);
+        let kinds = expect_intact(decode_own(value), Table::Reacted);
         own.extend(kinds.into_iter().map(|first| (keys::last_seq(key), first)));
         true
     })?;

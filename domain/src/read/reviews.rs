@@ -2,17 +2,17 @@
 
 use bytes::Bytes;
 
-use super::Listing;
-use super::{events, rooms};
-use crate::content::Content;
-use crate::event::Body;
-use crate::ids::PersonId;
-use crate::keys;
+use super::rooms;
+use crate::base::ids::PersonId;
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_PAGE;
+use crate::lookup::events;
+use crate::lookup::listing::Listing;
 use crate::meta::accounts::audit::Reach;
-use crate::review::ReviewItem;
-use crate::rows::{Rows, Table};
-use crate::stage::sound;
+use crate::model::content::Content;
+use crate::proposal::review::ReviewItem;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one read looks at.
 const LOOKED_AT: usize = 5_000;
@@ -20,8 +20,9 @@ const LOOKED_AT: usize = 5_000;
 /// Something in the queue, with its number.
 pub type Reviewed = (u64, ReviewItem);
 
-/// What waits for reviewers, the oldest first; or what they have decided, the newest first. `after`: the last number that the page
-/// before has looked at, 0 for the first one. At most `limit` that are `wanted`, and the number after which the next page goes on.
+/// What waits for reviewers, the oldest first; or what they have decided, the newest first. `after`: the last number
+/// that the page before has looked at, 0 for the first one. At most `limit` that are `wanted`, and the number after
+/// which the next page goes on.
 pub fn reviews<R: Rows>(
     rows: &R,
     decided: bool,
@@ -41,7 +42,7 @@ pub fn reviews<R: Rows>(
         listing.more = listing.items.len() == limit || looked == LOOKED_AT;
         if !listing.more {
             (looked, last) = (looked + 1, keys::last_seq(key));
-            let item = sound(ReviewItem::decode(value), Table::Review);
+            let item = expect_intact(ReviewItem::decode(value), Table::Review);
             listing.items.extend(Some((last, item)).filter(|(_, item)| wanted(item)));
         }
         !listing.more
@@ -53,7 +54,7 @@ pub fn reviews<R: Rows>(
 pub fn review<R: Rows>(rows: &R, number: u64) -> Result<Option<ReviewItem>, R::Error> {
     for decided in [false, true] {
         if let Some(row) = rows.get(Table::Review, &keys::review(decided, number))? {
-            return Ok(Some(sound(ReviewItem::decode(&row), Table::Review)));
+            return Ok(Some(expect_intact(ReviewItem::decode(&row), Table::Review)));
         }
     }
     Ok(None)
@@ -73,8 +74,8 @@ pub fn unsaid<R: Rows>(
     Ok((found, next.map(|next| (decided, next)).or((!decided).then_some((true, 0)))))
 }
 
-/// Whether a reach speaks of something in the queue: by who wrote it, where and when, and of what was held by its words. Nobody else
-/// could see that.
+/// Whether a reach speaks of something in the queue: by who wrote it, where and when, and of what was held by its
+/// words. Nobody else could see that.
 pub fn is_about(reach: &Reach, item: &ReviewItem) -> bool {
     let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
     let place = item.action.place().is_some_and(|room| reach.has_room(room));
@@ -83,7 +84,8 @@ pub fn is_about(reach: &Reach, item: &ReviewItem) -> bool {
     writer && place && reach.has_time(item.written_us) && words
 }
 
-/// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held says so itself.
+/// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held
+/// says so itself.
 pub fn addressed<R: Rows>(rows: &R, item: &ReviewItem) -> Result<(String, Option<PersonId>), R::Error> {
     let place = item.action.place();
     let room = place.map(|id| super::room(rows, id)).transpose()?.flatten();

@@ -1,14 +1,14 @@
 //! Rooms as a person may see them.
 
-use super::Listing;
-use crate::content::Content;
-use crate::event::Body;
-use crate::ids::{PersonId, RoomId};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
 use crate::limits::MAX_PAGE;
-use crate::member::Member;
-use crate::refusal::Refusal;
-use crate::room::{Notify, Role, Room, Visibility};
-use crate::rows::{Rows, Table};
+use crate::lookup::listing::Listing;
+use crate::model::content::Content;
+use crate::model::member::Member;
+use crate::model::room::{Notify, Role, Room, Visibility};
+use crate::store::rows::{Rows, Table};
 
 /// A room as a person may see it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -116,8 +116,8 @@ pub(super) fn view<R: Rows>(
     room: &Room,
     member: Option<&Member>,
 ) -> Result<RoomView, R::Error> {
-    // Who was removed learns nothing that came after, nor does who left a room that is not public; other strangers find a
-    // public room as it is.
+    // Who was removed learns nothing that came after, nor does who left a room that is not public; other strangers find
+    // a public room as it is.
     let (head, members) = match member {
         Some(member) if member.removed || (room.visibility != Visibility::Public && !member.is_current()) => {
             (member.visible_head(room.head), 0)

@@ -1,11 +1,11 @@
-//! What somebody has sent since a time, for operators who undo it: where, to how many people, and no word of it. Rooms that they have left
-//! since are among it, as what they asked for there is remembered.
+//! What a person has sent since a given time, for operators who undo it: the rooms and the number of recipients, but no
+//! text. Rooms that the person has since left are included, as their requests there are remembered.
 
-use super::events;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
-use crate::rows::{Rows, Table};
+use crate::lookup::events;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table};
 
 /// Entries of a room that are looked at, the newest first.
 const VISITED: usize = 100_000;
@@ -93,7 +93,8 @@ fn messages<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) ->
     Ok(seqs)
 }
 
-/// Whether the newest thing that was said in a room is somebody else's, and since that time: whoever speaks now answers it.
+/// Whether the newest thing that was said in a room is somebody else's, and since that time: whoever speaks now answers
+/// it.
 pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64) -> Result<bool, R::Error> {
     let (mut found, mut left) = (false, MAX_PAGE);
     events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
@@ -108,12 +109,12 @@ pub fn answers<R: Rows>(rows: &R, room: RoomId, person: PersonId, since_us: i64)
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::authorize::RuleId;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::outcome::Outcome;
-    use crate::refusal::Refusal;
-    use crate::room::{Role, Visibility};
+    use crate::base::refusal::Refusal;
+    use crate::model::content::Content;
+    use crate::model::room::{Role, Visibility};
+    use crate::proposal::command::{Action, Command};
+    use crate::proposal::outcome::Outcome;
+    use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
     #[test]

@@ -1,28 +1,19 @@
-//! The record's tree by its complete subtrees: what roots of earlier sizes and proofs are made of.
+//! The complete subtrees of the record's tree, from which earlier roots and proofs are computed.
 //!
-//! Rows hold the leaves in full rows of 256, and above them the hash of each complete subtree at each eighth height. All else is a few
-//! hundred hashes away. Where a record is older than the second feature level, the subtrees of its first part are made again from leaves.
+//! Leaves are stored in full rows of 256, and above them the hash of each complete subtree at every eighth height. Any
+//! other hash takes a few hundred hashes to compute. For the part of a record that is older than the second feature
+//! level, subtrees are recomputed from the leaves.
 
-use super::record::record;
-use crate::ids::ShardId;
+use crate::audit_log::record::leaf_hashes;
+use crate::audit_log::subtree::{STORED_EVERY, key};
+use crate::base::ids::ShardId;
+use crate::crypto::tree::{Frontier, Hash, level_above};
 use crate::limits::{LEAVES_PER_ROW, MAX_PAGE_BYTES};
-use crate::record::leaf_hashes;
-use crate::rows::{Rows, Table};
-use crate::tree::{Frontier, Hash, level_above};
+use crate::lookup::record::record;
+use crate::store::rows::{Rows, Table};
 
-/// Heights whose subtrees are stored: as far apart as the levels of C2SP tiles.
-pub(crate) const STORED_EVERY: u32 = 8;
-
-/// The key of a subtree that is stored.
-pub(crate) fn key(height: u32, index: u64) -> [u8; 9] {
-    let mut key = [0; 9];
-    key[0] = height as u8;
-    key[1..].copy_from_slice(&index.to_be_bytes());
-    key
-}
-
-/// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them from the one at place
-/// `first`, or as many as there are.
+/// The hashes of consecutive complete subtrees of the record of `shard`, each of 2^`height` leaves: `count` of them
+/// from the one at place `first`, or as many as there are.
 pub fn subtrees<R: Rows>(
     rows: &R,
     shard: ShardId,
@@ -110,10 +101,10 @@ fn at_stored_height<R: Rows>(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::batch::Batch;
-    use crate::command::{Action, Command};
-    use crate::content::Content;
-    use crate::room::Visibility;
+    use crate::model::content::Content;
+    use crate::model::room::Visibility;
+    use crate::proposal::batch::Batch;
+    use crate::proposal::command::{Action, Command};
     use crate::testkit::{ANN, ROOM, SHARD, World, command};
 
     /// A record whose first part is of the first feature level, and the leaves that it should have.
@@ -129,7 +120,7 @@ mod tests {
         }
         let size = world.shard.record_size();
         let hash = |index| {
-            let Ok(leaf) = crate::read::leaf(&world.rows, SHARD, index);
+            let Ok(leaf) = crate::lookup::leaf::leaf(&world.rows, SHARD, index);
             leaf.expect("it is there").hash()
         };
         let leaves = (0..size).map(hash).collect();

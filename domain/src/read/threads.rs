@@ -1,18 +1,17 @@
-//! Threads: what pages of history say of them, and the messages of one.
+//! Threads: their summaries for pages of history, and the messages of one thread.
 
 use super::reactions::{self, Reactions};
-use super::{HistoryRequest, current, mark};
-use crate::authorize::outside;
-use crate::commands::reply::SHOWN;
-use crate::entry::Entry;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use super::{HistoryRequest, current};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_THREAD_PEOPLE};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
-use crate::stage::sound;
-use crate::thread::{Reply, Thread};
+use crate::lookup::mark;
+use crate::model::entry::Entry;
+use crate::model::sight::Sight;
+use crate::model::thread::{Reply, SHOWN, Thread};
+use crate::rules::authorize::outside;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// A thread as a person sees it.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -69,7 +68,7 @@ pub(super) fn of_page<R: Rows>(
     rows.scan(Table::Thread, &from, &to, false, &mut |key, value| {
         let seq = keys::last_seq(key);
         if entries.binary_search_by_key(&seq, |entry| entry.seq).is_ok() {
-            found.push((seq, sound(Thread::decode(value), Table::Thread)));
+            found.push((seq, expect_intact(Thread::decode(value), Table::Thread)));
         }
         true
     })?;
@@ -126,8 +125,8 @@ fn view<R: Rows>(
     }))
 }
 
-/// Visits the replies of a thread above the first and up to the second of `range` that a person may see, each with whether it
-/// is shown; until `visit` says false.
+/// Visits the replies of a thread above the first and up to the second of `range` that a person may see, each with
+/// whether it is shown; until `visit` says false.
 fn visit<R: Rows>(
     rows: &R,
     room: RoomId,
@@ -168,7 +167,8 @@ pub fn thread<R: Rows>(
     let Some(member) = super::member(rows, id, person)? else { return Ok(Err(outside(&room, None))) };
     let (sight, head) = (Sight::from(&member), member.visible_head(room.head));
     let began = current::message(rows, id, &sight, root)?;
-    let row = rows.get(Table::Thread, &keys::event(id, root))?.map(|row| sound(Thread::decode(&row), Table::Thread));
+    let row =
+        rows.get(Table::Thread, &keys::event(id, root))?.map(|row| expect_intact(Thread::decode(&row), Table::Thread));
     let reader = Reader { person, sight: &sight, mark: mark::of(rows, person, id)? };
     let thread = match &row {
         Some(thread) => view(rows, id, &reader, root, thread)?,

@@ -1,17 +1,19 @@
-//! How much a person has not read: what others said and nobody has redacted.
+//! Unread counts: the messages that others wrote and that are not redacted.
 //!
-//! A row knows how many messages a room has up to an entry, so the difference to the head costs two reads. Whose they are and what
-//! became of them, their own rows tell alone; those are looked at, within bounds.
+//! Each entry stores the number of messages in its room up to there, so the difference to the head costs two reads.
+//! Author and redaction are known only to the entries themselves, so a bounded number of them is scanned.
 
-use super::{Listing, events, mark, mentions};
-use crate::event::EventRow;
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use super::mentions;
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
 use crate::limits::MAX_PAGE;
-use crate::rows::{Rows, Table};
+use crate::lookup::listing::Listing;
+use crate::lookup::{events, mark};
+use crate::store::rows::{Rows, Table};
 
-/// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too. Nobody tells 1,000
-/// from more.
+/// Entries of one room that are looked at; of what is unread beyond them, one's own and redacted messages count too.
+/// Nobody tells 1,000 from more.
 const LOOKED_AT: usize = 1_000;
 /// Entries that are looked at for one answer, whatever the number of rooms.
 const LOOKED_AT_IN_ALL: usize = 10_000;
@@ -112,7 +114,7 @@ fn messages_before<R: Rows>(rows: &R, room: RoomId, seq: u64) -> Result<u64, R::
 
 /// What the entries themselves tell, as far as they are looked at.
 #[derive(Default)]
-struct Seen {
+struct ScanCounts {
     /// Messages that are none to read.
     passed_over: u64,
     /// Replies among those that are.
@@ -127,12 +129,12 @@ fn look<R: Rows>(
     entries: (u64, u64),
     messages: u64,
     budget: &mut Budget,
-) -> Result<Seen, R::Error> {
+) -> Result<ScanCounts, R::Error> {
     let mut left = LOOKED_AT.min(budget.entries);
     if left == 0 || budget.bytes == 0 {
-        return Ok(Seen::default());
+        return Ok(ScanCounts::default());
     }
-    let (mut found, mut seen) = (0, Seen::default());
+    let (mut found, mut seen) = (0, ScanCounts::default());
     events::visit(rows, room, entries, false, &mut |_, row| {
         left -= 1;
         budget.entries -= 1;
@@ -160,10 +162,10 @@ mod tests {
     use bytes::Bytes;
 
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::Role;
-    use crate::rows::MemRows;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
+    use crate::store::rows::MemRows;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     /// What one sees who read the room's row before the others changed.

@@ -1,18 +1,20 @@
-//! What waits for somebody who is away: numbers and places, no texts.
+//! What is unread for a person who is away: counts and rooms, but no texts.
 
-use super::{Unread, events, mark, room_view, unread};
-use crate::ids::{PersonId, RoomId};
+use super::{Unread, room_view, unread};
+use crate::base::ids::{PersonId, RoomId};
 use crate::limits::MAX_PAGE;
-use crate::room::Notify;
-use crate::rows::{Rows, Table};
+use crate::lookup::{events, mark};
+use crate::model::room::Notify;
+use crate::store::rows::{Rows, Table};
 
 /// Rooms of one person in a shard that are looked at.
 const ROOMS: usize = 10_000;
 
-/// See the module.
+/// What is unread for a person in one shard.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Waiting {
-    /// When the person last read anything here, microseconds UTC; 0 if that was never, or before the second feature level.
+    /// When the person last read anything here, microseconds UTC; 0 if that was never, or before the second feature
+    /// level.
     pub read_us: i64,
     /// Since when something waits, microseconds UTC; 0 if nothing does.
     pub oldest_us: i64,
@@ -85,9 +87,9 @@ impl Waiting {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::Action;
-    use crate::content::Content;
-    use crate::room::Role;
+    use crate::model::content::Content;
+    use crate::model::room::Role;
+    use crate::proposal::command::Action;
     use crate::testkit::{ANN, BOB, ROOM, World};
 
     #[test]

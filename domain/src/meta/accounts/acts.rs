@@ -1,20 +1,21 @@
-//! Acts of two people: what one operator asks for waits for another's yes, or, where there is no other, for a day that all see.
+//! Acts that need two people: one operator's request waits for another's approval or, if there is no other operator,
+//! for a day during which all can see it.
 
 use super::attributes::Attribute;
 use super::deed::Deed;
 use super::people::{account, is_claimed, is_known, joined, set_role};
 use super::rows::{Account, Board};
-use super::{Checked, Cx, audit, credentials, directory, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
-use crate::kind::Kind;
+use super::{Checked, Cx, audit, credentials, directory, two_person};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
 use crate::meta::{book, people as revocations};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// How an act stands; the numbers are those of `hansard.v1.ActState`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,9 +50,9 @@ pub struct Act {
     pub ended_us: i64,
 }
 
-pub(super) fn board(stage: &Stage<'_>) -> Result<Board, Unread> {
+pub(super) fn board(stage: &Stage<'_>) -> Result<Board, ReadFailed> {
     let row = stage.get(Table::Board, keys::SINGLE)?;
-    Ok(row.map_or_else(Board::default, |row| sound(Board::decode(&row), Table::Board)))
+    Ok(row.map_or_else(Board::default, |row| expect_intact(Board::decode(&row), Table::Board)))
 }
 
 /// Whether one more act can wait, and one more person be an operator.
@@ -118,9 +119,9 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     }
 }
 
-/// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the other's. Neither is a
-/// second person thereby.
-pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, Unread> {
+/// Whose word somebody's is: a bot's is its owner's, and that of an account which was joined to another one is the
+/// other's. Neither is a second person thereby.
+pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     voice_by(&|person| account(stage, person), person)
 }
 
@@ -128,7 +129,7 @@ pub(in crate::meta) fn voice(stage: &Stage<'_>, person: PersonId) -> Result<Pers
 pub fn voice_of<R: Rows>(rows: &R, person: PersonId) -> Result<PersonId, R::Error> {
     let account = |person: PersonId| {
         let row = rows.get(Table::Account, person.as_bytes())?;
-        Ok(row.map_or_else(Account::default, |row| sound(Account::decode(&row), Table::Account)))
+        Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
     };
     voice_by(&account, person)
 }
@@ -184,10 +185,10 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
 }
 
 /// Whether the actor has asked for the same already.
-fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, Unread> {
+fn is_asked(cx: &Cx<'_, '_>, board: &Board, deed: &Deed) -> Result<bool, ReadFailed> {
     for number in &board.open {
         let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
-        let act = row.map(|row| sound(Act::decode(&row), Table::Act));
+        let act = row.map(|row| expect_intact(Act::decode(&row), Table::Act));
         if act.is_some_and(|act| act.deed == *deed && act.asked_by == cx.actor) {
             return Ok(true);
         }
@@ -204,7 +205,9 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
         return Ok(Err(Refusal::NotOperator));
     }
     let row = cx.stage.get(Table::Act, &number.to_be_bytes())?;
-    let Some(act) = row.map(|row| sound(Act::decode(&row), Table::Act)) else { return Ok(Err(Refusal::ActUnknown)) };
+    let Some(act) = row.map(|row| expect_intact(Act::decode(&row), Table::Act)) else {
+        return Ok(Err(Refusal::ActUnknown));
+    };
     if act.state != ActState::Open {
         return Ok(Err(Refusal::ActEnded));
     }
@@ -220,10 +223,10 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     if !act.deed.is_of_record() && cx.rule == RuleId::OfficersKeepRecords.number() {
         return Ok(Err(Refusal::NotOperator));
     }
-    if let Err(refusal) = second::check_decides(cx, &act, yes)? {
+    if let Err(refusal) = two_person::check_decides(cx, &act, yes)? {
         return Ok(Err(refusal));
     }
-    let counts = !yes || second::still_counts(cx, &act)?;
+    let counts = !yes || two_person::still_counts(cx, &act)?;
     if !counts && !alone {
         return Ok(Err(Refusal::AskerGone));
     }
@@ -257,7 +260,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
 }
 
 /// Puts an act that is over in the place of the one that waited.
-pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), Unread> {
+pub(super) fn close(cx: &mut Cx<'_, '_>, number: u64, ended: Act) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     board.open.retain(|open| *open != number);
     put_board(cx.stage, &board);
@@ -278,8 +281,8 @@ fn give(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> 
     Ok(Ok(()))
 }
 
-/// Who was invited as an operator has come. An invitation that was made on a node's machine gives the role itself; any other asks for
-/// it, as whoever invited would.
+/// Who was invited as an operator has come. An invitation that was made on a node's machine gives the role itself; any
+/// other asks for it, as whoever invited would.
 pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: PersonId) -> Checked {
     if by != PersonId::SYSTEM {
         return ask(cx, by, Deed::SetOperator { person, operator: true });
@@ -288,7 +291,7 @@ pub(super) fn invited_operator(cx: &mut Cx<'_, '_>, by: PersonId, person: Person
 }
 
 /// Somebody is an operator by the company's word: whoever asks for an act is not alone any more.
-pub(super) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn list_claimed(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(cx.stage)?;
     if board.operators.contains(&person) {
         return Ok(());
@@ -323,7 +326,7 @@ fn list_operator(board: &mut Board, person: PersonId, operator: bool) -> Result<
 }
 
 /// Two accounts are one person's: the role goes with it.
-pub(super) fn rename_operator(stage: &mut Stage<'_>, from: PersonId, to: PersonId) -> Result<(), Unread> {
+pub(super) fn rename_operator(stage: &mut Stage<'_>, from: PersonId, to: PersonId) -> Result<(), ReadFailed> {
     let mut board = board(stage)?;
     board.operators.retain(|known| *known != from && *known != to);
     board.operators.push(to);

@@ -1,4 +1,5 @@
-//! By what people come in. No secret is kept: of a password its hash, of all else the SHA-256 of what only its holder has.
+//! The credentials with which people sign in. No secret is stored: only a password's hash, and the SHA-256 of any other
+//! secret.
 
 use bytes::Bytes;
 use sha2::{Digest, Sha256};
@@ -7,16 +8,16 @@ use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{self, account, is_known};
 use super::rows::{Keyring, decode_keyring, decode_owner, encode_keyring, encode_owner};
-use super::{Checked, Cx, acts, audit, directory, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::{CredentialId, PersonId};
+use super::{Checked, Cx, acts, audit, directory, two_person};
+use crate::base::ids::{CredentialId, PersonId};
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{CREDENTIAL_LIFE_S, DERIVED_TOKEN_LIFE_S, INVITATION_LIFE_S, MAX_CREDENTIALS, MAX_DATA_BYTES};
 use crate::meta::people as revocations;
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
 pub const OWN_ISSUER: &str = "hansard";
@@ -118,24 +119,25 @@ const OF_CREDENTIAL: &[Attribute] = &[
 ];
 
 /// The credential, if it is there.
-pub(super) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, Unread> {
+pub(super) fn credential(stage: &Stage<'_>, id: CredentialId) -> Result<Option<Credential>, ReadFailed> {
     let row = stage.get(Table::Credential, id.as_bytes())?;
-    Ok(row.map(|row| sound(Credential::decode(&row), Table::Credential)))
+    Ok(row.map(|row| expect_intact(Credential::decode(&row), Table::Credential)))
 }
 
-fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, Unread> {
+fn keyring(stage: &Stage<'_>, person: PersonId) -> Result<Keyring, ReadFailed> {
     let row = stage.get(Table::Keyring, person.as_bytes())?;
-    Ok(row.map_or_else(Vec::new, |row| sound(decode_keyring(&row), Table::Keyring)))
+    Ok(row.map_or_else(Vec::new, |row| expect_intact(decode_keyring(&row), Table::Keyring)))
 }
 
-/// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an operator.
-fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, Unread> {
+/// Whether the actor may say by what this person comes in: the person, a bot's owner, or, to end something, an
+/// operator.
+fn may_keep(cx: &Cx<'_, '_>, person: PersonId) -> Result<bool, ReadFailed> {
     let own = cx.actor == person || cx.rule != RuleId::PeopleKeepAccounts.number();
     Ok(own || account(cx.stage, person)?.attributes.id(Attribute::Owner) == Some(cx.actor))
 }
 
 /// Whether it takes two people to give somebody what they may: whoever alone can set their password would have it, too.
-pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, Unread> {
+pub(super) fn has_power(cx: &Cx<'_, '_>, person: PersonId, known: &Attributes) -> Result<bool, ReadFailed> {
     Ok(people::is_second(known) || audit::is_auditor(cx, person)?)
 }
 
@@ -217,7 +219,7 @@ pub(super) fn make(
     let over: Keyring = ring.extract_if(.., |one| one.2 <= over_s).collect();
     if let Some(guest) = attributes.id(Attribute::Guest)
         && ring.len() < MAX_CREDENTIALS
-        && let Err(refusal) = second::check_reset(cx, guest)?
+        && let Err(refusal) = two_person::check_reset(cx, guest)?
     {
         return Ok(Err(refusal));
     }
@@ -257,7 +259,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
         return Ok(Err(Refusal::CredentialUnknown));
     }
     if cx.rule == RuleId::OperatorsOperate.number()
-        && let Err(refusal) = second::check_ends(cx, &id.to_string())?
+        && let Err(refusal) = two_person::check_ends(cx, &id.to_string())?
     {
         return Ok(Err(refusal));
     }
@@ -278,7 +280,8 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, id: CredentialId) -> Checked {
     Ok(Ok(()))
 }
 
-/// Takes the row away. Routers must know of it for as long as they may go by what they remember, or by what was derived from it.
+/// Takes the row away. Routers must know of it for as long as they may go by what they remember, or by what was derived
+/// from it.
 fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
     let until_s = expires_s.min(cx.time_us.div_euclid(1_000_000) + DERIVED_TOKEN_LIFE_S);
     if let Err(refusal) = revocations::revoke_token(cx.stage, cx.view, &id.to_string(), until_s.max(1), cx.time_us)? {
@@ -289,11 +292,11 @@ fn end_row(cx: &mut Cx<'_, '_>, id: CredentialId, expires_s: i64) -> Checked {
 }
 
 /// Takes a credential's row away, and what it is found by, unless another one is found by that now.
-fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), Unread> {
+fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), ReadFailed> {
     let found = credential(stage, id)?.filter(|found| found.attributes.has(Attribute::ExternalId));
     if let Some(found) = found {
         let key = Unique::Session.key(found.attributes.text(Attribute::ExternalId));
-        let owner = stage.get(Table::Unique, &key)?.map(|row| sound(decode_owner(&row), Table::Unique));
+        let owner = stage.get(Table::Unique, &key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));
         if owner.as_ref() == Some(id.as_bytes()) {
             stage.put(Table::Unique, &key, None);
         }
@@ -302,8 +305,8 @@ fn forget(stage: &mut Stage<'_>, id: CredentialId) -> Result<(), Unread> {
     Ok(())
 }
 
-/// Somebody comes by an invitation: gets an account, or, if the invitation is for somebody who has one, another password. `data`:
-/// the password's hash; none for who makes a passkey instead.
+/// Somebody comes by an invitation: gets an account, or, if the invitation is for somebody who has one, another
+/// password. `data`: the password's hash; none for who makes a passkey instead.
 pub(super) fn accept(
     cx: &mut Cx<'_, '_>,
     invitation: CredentialId,
@@ -317,7 +320,7 @@ pub(super) fn accept(
         return Ok(Err(Refusal::CredentialUnknown));
     };
     let host = account(cx.stage, found.person)?.attributes;
-    let invites = found.person == PersonId::SYSTEM || second::is_operator(&host, cx.time_us);
+    let invites = found.person == PersonId::SYSTEM || two_person::is_operator(&host, cx.time_us);
     if host.has(Attribute::Inactive) || (cx.level >= SECOND_PEOPLE && !invites) {
         // Nobody comes by the word of who has left, or is no operator any more.
         return Ok(Err(Refusal::CredentialUnknown));

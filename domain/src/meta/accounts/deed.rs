@@ -1,10 +1,10 @@
-//! What acts of two people can do, and how that is written.
+//! The changes that an act of two people can make, and their encoding.
 
 use super::attributes::Attribute;
 use super::audit::{Kept, LeastTime};
-use crate::field::Field;
-use crate::ids::{ErasureId, HoldId, PersonId, ScopeId};
-use crate::wire::{CodecError, Reader, Write};
+use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::model::field::Field;
 
 /// What an act does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -1,29 +1,29 @@
-//! What a directory's token can't do alone, since the third feature level. One operator makes such a token and knows
-//! its secret, so it is that operator's word: it neither lets anybody in as somebody else nor keeps out those who say
-//! yes and no to acts. A directory that routers read by LDAP is not concerned, as no operator speaks for it.
+//! Limits on a directory's token, since the third feature level. One operator creates such a token and knows its
+//! secret, so it has no more authority than that operator: it can neither let one person sign in as another nor lock
+//! out those who approve acts. A directory that routers read by LDAP is exempt, as no operator controls it.
 
 use super::attributes::{Attribute, Attributes};
 use super::credentials::{self, password_id};
 use super::deed::Deed;
 use super::people::{self, account};
 use super::rows::Account;
-use super::{Checked, Cx, acts, audit, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::kind::Kind;
+use super::{Checked, Cx, acts, audit, two_person};
+use crate::base::ids::PersonId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::meta::people::{enrolled, revoke};
 use crate::meta::rows::subject_key;
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::rules::rule_id::RuleId;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::Table;
 
 /// Microseconds for which a directory changes by what names people sign in, once two people let it: a day, within
 /// which providers try again.
 pub(super) const SIGN_INS_OPEN_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// Whether the command comes by a directory's token. The account by which LDAP speaks is a bot that nobody owns.
-pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+pub(super) fn is_token(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.level < SECOND_PEOPLE || cx.rule != RuleId::DirectoryKeepsPeople.number() || cx.actor == PersonId::SYSTEM {
         return Ok(false);
     }
@@ -36,7 +36,7 @@ pub fn arrival() -> Attributes {
 }
 
 /// Somebody comes in. From now on there is something to read as them.
-pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn note_arrival(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, person)?;
     if known.attributes.has(Attribute::Awaited) {
         amend(cx, person, known, &arrival());
@@ -81,7 +81,7 @@ pub(super) fn prepare_link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, 
 /// Whether a change of an account keeps nobody out whom one operator alone can't: by switching them off, or by taking
 /// the name away by which their password is found.
 pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes, after: &Attributes) -> Checked {
-    if before.has(Attribute::Inactive) || !is_token(cx)? || !second::is_protected(cx, person)? {
+    if before.has(Attribute::Inactive) || !is_token(cx)? || !two_person::is_protected(cx, person)? {
         return Ok(Ok(()));
     }
     if after.has(Attribute::Inactive) {
@@ -100,7 +100,7 @@ pub(super) fn check_change(cx: &Cx<'_, '_>, person: PersonId, before: &Attribute
 pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
     let is_needed = match deed {
         Deed::LockOut(person) => {
-            second::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
+            two_person::is_protected(cx, person)? && !account(cx.stage, person)?.attributes.has(Attribute::Inactive)
         }
         _ => deed == Deed::ChangeSignIns(cx.actor),
     };
@@ -110,7 +110,7 @@ pub(super) fn check_asks(cx: &Cx<'_, '_>, deed: Deed) -> Checked {
 /// Ends the tokens of somebody who waits to be locked out. Who has really left can't sign in at the company any more,
 /// and is out by this; anybody else signs in again. It is done once a day, as by any single operator.
 pub(super) fn sign_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
-    if second::were_ended_lately(cx, person) {
+    if two_person::were_ended_lately(cx, person) {
         return Ok(Ok(()));
     }
     revoke(cx.stage, cx.view, person, 0, cx.time_us)
@@ -124,7 +124,7 @@ pub(super) fn lock_out(cx: &mut Cx<'_, '_>, person: PersonId) -> Checked {
 }
 
 /// A second person agrees that a directory changes by what names people sign in.
-pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), Unread> {
+pub(super) fn open_sign_ins(cx: &mut Cx<'_, '_>, directory: PersonId) -> Result<(), ReadFailed> {
     let known = account(cx.stage, directory)?;
     let mut allowed = known.attributes.clone();
     allowed.set_number(Attribute::SignInsOpenUntil, Some(cx.time_us + SIGN_INS_OPEN_US));

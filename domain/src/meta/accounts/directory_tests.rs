@@ -1,11 +1,11 @@
-//! What the operator who has a directory's token can do by it, and what waits for a second person.
+//! What an operator can do with a directory's token, and what needs a second person.
 
 use super::audit::{AuditAction, Extent, Grant};
 use super::directory::SIGN_INS_OPEN_US;
-use super::second_tests::two_operators;
 use super::tests::{ANN, BEN, CID, OLGA, World};
+use super::two_person_tests::two_operators;
 use super::*;
-use crate::ids::ScopeId;
+use crate::base::ids::ScopeId;
 use crate::limits::EMAIL_SETTLED_S;
 use crate::meta::find_person;
 

@@ -1,19 +1,19 @@
-//! Groups of people, such as a department: for mentions, and for who may do what. They come from the company's directory.
+//! Groups of people, such as a department, used for mentions and permissions. They come from the company's directory.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::Unique;
 use super::people::{are_free, is_known, replace_uniques, replace_words, unique_keys};
 use super::rows::Account;
 use super::{Checked, Cx, audit, voice};
-use crate::erased::Unread;
-use crate::ids::{GroupId, PersonId};
-use crate::keys;
+use crate::base::ids::{GroupId, PersonId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_GROUP_MEMBERS, MAX_PAGE};
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader, Write};
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Table, expect_intact};
 
 /// Who brought somebody into a group, and when. Of the levels before it is not known.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -49,8 +49,8 @@ const ADDED_VERSION: u8 = 1;
 
 const OF_GROUP: &[Attribute] = &[Attribute::Name, Attribute::ExternalId, Attribute::Managed];
 
-fn group(stage: &Stage<'_>, id: GroupId) -> Result<Option<Account>, Unread> {
-    Ok(stage.get(Table::Group, id.as_bytes())?.map(|row| sound(Account::decode(&row), Table::Group)))
+fn group(stage: &Stage<'_>, id: GroupId) -> Result<Option<Account>, ReadFailed> {
+    Ok(stage.get(Table::Group, id.as_bytes())?.map(|row| expect_intact(Account::decode(&row), Table::Group)))
 }
 
 fn uniques(group: &Attributes) -> Vec<[u8; 32]> {

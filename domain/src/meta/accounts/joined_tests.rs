@@ -1,12 +1,13 @@
-//! One person is one person, whatever their accounts were; and whom an operator cuts off stays out.
+//! Joined accounts count as one person, and a person whom an operator has cut off stays out.
 
 use super::tests::{ANN, BEN, CID, OLGA, World};
 use super::*;
-use crate::authorize::RuleId;
+use crate::base::ids::{RequestId, ShardId};
+use crate::crypto::sealed::{Body, Salt};
 use crate::level::ACCOUNTS_NAME_HOLDERS;
+use crate::lookup::leaf::leaf;
 use crate::meta::{MetaAction, MetaBatch, MetaOutcome};
-use crate::read::leaf;
-use crate::{Body, RequestId, Salt, ShardId};
+use crate::rules::rule_id::RuleId;
 
 const OPERATE: RuleId = RuleId::OperatorsOperate;
 
@@ -157,7 +158,7 @@ fn the_entry_of_an_account_names_whoever_came_before_it_was_made() {
         );
     }
     assert_eq!(world.account(came).attributes.text(Attribute::Name), "Ravi Kumar");
-    let Ok(size) = crate::read::record_size(&world.rows);
+    let Ok(size) = crate::lookup::record::record_size(&world.rows);
     let Ok(Some(entry)) = leaf(&world.rows, ShardId::META, size - 1) else { panic!("an entry") };
     let Body::Kept { content, .. } = &entry.body else { panic!("it is kept") };
     assert_eq!(entry.header.person, Some(came));

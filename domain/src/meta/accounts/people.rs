@@ -1,22 +1,22 @@
-//! People's accounts: made, changed, found by what is unique in them, joined when two of them are one person.
+//! Creates and changes accounts, indexes their unique attributes, and joins two accounts that belong to one person.
 
 use super::attributes::{Attribute, Attributes};
 use super::names::{Unique, word_key, words_of};
 use super::rows::{Account, decode_notes, decode_owner, encode_notes, encode_owner};
-use super::{Checked, Cx, NotesKind, acts, directory, ends, second};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::PersonId;
-use crate::keys;
+use super::{Checked, Cx, NotesKind, acts, directory, expiry, two_person};
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_NOTES_BYTES;
-use crate::made::{self, Made};
 use crate::meta::book::Zone;
 use crate::meta::people;
 use crate::meta::rows::subject_key;
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
+use crate::quota::{self, Quota};
+use crate::rules::rule_id::RuleId;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Table, expect_intact};
 
 /// What an account can have.
 pub(super) const OF_PERSON: &[Attribute] = &[
@@ -70,17 +70,18 @@ const OWN: &[Attribute] = &[
     Attribute::Claimed,
 ];
 
-/// For how long the company's word that somebody is an operator protects them, seconds: nobody is away for longer and still one.
+/// For how long the company's word that somebody is an operator protects them, seconds: nobody is away for longer and
+/// still one.
 const CLAIM_LIFE_S: i64 = 60 * 24 * 3_600;
 
 /// A person's account; one without revision if the person has none.
-pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, Unread> {
+pub(in crate::meta) fn account(stage: &Stage<'_>, person: PersonId) -> Result<Account, ReadFailed> {
     let row = stage.get(Table::Account, person.as_bytes())?;
-    Ok(row.map_or_else(Account::default, |row| sound(Account::decode(&row), Table::Account)))
+    Ok(row.map_or_else(Account::default, |row| expect_intact(Account::decode(&row), Table::Account)))
 }
 
 /// Whether there is such a person.
-pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, Unread> {
+pub(in crate::meta) fn is_known(stage: &Stage<'_>, person: PersonId) -> Result<bool, ReadFailed> {
     Ok(stage.get(Table::Person, person.as_bytes())?.is_some())
 }
 
@@ -114,7 +115,7 @@ pub(super) fn make(
     if let Err(refusal) = check_unique(cx.stage, id, attributes)? {
         return Ok(Err(refusal));
     }
-    if own && let Err(refusal) = made::count(cx.stage, cx.actor, Made::Person, cx.stamp_us)? {
+    if own && let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Person, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     if known.is_none()
@@ -169,7 +170,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
         return Ok(Err(Refusal::NotOperator));
     }
     if cx.level >= SECOND_PEOPLE
-        && let Err(refusal) = second::check_owner(cx, &before.attributes, changes)?
+        && let Err(refusal) = two_person::check_owner(cx, &before.attributes, changes)?
     {
         return Ok(Err(refusal));
     }
@@ -189,12 +190,12 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
     if locked_out && cx.rule == RuleId::OperatorsOperate.number() && is_operator {
         return Ok(Err(Refusal::IsOperator));
     }
-    if let Err(refusal) = ends::settle(cx, changes, is_operator, &mut after) {
+    if let Err(refusal) = expiry::settle(cx, changes, is_operator, &mut after) {
         return Ok(Err(refusal));
     }
     // People from outside sign in at the routers of the DMZ alone, which a company need not have.
     let is_outside = |known: &Attributes| known.number(Attribute::Zone) == Some(Zone::Outside as i64);
-    if is_outside(&after) && !is_outside(&before.attributes) && second::is_protected(cx, person)? {
+    if is_outside(&after) && !is_outside(&before.attributes) && two_person::is_protected(cx, person)? {
         return Ok(Err(Refusal::IsOperator));
     }
     if let Err(refusal) = check_unique(cx.stage, person, &after)? {
@@ -222,7 +223,7 @@ pub(super) fn change(cx: &mut Cx<'_, '_>, person: PersonId, revision: u64, chang
 }
 
 /// What is noted of who gives somebody another e-mail address.
-fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, Unread> {
+fn email_by(cx: &Cx<'_, '_>, person: PersonId, before: &Attributes) -> Result<Attributes, ReadFailed> {
     let by = acts::voice(cx.stage, cx.actor)?;
     let by_other = by != person && !before.has(Attribute::Awaited);
     Ok(Attributes::default().with(Attribute::EmailBy, if by_other { &by.as_bytes()[..] } else { &[] }))
@@ -243,8 +244,8 @@ pub(super) fn check_zone(cx: &Cx<'_, '_>, told: &Attributes) -> Result<(), Refus
     }
 }
 
-/// This subject is this person from now on. If somebody else was enrolled for it, who then is nobody else, that one's account
-/// becomes the person's.
+/// This subject is this person from now on. If somebody else was enrolled for it, who then is nobody else, that one's
+/// account becomes the person's.
 pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject: &str) -> Checked {
     if issuer.is_empty() || subject.is_empty() {
         return Ok(Err(Refusal::InvalidContent));
@@ -269,7 +270,8 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
     if let Some(other) = other {
         let (theirs, own) = (account(cx.stage, other)?, account(cx.stage, person)?);
         if !theirs.attributes.has(Attribute::Joined) {
-            // What is unique in it must be free before it is somebody else's. What was done by it stays this person's doing.
+            // What is unique in it must be free before it is somebody else's. What was done by it stays this person's
+            // doing.
             let left = Attributes::default().with(Attribute::Inactive, [1]).with(Attribute::Joined, person.as_bytes());
             put(cx, other, &theirs, &left)?;
             if theirs.revision > 0 {
@@ -295,7 +297,7 @@ pub(super) fn link(cx: &mut Cx<'_, '_>, person: PersonId, issuer: &str, subject:
 const MOST_JOINED: usize = 16;
 
 /// Who somebody is by now, whose account may have been joined to another one.
-pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, Unread> {
+pub(super) fn joined_to(stage: &Stage<'_>, person: PersonId) -> Result<PersonId, ReadFailed> {
     joined(&|person| account(stage, person), person)
 }
 
@@ -323,7 +325,7 @@ pub(super) fn note(cx: &mut Cx<'_, '_>, person: PersonId, kind: NotesKind, revis
     }
     let key = notes_key(person, kind);
     let row = cx.stage.get(Table::Notes, &key)?;
-    let known = row.map_or(0, |row| sound(decode_notes(&row), Table::Notes).0);
+    let known = row.map_or(0, |row| expect_intact(decode_notes(&row), Table::Notes).0);
     // Who has seen none says 0, and must not wipe out what another client has kept meanwhile.
     if revision != known && kind != NotesKind::Directory {
         return Ok(Err(Refusal::RevisionStale));
@@ -351,7 +353,7 @@ pub(super) fn is_second(account: &Attributes) -> bool {
 }
 
 /// Somebody comes as an operator by the company's word: noted by the day.
-pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Unread> {
+pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), ReadFailed> {
     let (before, now_s) = (account(cx.stage, person)?, cx.time_us.div_euclid(1_000_000));
     let today_s = now_s - now_s.rem_euclid(24 * 3_600);
     if before.attributes.number(Attribute::Claimed).is_some_and(|at_s| at_s < 0 || at_s >= today_s) {
@@ -364,7 +366,7 @@ pub(super) fn note_claim(cx: &mut Cx<'_, '_>, person: PersonId) -> Result<(), Un
 }
 
 /// Gives a role that attributes from outside can't give, or takes it; tokens and sessions learn of it at once.
-pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), Unread> {
+pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, holds: bool) -> Result<(), ReadFailed> {
     let before = account(cx.stage, person)?;
     let mut changes = Attributes::default();
     changes.set_flag(role, holds);
@@ -377,7 +379,12 @@ pub(super) fn set_role(cx: &mut Cx<'_, '_>, person: PersonId, role: Attribute, h
 }
 
 /// Writes an account in the place of the one before, with the rows by which it is found.
-pub(super) fn put(cx: &mut Cx<'_, '_>, person: PersonId, before: &Account, after: &Attributes) -> Result<(), Unread> {
+pub(super) fn put(
+    cx: &mut Cx<'_, '_>,
+    person: PersonId,
+    before: &Account,
+    after: &Attributes,
+) -> Result<(), ReadFailed> {
     let stage = &mut *cx.stage;
     let is_user = |account: &Attributes| account.has(Attribute::UserName) && !account.has(Attribute::Bot);
     if is_user(&before.attributes) != is_user(after) {
@@ -441,7 +448,7 @@ fn check_unique(stage: &Stage<'_>, person: PersonId, account: &Attributes) -> Ch
 /// Whether nobody else has any of these.
 pub(super) fn are_free(stage: &Stage<'_>, owner: &[u8; 16], keys: &[[u8; 32]]) -> Checked {
     for key in keys {
-        let taken = stage.get(Table::Unique, key)?.map(|row| sound(decode_owner(&row), Table::Unique));
+        let taken = stage.get(Table::Unique, key)?.map(|row| expect_intact(decode_owner(&row), Table::Unique));
         if taken.is_some_and(|by| by != *owner) {
             return Ok(Err(Refusal::NameTaken));
         }

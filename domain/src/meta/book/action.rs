@@ -1,14 +1,14 @@
-//! What can be wanted of the rule book and of contacts.
+//! The actions on the rule book and on contacts.
 
 use bytes::Bytes;
 
 use super::rules::Book;
-use crate::ids::{PersonId, RoomId};
-use crate::kind::Kind;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_BOOK_BYTES, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use crate::wire::{CodecError, Reader, Write};
 
-/// See the module.
+/// An action on the rule book or on contacts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BookAction {
     /// A book is proposed. It comes into force by an act of two people.

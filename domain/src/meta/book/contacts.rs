@@ -1,19 +1,18 @@
-//! Approved contacts: pairs of people who may talk though a rule asks for somebody's yes, and who asks for one.
+//! Approved contacts: pairs of people who may talk although a rule requires approval, and the requests for one.
 
-use super::index;
+use super::contact_index;
 use super::rows::{contact_key, head, put_head};
 use super::segments::Zone;
-use crate::authorize::RuleId;
-use crate::erased::Unread;
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::{MAX_OPEN_ASKS, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use crate::made::{self, Made};
 use crate::meta::accounts::{Attribute, Checked, Cx, account, is_known, voice};
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::sound;
+use crate::quota::{self, Quota};
+use crate::rules::rule_id::RuleId;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::{Table, expect_intact};
 
 /// An approved contact, past or present.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -87,7 +86,7 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, person: PersonId, name: &str, reason: &st
     if head.open_asks >= MAX_OPEN_ASKS {
         return Ok(Err(Refusal::TooMany));
     }
-    if let Err(refusal) = made::count(cx.stage, cx.actor, Made::Invitation, cx.stamp_us)? {
+    if let Err(refusal) = quota::count(cx.stage, cx.actor, Quota::Invitation, cx.stamp_us)? {
         return Ok(Err(refusal));
     }
     (head.last_ask, head.open_asks) = (head.last_ask + 1, head.open_asks + 1);
@@ -124,10 +123,10 @@ pub(super) fn allow(cx: &mut Cx<'_, '_>, pair: [PersonId; 2], until_us: i64, num
     {
         return Ok(Err(refusal));
     }
-    index::begin(cx)?;
+    contact_index::begin(cx)?;
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: None };
     let before = known(cx, pair)?;
-    index::put(cx.stage, pair, before.as_ref(), &contact);
+    contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
@@ -145,11 +144,11 @@ pub(super) fn allow_in_room(cx: &mut Cx<'_, '_>, person: PersonId, room: RoomId,
     if person == PersonId::SYSTEM || !is_known(cx.stage, person)? {
         return Ok(Err(Refusal::PersonUnknown));
     }
-    index::begin(cx)?;
+    contact_index::begin(cx)?;
     let pair = [person, as_contact(room)];
     let contact = Contact { since_us: cx.time_us, until_us, by: cx.actor, ended_us: 0, room: Some(room) };
     let before = known(cx, pair)?;
-    index::put(cx.stage, pair, before.as_ref(), &contact);
+    contact_index::put(cx.stage, pair, before.as_ref(), &contact);
     Ok(Ok(()))
 }
 
@@ -188,18 +187,22 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, pair: [PersonId; 2]) -> Checked {
     if cx.actor == PersonId::SYSTEM && contact.holds(cx.time_us) {
         return Ok(Err(Refusal::InvalidAction));
     }
-    index::put(cx.stage, pair, Some(&contact), &Contact { ended_us: cx.time_us, ..contact });
+    contact_index::put(cx.stage, pair, Some(&contact), &Contact { ended_us: cx.time_us, ..contact });
     Ok(Ok(()))
 }
 
-fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, Unread> {
-    Ok(cx.stage.get(Table::Contact, &contact_key(pair))?.map(|row| sound(Contact::decode(&row), Table::Contact)))
+fn known(cx: &Cx<'_, '_>, pair: [PersonId; 2]) -> Result<Option<Contact>, ReadFailed> {
+    Ok(cx
+        .stage
+        .get(Table::Contact, &contact_key(pair))?
+        .map(|row| expect_intact(Contact::decode(&row), Table::Contact)))
 }
 
 /// Ends a question, or changes nothing. `allowed`: who become contacts, if somebody says yes.
 fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> Checked {
     let row = cx.stage.get(Table::ContactAsk, &number.to_be_bytes())?;
-    let ask = row.map(|row| sound(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
+    let ask =
+        row.map(|row| expect_intact(Ask::decode(&row), Table::ContactAsk)).filter(|ask| ask.state == AskState::Open);
     // Of whom nobody knew the name, whoever approves says who was meant.
     let meant = |ask: &Ask| {
         allowed.is_none_or(|pair| {
@@ -216,9 +219,9 @@ fn answer(cx: &mut Cx<'_, '_>, number: u64, allowed: Option<[PersonId; 2]>) -> C
     Ok(Ok(()))
 }
 
-/// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A bot is wherever
-/// its owner is.
-fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+/// Whether the actor approves contacts: as an operator, or since the book names them, by a segment or by their zone. A
+/// bot is wherever its owner is.
+fn may_decide(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     if cx.rule != RuleId::ApproversDecide.number() {
         return Ok(true);
     }

@@ -1,28 +1,30 @@
 //! The rule book: who may talk to whom, as data.
 //!
-//! A book is proposed by one operator and comes into force by a second one's yes; each version is an entry of the record. It speaks
-//! of *segments*, which are groups and people under one name, and of *zones*. Two people may talk unless a wall stands between them,
-//! or a rule asks for an approved *contact*: [`may_meet`] says so, to everybody who brings people together. *Content rules* say what is
-//! looked for in their texts. Without a book all is free, and nobody is asked.
+//! One operator proposes a book and a second one's approval puts it into force; each version is an entry of the record.
+//! A book names *segments*, which are groups and people under one name, and *zones*. Two people may talk unless a wall
+//! separates them or a rule requires an approved *contact*; all code that brings people together asks [`may_meet`].
+//! *Content rules* say what to look for in their texts. Without a book everything is allowed and nothing needs
+//! approval.
 
 mod action;
+mod contact_index;
 mod contacts;
 mod content;
+mod coverage;
 mod files;
-mod index;
 mod read;
 mod reviewers;
 mod rows;
+mod rule_index;
 mod rules;
 mod segments;
-mod sides;
-mod speaks;
 #[cfg(test)]
 mod tests;
 
 pub use action::BookAction;
 pub use contacts::{Ask, AskState, Contact, as_contact};
 pub use content::{Answer, ContentRule, Share};
+pub use coverage::{EndingRule, ended, ending};
 pub use files::{FileRule, is_type};
 pub use read::{
     Pair, are_indexed, asks, book, concerned, contact, contacts, in_force, is_approved_for, is_open, may_meet,
@@ -32,22 +34,22 @@ pub use reviewers::unreviewed;
 pub use rows::BookRow;
 pub use rules::{Book, BookError, Chapters, Effect, Rule, Segment, Verdict};
 pub use segments::{Segments, Zone};
-pub use speaks::{EndingRule, ended, ending};
 
-pub(crate) use rows::{BookHead, HEAD, row};
+pub(crate) use rows::row;
 
 use std::sync::Arc;
 
 use super::accounts::{Checked, Cx, Deed, enter_act};
 use super::command::MetaCommand;
 use super::view::MetaView;
-use crate::erased::Unread;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
 use crate::level::{ACCOUNTS, SECOND_PEOPLE};
 use crate::limits::MAX_BOOKS_KEPT;
-use crate::refusal::Refusal;
-use crate::rows::Table;
-use crate::stage::{Stage, sound};
+use crate::model::book_head::BookHead;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Table, expect_intact};
 
 /// Changes the state, or not at all.
 pub(super) fn apply(
@@ -69,7 +71,7 @@ pub(super) fn apply(
         BookAction::RefuseContact(ask) => contacts::refuse(cx, *ask),
         BookAction::EndContact(pair) => contacts::end(cx, *pair),
         BookAction::IndexContacts => match cx.actor {
-            PersonId::SYSTEM => index::go_on(cx),
+            PersonId::SYSTEM => contact_index::go_on(cx),
             _ => Ok(Err(Refusal::NotAllowed)),
         },
     }
@@ -93,8 +95,9 @@ fn propose(cx: &mut Cx<'_, '_>, book: &Book) -> Checked {
     Ok(Ok(()))
 }
 
-/// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards compare them.
-pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, Unread> {
+/// Whether a book can come into force: it is there, and newer than the one that is. Versions only grow, as shards
+/// compare them.
+pub(super) fn can_be_put_up(stage: &Stage<'_>, version: u64) -> Result<bool, ReadFailed> {
     let newer = version > rows::head(stage)?.in_force;
     Ok(newer && stage.get(Table::Book, &version.to_be_bytes())?.is_some())
 }
@@ -106,7 +109,7 @@ pub(super) fn put_up(cx: &mut Cx<'_, '_>, version: u64) -> Checked {
     }
     let key = version.to_be_bytes();
     let row = cx.stage.get(Table::Book, &key)?.expect("it can be put up");
-    let BookRow { book, .. } = sound(BookRow::decode(&row), Table::Book);
+    let BookRow { book, .. } = expect_intact(BookRow::decode(&row), Table::Book);
     let book = if cx.level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
     let row = BookRow { since_us: cx.time_us, book };
     cx.stage.put(Table::Book, &key, Some(row.encode()));

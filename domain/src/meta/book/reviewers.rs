@@ -1,18 +1,18 @@
-//! For whom a rule book holds messages that nobody could release: reviewers are whoever has a scope that shows what somebody writes.
+//! Finds the people whose held messages no reviewer could release. A reviewer is anyone with a scope that shows what
+//! the writer writes.
 
 use std::collections::BTreeSet;
 
 use super::content::Answer;
+use super::coverage::EndingRule;
 use super::read::standing;
 use super::rules::Book;
-use super::speaks::EndingRule;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
 use crate::limits::MAX_PAGE;
 use crate::meta::accounts::audit::{Listed, RecordFilter, Scope, list, reach};
 use crate::meta::accounts::voice_of;
 use crate::meta::list_people;
-use crate::rows::{Rows, Table};
-use crate::stage::sound;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Whoever reviews, and whose messages: none are everybody's.
 type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);
@@ -51,7 +51,7 @@ fn reviewers<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reviewer>, R::Error> 
     let (mut found, mut after) = (Vec::new(), Vec::new());
     loop {
         let (page, next) = list(rows, Listed::Scopes, &RecordFilter::default(), &after, MAX_PAGE)?;
-        let scopes = page.into_iter().map(|(_, row)| sound(Scope::decode(&row), Table::Scope));
+        let scopes = page.into_iter().map(|(_, row)| expect_intact(Scope::decode(&row), Table::Scope));
         for scope in scopes.filter(|scope| scope.is_in_force(now_us)) {
             // One of more people than can be looked for shows nothing.
             let Some(reach) = reach(rows, &scope)?.filter(|reach| reach.has_time(now_us)) else { continue };

@@ -1,16 +1,16 @@
-//! The rule book: who may talk to whom. Typed, so that nothing in it can fail when it is asked.
+//! The rule book and its rules of who may talk to whom. It is fully typed, so that evaluating it cannot fail.
 
 use super::content::{Answer, ContentRule, Share};
 use super::files::{self, FileRule};
+use super::rule_index::{RuleIndex, place};
 use super::segments::{Segments, Zone};
-use super::sides::{Sides, place};
-use crate::ids::{GroupId, PersonId, RoomId};
+use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{
     MAX_BOOK_BYTES, MAX_BOOK_GROUPS, MAX_BOOK_PEOPLE, MAX_BOOK_RULES, MAX_COMMON_ROOMS, MAX_CONTENT_RULES,
     MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SEGMENTS, MAX_SHARES,
 };
-use crate::meeting::Meeting;
-use crate::wire::{CodecError, Reader, Write};
+use crate::rules::meeting::Meeting;
 
 const VERSION: u8 = 1;
 
@@ -69,7 +69,8 @@ pub struct Chapters {
     pub content: Vec<ContentRule>,
     /// How much reviewers see of whom; at most 100.
     pub shares: Vec<Share>,
-    /// Who needs an approval to talk needs it in rooms, too: so it is in all books that come into force since the third feature level.
+    /// Who needs an approval to talk needs it in rooms, too: so it is in all books that come into force since the third
+    /// feature level.
     pub contacts_in_rooms: bool,
 }
 
@@ -81,7 +82,7 @@ pub struct Book {
     of_group: Vec<(GroupId, Segments)>,
     /// Ascending.
     of_person: Vec<(PersonId, Segments)>,
-    sides: Sides,
+    sides: RuleIndex,
 }
 
 /// What the book says of two people, and by which rule.
@@ -165,7 +166,7 @@ impl Book {
             return Err(BookError::Files);
         }
         let (of_group, of_person) = (index(segments, |it| &it.groups), index(segments, |it| &it.people));
-        let book = Self { of_group, of_person, sides: Sides::new(rules), chapters };
+        let book = Self { of_group, of_person, sides: RuleIndex::new(rules), chapters };
         if book.encode().len() > MAX_BOOK_BYTES { Err(BookError::TooLong) } else { Ok(book) }
     }
 
@@ -225,8 +226,8 @@ impl Book {
         })
     }
 
-    /// Whether a content rule looks at what `writer` writes only where `reader` reads it: what was said before a reader came was not
-    /// looked at for them.
+    /// Whether a content rule looks at what `writer` writes only where `reader` reads it: what was said before a reader
+    /// came was not looked at for them.
     pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
         let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
         self.chapters.content.iter().any(|rule| rule.answer != Answer::Log && only_then(rule))

@@ -1,29 +1,30 @@
-//! A room as an auditor sees it: what the scopes cover, as its people saw it at a moment, or all that was written.
+//! A room as an auditor sees it: what the scopes cover, either as members saw it at a given time or with all that was
+//! ever written.
 
-mod places;
+mod by_seq;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 
-pub use places::{is_own_case, recorded, speaks_of, written};
+pub use by_seq::{is_own_case, recorded, speaks_of, written};
 
-use super::events;
 use super::rooms::{RoomView, said};
-use crate::content::Content;
-use crate::entry::{Entry, Gap, GapReason};
-use crate::event::{Body, ContentState, EventRow};
-use crate::ids::{PersonId, RoomId};
-use crate::keys;
-use crate::kind::Kind;
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Body;
 use crate::level::OWN_WISH;
 use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES};
+use crate::lookup::events;
 use crate::meta::accounts::audit::{Reach, in_scope};
-use crate::refusal::Refusal;
-use crate::room::{Role, Room, Visibility};
-use crate::rows::{Rows, Table};
-use crate::sight::Sight;
-use crate::stage::sound;
+use crate::model::content::Content;
+use crate::model::entry::{Entry, Gap, GapReason};
+use crate::model::room::{Role, Room, Visibility};
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 /// Rows that one read visits, at most: the next one goes on.
 const VISITED: usize = 20_000;
@@ -132,7 +133,7 @@ pub fn talk<R: Rows>(
     if let (Some((first, _)), Some((latest, _))) = (seen.first(), seen.last()) {
         (page.from, page.to) = if backwards { (*first, last) } else { (request.after + 1, *latest) };
     }
-    let look = Look { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
+    let look = ScopedReader { rows, room, views: &views, at_us: request.at_us, as_written: request.as_written };
     // The seq that is to come; what is passed over was lost in a restore.
     let mut next = page.from;
     for (seq, row) in seen {
@@ -192,7 +193,7 @@ fn newest_of<R: Rows>(rows: &R, room: RoomId, head: u64, views: &Views) -> Resul
     views.iter().try_fold(None, |latest, view| Ok(latest.max(newest(rows, room, head, view)?)))
 }
 
-struct Look<'a, R> {
+struct ScopedReader<'a, R> {
     rows: &'a R,
     room: RoomId,
     views: &'a Views,
@@ -200,7 +201,7 @@ struct Look<'a, R> {
     as_written: bool,
 }
 
-impl<R: Rows> Look<'_, R> {
+impl<R: Rows> ScopedReader<'_, R> {
     fn covers(&self, seq: u64, row: &EventRow) -> bool {
         row.time_us <= self.at_us && in_scope(self.views, seq, row)
     }
@@ -286,7 +287,7 @@ pub fn shown_versions<R: Rows>(
     else {
         return Ok(Err(if views.is_empty() { Refusal::OutOfScope } else { Refusal::TargetUnknown }));
     };
-    let look = Look { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();
     for (seq, row) in versions(rows, room, seq, &row)? {
         found.extend(look.show(seq, &row)?.ok());
@@ -362,8 +363,8 @@ impl Presence {
 /// A room that reaches speak of, with the two people of a direct one.
 pub type Found = (RoomView, Option<[PersonId; 2]>);
 
-/// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are looked at. With
-/// where to go on, if there may be more.
+/// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are
+/// looked at. With where to go on, if there may be more.
 pub fn rooms<R: Rows>(
     rows: &R,
     reaches: &[Reach],
@@ -383,7 +384,7 @@ pub fn rooms<R: Rows>(
         more = looked.len() == looks;
         if !more {
             let id = RoomId::from_bytes(key.try_into().expect("keys of this table are rooms"));
-            looked.push((id, sound(Room::decode(value), Table::Room)));
+            looked.push((id, expect_intact(Room::decode(value), Table::Room)));
         }
         !more
     })?;

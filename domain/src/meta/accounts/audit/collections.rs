@@ -1,25 +1,26 @@
-//! Collections: messages that an auditor puts together in a case, with notes and tags. They name places alone: whoever looks at one is shown
-//! what their own scopes show.
+//! Collections: messages that an auditor gathers in a case, with notes and tags. They hold only rooms and seqs, so that
+//! each reader of a collection sees only what their own scopes show.
 //!
-//! Their keys in [`Table::Keeping`]: what it is, u8, the collection's id of 16 bytes, and of a message its room and seq.
+//! Their keys in [`Table::Keeping`]: the kind of row u8, the collection's id of 16 bytes, and for a message its room
+//! and seq.
 
 use super::cases::{get, is_reading};
 use super::keeping::{key, what};
 use super::rows::{coded, encode};
-use crate::field::Field;
-use crate::ids::{CollectionId, PersonId, RoomId};
+use crate::base::ids::{CollectionId, PersonId, RoomId};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader};
 use crate::limits::{
     MAX_COLLECTED, MAX_COLLECTED_AT_ONCE, MAX_COLLECTIONS, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 use crate::meta::accounts::{Checked, Cx};
-use crate::refusal::Refusal;
-use crate::rows::Table;
+use crate::model::field::Field;
 use crate::stage::Stage;
-use crate::wire::{CodecError, Reader};
+use crate::store::rows::Table;
 
 coded! {
     /// A named set of messages.
-    Collection {
+    struct Collection {
         /// The number of the case.
         case: String,
         /// What it is called, which no other collection of the case is.
@@ -35,7 +36,7 @@ coded! {
     }
 
     /// What is said of a message in a collection.
-    Collected {
+    struct Collected {
         /// Why it is there.
         note: String,
         /// By what it is found again.
@@ -47,7 +48,7 @@ coded! {
     }
 
     /// Where a message is.
-    MessageAt {
+    struct MessageAt {
         /// The room.
         room: RoomId,
         /// Its seq there.

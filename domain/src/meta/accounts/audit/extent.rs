@@ -1,17 +1,17 @@
-//! Which contents something is about: what an auditor may read, or what a hold keeps.
+//! Selects contents by people, rooms, words and time: what an auditor may read, or what a hold protects.
 
-use crate::event::EventRow;
-use crate::field::Field;
-use crate::ids::{GroupId, PersonId, RoomId};
+use crate::audit_log::event::EventRow;
+use crate::base::ids::{GroupId, PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader};
 use crate::limits::{MAX_EXTENT_GROUPS, MAX_HOLD_WORDS, MAX_TITLE_BYTES};
-use crate::sight::Sight;
-use crate::wire::{CodecError, Reader};
+use crate::model::field::Field;
+use crate::model::sight::Sight;
 
 use super::rows::coded;
 
 coded! {
     /// Each part that is said narrows it: with people and rooms it is what these people could see in these rooms.
-    Extent {
+    struct Extent {
         /// What they could see.
         people: Vec<PersonId>,
         /// Whose members of now count as people.

@@ -1,6 +1,6 @@
-//! Who answers for the record, and who may look at it: cases, scopes, holds, how long contents are kept, the notice.
+//! Oversight of the record: cases, auditors' scopes, legal holds, retention, and the notice that messages are recorded.
 //!
-//! Whoever looks is judged here, by a command that is an entry: so nothing is shown that is not on the record.
+//! Every look at the record is authorized here, by a command that makes an entry. So nothing is shown without a trace.
 
 mod action;
 mod cases;
@@ -8,8 +8,8 @@ mod collections;
 mod deeds;
 mod extent;
 mod keeping;
-mod least;
-mod own;
+mod min_retention;
+mod own_scopes;
 mod read;
 mod rows;
 #[cfg(test)]
@@ -21,8 +21,8 @@ pub use cases::may_look;
 pub use collections::{Collected, Collection, MessageAt};
 pub use deeds::RecordDeed;
 pub use extent::{Extent, Reach, in_scope};
-pub use least::{EarlyErasure, LeastTime, LeftGroup, erased_early, least_times, left_group, read_least};
-pub use own::{LookedFor, looked_for};
+pub use min_retention::{EarlyErasure, LeastTime, LeftGroup, erased_early, least_times, left_group, read_least};
+pub use own_scopes::{LookedFor, looked_for};
 pub use read::{
     Listed, Listing, RecordFilter, case_of, collection, holds, is_officer, list, may_count, newest_notice, reach,
     retention, scope, scope_about, scopes,
@@ -33,7 +33,7 @@ pub use time::{BelievedTime, believed};
 pub(super) use cases::{holds_of_actor, is_about_actor, is_auditor};
 pub(super) use deeds::note;
 pub(crate) use keeping::{count_erasure, holds_row, marks_key, put_expired, put_holds_row};
-pub(super) use least::left;
+pub(super) use min_retention::left;
 pub(in crate::meta) use read::accepted;
 pub(crate) use read::{erasures, expired, heeded};
 pub(super) use rows::row;
@@ -42,11 +42,11 @@ pub(in crate::meta) use time::{at_least, note as note_time, surely};
 
 use super::people::account;
 use super::{Attribute, Checked, Cx, Deed};
-use crate::authorize::RuleId;
-use crate::erased::Unread;
+use crate::base::refusal::Refusal;
 use crate::level::SECOND_PEOPLE;
 use crate::limits::MAX_REASON_BYTES;
-use crate::refusal::Refusal;
+use crate::rules::rule_id::RuleId;
+use crate::store::dyn_rows::ReadFailed;
 
 /// Changes the state, or not at all.
 pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
@@ -79,9 +79,9 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
         }
         AuditAction::PlaceHold { hold, case, reason, extent } => keeping::hold(cx, *hold, case, reason, extent),
         AuditAction::SetRetention { of, rule } => keeping::retain(cx, *of, *rule),
-        AuditAction::SetLeast { of, least } => least::set(cx, *of, *least),
+        AuditAction::SetLeast { of, least } => min_retention::set(cx, *of, *least),
         AuditAction::AskErasure { case, ground, room, person, what } => {
-            least::ask(cx, (case, ground), *room, *person, what)
+            min_retention::ask(cx, (case, ground), *room, *person, what)
         }
         AuditAction::NoteErasure { case, ground, .. } => keeping::erase(cx, case, ground),
         AuditAction::PublishNotice { text, address, programs_until_us } => {
@@ -101,7 +101,7 @@ pub(super) fn apply(cx: &mut Cx<'_, '_>, action: &AuditAction) -> Checked {
 }
 
 /// Whether the actor answers for the record: an operator by the permit, or a records officer by the account.
-pub(super) fn keeps_records(cx: &Cx<'_, '_>) -> Result<bool, Unread> {
+pub(super) fn keeps_records(cx: &Cx<'_, '_>) -> Result<bool, ReadFailed> {
     let operates = [RuleId::OperatorsOperate, RuleId::ClusterKeepsItself].iter().any(|rule| rule.number() == cx.rule);
     Ok(operates || account(cx.stage, cx.actor)?.attributes.has(Attribute::Officer))
 }
@@ -131,8 +131,8 @@ pub(super) fn settle(cx: &mut Cx<'_, '_>, deed: &Deed, yes: bool) -> Checked {
             keeping::set(cx.stage, of, rule);
             Ok(Ok(()))
         }
-        Deed::SetLeast { of, least } if yes => least::settle_rule(cx, of, least),
-        Deed::EraseEarly(erasure) => least::settle_erasure(cx, erasure, yes),
+        Deed::SetLeast { of, least } if yes => min_retention::settle_rule(cx, of, least),
+        Deed::EraseEarly(erasure) => min_retention::settle_erasure(cx, erasure, yes),
         _ => Ok(Ok(())),
     }
 }

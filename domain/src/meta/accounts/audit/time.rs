@@ -1,29 +1,30 @@
-//! What time the cluster believes that it is. What ends for good goes by this, as the clocks of all nodes may be wrong together, and as
-//! entries are dated by one of them: contents whose time is over, acts that take effect by themselves, credentials that are forgotten.
-//! Nodes judge it, see `hansard-node`; here it outlives them.
+//! The time that the cluster trusts. Irreversible steps go by it: the end of retention, acts that take effect by
+//! themselves, and forgetting credentials. The times of entries would not do, since one node's clock sets them and all
+//! clocks may be wrong together. Nodes determine it (see `hansard-node`); it is stored here to outlive them.
 
 use super::cases::get;
 use super::keeping::what;
 use super::rows::{coded, decode, encode};
-use crate::erased::Unread;
-use crate::field::Field;
-use crate::ids::PersonId;
+use crate::base::ids::PersonId;
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader};
 use crate::level::BELIEVED_TIME;
 use crate::limits::BELIEVED_AFTER_US;
 use crate::meta::{MetaCommand, MetaOutcome, MetaView};
-use crate::refusal::Refusal;
-use crate::rows::{Rows, Table};
-use crate::stage::{Stage, sound};
-use crate::wire::{CodecError, Reader};
+use crate::model::field::Field;
+use crate::stage::Stage;
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::rows::{Rows, Table, expect_intact};
 
 coded! {
-    /// See the module.
-    BelievedTime {
+    /// The time that the cluster trusts, and what its clocks said when that was noted.
+    struct BelievedTime {
         /// How often it was noted, this time included.
         revision: u64,
         /// The time that is believed, microseconds UTC.
         believed_us: i64,
-        /// The time that the clocks of most nodes said then, microseconds UTC. If it is far ahead, it waits until it is believed.
+        /// The time that the clocks of most nodes said then, microseconds UTC. If it is far ahead, it waits until it is
+        /// believed.
         said_us: i64,
         /// For how long they had agreed on that, while nodes ran, microseconds.
         said_for_us: i64,
@@ -36,10 +37,10 @@ const KEY: [u8; 17] = [what::TIME; 17];
 
 /// The time that is believed; none before it was noted for the first time.
 pub fn believed<R: Rows>(rows: &R) -> Result<Option<BelievedTime>, R::Error> {
-    Ok(rows.get(Table::Keeping, &KEY)?.map(|row| sound(decode(&row), Table::Keeping)))
+    Ok(rows.get(Table::Keeping, &KEY)?.map(|row| expect_intact(decode(&row), Table::Keeping)))
 }
 
-fn noted(stage: &Stage<'_>) -> Result<Option<BelievedTime>, Unread> {
+fn noted(stage: &Stage<'_>) -> Result<Option<BelievedTime>, ReadFailed> {
     get(stage, Table::Keeping, &KEY)
 }
 
@@ -53,7 +54,7 @@ pub(in crate::meta) fn note(
     view: &MetaView,
     command: &MetaCommand,
     time: &BelievedTime,
-) -> Result<MetaOutcome, Unread> {
+) -> Result<MetaOutcome, ReadFailed> {
     if command.actor != PersonId::SYSTEM {
         return Ok(MetaOutcome::Refused(Refusal::NotAllowed));
     }
@@ -69,7 +70,7 @@ pub(in crate::meta) fn note(
 }
 
 /// Two people say that it is this time. It may have been believed without them by now.
-pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), Unread> {
+pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) -> Result<(), ReadFailed> {
     let before = noted(stage)?.unwrap_or_default();
     if before.believed_us < time_us {
         let (revision, said_for_us) = (before.revision + 1, BELIEVED_AFTER_US);
@@ -79,12 +80,12 @@ pub(in crate::meta::accounts) fn believe(stage: &mut Stage<'_>, time_us: i64) ->
 }
 
 /// The time by which an entry of `time_us` may forget what is over: at most the one that is believed.
-pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
+pub(in crate::meta) fn surely(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.min(noted.believed_us)))
 }
 
 /// The time from which an entry of `time_us` counts a wait: at least the one that is believed, or a clock that is
 /// behind would shorten it.
-pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, Unread> {
+pub(in crate::meta) fn at_least(stage: &Stage<'_>, time_us: i64) -> Result<i64, ReadFailed> {
     Ok(noted(stage)?.map_or(time_us, |noted| time_us.max(noted.believed_us)))
 }

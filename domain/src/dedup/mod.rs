@@ -1,0 +1,122 @@
+//! Deduplication of requests: the same request id gets the same outcome for as long as the room is kept.
+
+pub(crate) mod request_block;
+pub(crate) mod requests;
+mod small_bytes;
+
+use bytes::Bytes;
+
+use crate::audit_log::event::EventRow;
+use crate::base::bug::{self, Bug};
+use crate::base::refusal::Refusal;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::crypto::sealed::{Commitment, Salt};
+use crate::proposal::command::Command;
+use crate::proposal::outcome::Outcome;
+
+const VERSION: u8 = 1;
+
+/// What the content of a repeated request is compared with.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) enum Fingerprint {
+    /// By the event row at the outcome's seq, which holds salt and content, or the commitment.
+    Event,
+    /// By this salt and commitment.
+    Salted(Salt, Commitment),
+    /// The action takes no content.
+    Nothing,
+}
+
+/// A row of [`crate::Table::Dedup`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct DedupRow {
+    /// The action's number.
+    pub(crate) action: u16,
+    /// The action's other fields.
+    pub(crate) fields: Bytes,
+    /// The first answer.
+    pub(crate) outcome: Outcome,
+    /// The first content.
+    pub(crate) fingerprint: Fingerprint,
+}
+
+impl DedupRow {
+    /// A row; `fields` writes the action's fields.
+    pub(crate) fn encode(
+        action: u16,
+        outcome: &Outcome,
+        fingerprint: &Fingerprint,
+        fields: impl FnOnce(&mut Vec<u8>),
+    ) -> Vec<u8> {
+        let mut out = Vec::with_capacity(96);
+        Self::encode_to(&mut out, action, outcome, fingerprint, fields);
+        out
+    }
+
+    /// Writes a row; `fields` writes the action's fields.
+    pub(crate) fn encode_to(
+        out: &mut Vec<u8>,
+        action: u16,
+        outcome: &Outcome,
+        fingerprint: &Fingerprint,
+        fields: impl FnOnce(&mut Vec<u8>),
+    ) {
+        out.put_u8(VERSION);
+        out.put_u16(action);
+        outcome.encode_to(out);
+        match fingerprint {
+            Fingerprint::Event => out.put_u8(0),
+            Fingerprint::Salted(salt, commitment) => {
+                out.put_u8(1);
+                out.put_array(&salt.0);
+                out.put_array(&commitment.0);
+            }
+            Fingerprint::Nothing => out.put_u8(2),
+        }
+        fields(out);
+    }
+
+    pub(crate) fn decode(bytes: &Bytes) -> Result<Self, CodecError> {
+        let mut r = Reader::sharing(bytes, "dedup row");
+        r.version(VERSION)?;
+        let action = r.u16()?;
+        let outcome = Outcome::decode_from(&mut r)?;
+        let fingerprint = match r.u8()? {
+            0 => Fingerprint::Event,
+            1 => Fingerprint::Salted(Salt(r.array()?), Commitment(r.array()?)),
+            2 => Fingerprint::Nothing,
+            _ => return Err(r.malformed()),
+        };
+        Ok(Self { action, fields: bytes.slice_ref(r.rest()), outcome, fingerprint })
+    }
+
+    /// What to answer to a command with this request id: the first answer, or that the id is taken by another request.
+    /// `event` finds the event row at a seq of the command's room.
+    pub(crate) fn settle<E>(
+        &self,
+        command: &Command,
+        event: impl FnOnce(u64) -> Result<Option<EventRow>, E>,
+    ) -> Result<Outcome, E> {
+        let same_content = match &self.fingerprint {
+            _ if !self.same_action(command) => false,
+            _ if bug::is(Bug::DedupIgnoresContent) => true,
+            Fingerprint::Nothing => true,
+            Fingerprint::Salted(salt, commitment) => salt.commit(&command.content.bytes) == *commitment,
+            Fingerprint::Event => match self.outcome {
+                Outcome::Committed { seq, .. } => event(seq)?.is_some_and(|row| row.has_content(command)),
+                Outcome::Refused(_) => false,
+            },
+        };
+        Ok(match self.outcome {
+            _ if !same_content => Outcome::Refused(Refusal::RequestReused),
+            Outcome::Committed { seq, time_us, .. } => Outcome::Committed { seq, time_us, repeated: true },
+            refused => refused,
+        })
+    }
+
+    fn same_action(&self, command: &Command) -> bool {
+        let mut fields = Vec::with_capacity(40);
+        command.action.encode_fields(&mut fields);
+        self.action == command.action.number() && self.fields == fields
+    }
+}

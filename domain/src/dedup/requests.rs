@@ -1,0 +1,200 @@
+//! Finds and stores the requests that a shard has answered. An id above the highest that a person has used in a scope
+//! is new without a lookup, so clients that draw ascending ids cause no reads.
+
+use crate::base::ids::RequestId;
+use crate::dedup::DedupRow;
+use crate::dedup::request_block::RequestBlock;
+use crate::proposal::command::Command;
+use crate::store::cache::{Cache, CacheIndex};
+use crate::store::changes::{Changes, RETAINED_CAPACITY, put_block};
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+const LOWEST: RequestId = RequestId::from_bytes([0; 16]);
+const HIGHEST: RequestId = RequestId::from_bytes([0xff; 16]);
+
+/// A person and a scope, within which a request id is unique.
+pub(crate) type Owner = [u8; 32];
+
+/// The owners that have made requests recently.
+pub(crate) type OwnerCache = Cache<Owner, OwnerState>;
+
+/// What is known of an owner's requests without reading rows.
+pub(crate) struct OwnerState {
+    highest: Option<RequestId>,
+    /// The owner's position in [`Requests`], while uncommitted batches add or change its blocks.
+    pending: Option<u32>,
+}
+
+/// Whose request it is.
+pub(crate) fn owner(command: &Command) -> Owner {
+    keys::pair(command.actor.as_bytes(), &command.action.scope(command.actor))
+}
+
+/// The requests that uncommitted batches have answered.
+#[derive(Default)]
+pub(crate) struct Requests {
+    owners: Vec<PendingOwner>,
+    /// Those with requests in the batch under way.
+    in_batch: Vec<u32>,
+}
+
+/// An owner's uncommitted blocks.
+struct PendingOwner {
+    owner: Owner,
+    index: CacheIndex,
+    /// The open block of the current batch, whose ids are above all earlier ones.
+    fresh: Option<RequestBlock>,
+    /// Blocks that were added or changed, ascending.
+    ended: Vec<RequestBlock>,
+}
+
+impl PendingOwner {
+    fn add(&mut self, block: RequestBlock) {
+        put_block(&mut self.ended, block, RequestBlock::last);
+    }
+
+    fn end_batch(&mut self) {
+        if let Some(block) = self.fresh.take() {
+            self.add(block);
+        }
+    }
+}
+
+impl Requests {
+    /// The first answer to a request, if there was one.
+    pub(crate) fn find<R: Rows>(
+        &self,
+        rows: &R,
+        owner_cache: &mut OwnerCache,
+        owner: &Owner,
+        id: RequestId,
+    ) -> Result<Option<DedupRow>, R::Error> {
+        let index = load_owner(rows, owner_cache, owner)?;
+        let OwnerState { highest, pending } = owner_cache.at(index);
+        if highest.is_none_or(|highest| id > highest) {
+            return Ok(None);
+        }
+        let pending = pending.map(|at| &self.owners[at as usize]);
+        if let Some(fresh) = pending.and_then(|blocks| blocks.fresh.as_ref()).filter(|block| block.spans(id)) {
+            return Ok(expect_intact(fresh.get(id), Table::Dedup));
+        }
+        let block = nearest(rows, pending, owner, id)?;
+        Ok(block.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
+    }
+
+    /// Keeps the first answer to a request that has none yet.
+    pub(crate) fn keep<R: Rows>(
+        &mut self,
+        rows: &R,
+        owner_cache: &mut OwnerCache,
+        owner: &Owner,
+        id: RequestId,
+        row: &[u8],
+    ) -> Result<(), R::Error> {
+        let index = load_owner(rows, owner_cache, owner)?;
+        let state = owner_cache.at_mut(index);
+        let at = *state.pending.get_or_insert_with(|| {
+            self.owners.push(PendingOwner { owner: *owner, index, fresh: None, ended: Vec::new() });
+            self.owners.len() as u32 - 1
+        });
+        let pending = &mut self.owners[at as usize];
+        if state.highest.is_none_or(|highest| id > highest) {
+            state.highest = Some(id);
+            match &mut pending.fresh {
+                Some(fresh) => fresh.push(id, row),
+                None => {
+                    pending.fresh = Some(RequestBlock::new(id, row));
+                    self.in_batch.push(at);
+                }
+            }
+            if pending.fresh.as_ref().is_some_and(RequestBlock::is_full) {
+                pending.end_batch();
+            }
+            return Ok(());
+        }
+        let late = match pending.fresh.as_mut().filter(|block| block.spans(id)) {
+            Some(fresh) => expect_intact(fresh.insert(id, row), Table::Dedup),
+            None => match nearest(rows, Some(pending), owner, id)?.filter(|block| block.spans(id)) {
+                Some(mut block) => {
+                    let lower = expect_intact(block.insert(id, row), Table::Dedup);
+                    pending.add(block);
+                    lower
+                }
+                None => Some(RequestBlock::new(id, row)),
+            },
+        };
+        if let Some(block) = late {
+            pending.add(block);
+        }
+        Ok(())
+    }
+
+    /// Ends a batch, and with it its blocks.
+    pub(crate) fn end_batch(&mut self) {
+        for at in self.in_batch.drain(..) {
+            self.owners[at as usize].end_batch();
+        }
+    }
+
+    /// The rows to change; the last batch ends.
+    pub(crate) fn finish(&mut self, owner_cache: &mut OwnerCache, changes: &mut Changes) {
+        self.in_batch.clear();
+        for PendingOwner { owner, index, fresh, ended } in self.owners.drain(..) {
+            owner_cache.at_mut(index).pending = None;
+            for block in ended.iter().chain(&fresh) {
+                changes.put_new(Table::Dedup, &keys::dedup(&owner, block.last()), |out| {
+                    out.extend_from_slice(block.bytes());
+                });
+            }
+        }
+        self.owners.shrink_to(RETAINED_CAPACITY);
+        self.in_batch.shrink_to(RETAINED_CAPACITY);
+        owner_cache.trim();
+    }
+}
+
+/// The owner's index in the cache. On a miss, its highest request id is read from the rows.
+fn load_owner<R: Rows>(rows: &R, owner_cache: &mut OwnerCache, owner: &Owner) -> Result<CacheIndex, R::Error> {
+    if let Some(index) = owner_cache.find(owner) {
+        return Ok(index);
+    }
+    let (from, to) = (keys::dedup(owner, LOWEST), keys::dedup(owner, HIGHEST));
+    let mut highest = None;
+    rows.scan(Table::Dedup, &from, &keys::after(&to), true, &mut |key, _| {
+        highest = Some(keys::last_request(key));
+        false
+    })?;
+    Ok(owner_cache.put(*owner, OwnerState { highest, pending: None }))
+}
+
+/// The only block, but for the fresh one, that may hold the id.
+fn nearest<R: Rows>(
+    rows: &R,
+    pending: Option<&PendingOwner>,
+    owner: &Owner,
+    id: RequestId,
+) -> Result<Option<RequestBlock>, R::Error> {
+    let here = pending.and_then(|blocks| blocks.ended.get(blocks.ended.partition_point(|block| block.last() < id)));
+    let stored = block(rows, owner, id)?;
+    Ok(match (here, stored) {
+        (Some(here), Some(stored)) if stored.last() < here.last() => Some(stored),
+        (Some(here), _) => Some(here.clone()),
+        (None, stored) => stored,
+    })
+}
+
+/// The first answer to a request, as far as these rows know.
+pub(crate) fn find<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Option<DedupRow>, R::Error> {
+    Ok(block(rows, owner, id)?.and_then(|block| expect_intact(block.get(id), Table::Dedup)))
+}
+
+fn block<R: Rows>(rows: &R, owner: &Owner, id: RequestId) -> Result<Option<RequestBlock>, R::Error> {
+    let (from, to) = (keys::dedup(owner, id), keys::after(&keys::dedup(owner, HIGHEST)));
+    let mut found = None;
+    rows.scan(Table::Dedup, &from, &to, false, &mut |_, value| {
+        found = Some(expect_intact(RequestBlock::decode(value), Table::Dedup));
+        false
+    })?;
+    Ok(found)
+}

@@ -1,0 +1,83 @@
+//! Entries that an auditor requests by seq, for a search, a collection or an export. The same rules apply as to a page
+//! of a room.
+
+use super::{ScopedReader, Shown, in_scope, versions, views};
+use crate::audit_log::event::{ContentState, EventRow};
+use crate::base::ids::{PersonId, RoomId, ShardId};
+use crate::lookup::events;
+use crate::lookup::record::RecordEntry;
+use crate::meta::accounts::audit::{LookedFor, Reach};
+use crate::store::rows::Rows;
+
+/// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
+pub fn written<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach], seqs: &[u64]) -> Result<Vec<Shown>, R::Error> {
+    let views = views(rows, room, reaches)?;
+    let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
+    let mut found = Vec::new();
+    for seq in seqs {
+        if let Some(row) = events::event(rows, room, *seq)? {
+            found.extend(look.show(*seq, &row)?.ok());
+        }
+    }
+    Ok(found)
+}
+
+/// The same as the record has them, messages with all their versions: what can be proved.
+pub fn recorded<R: Rows>(
+    rows: &R,
+    shard: ShardId,
+    room: RoomId,
+    reaches: &[Reach],
+    seqs: &[u64],
+) -> Result<Vec<RecordEntry>, R::Error> {
+    let views = views(rows, room, reaches)?;
+    let mut found = Vec::new();
+    for seq in seqs {
+        let Some(row) = events::event(rows, room, *seq)?.filter(|row| in_scope(&views, *seq, row)) else { continue };
+        let hidden = row.kind.is_message() && row.state.is_hidden();
+        let (by, is_gone) = (row.changed_by, matches!(row.state, ContentState::Erased | ContentState::Expired));
+        let mut versions = if row.kind.is_message() { versions(rows, room, *seq, &row)? } else { vec![(*seq, row)] };
+        // Or nobody could tell it from a text that was taken out.
+        if is_gone && let Some(erasure) = events::event(rows, room, by)? {
+            versions.push((by, erasure));
+        }
+        let seen = versions.into_iter().filter(|(at, version)| in_scope(&views, *at, version));
+        found.extend(seen.map(|(at, version)| entry(shard, room, at, version, hidden)));
+    }
+    Ok(found)
+}
+
+/// `hidden`: its message is, which its row does not know.
+fn entry(shard: ShardId, room: RoomId, seq: u64, row: EventRow, hidden: bool) -> RecordEntry {
+    let is_edit = row.kind == crate::base::kind::Kind::Edit;
+    let state = if hidden && is_edit && !row.state.is_hidden() { ContentState::Redacted } else { row.state };
+    RecordEntry { header: row.header(shard, room, seq), state, changed_by: row.changed_by, body: row.body }
+}
+
+/// Whether the reaches may show something of a room.
+pub fn speaks_of<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<bool, R::Error> {
+    Ok(crate::read::room(rows, room)?.is_some() && !views(rows, room, reaches)?.is_empty())
+}
+
+/// Whether some messages of a room, or all of a person's there, are looked for in a case about `who`, or were written
+/// by them or in a talk of theirs and are looked for in any.
+pub fn is_own_case<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    who: PersonId,
+    found: &LookedFor,
+    (seqs, of): (&[u64], Option<PersonId>),
+) -> Result<bool, R::Error> {
+    let (own, all) = (views(rows, room, &found.own)?, views(rows, room, &found.all)?);
+    let talk = crate::read::room(rows, room)?.is_some_and(|room| room.peer(who).is_some());
+    if of.is_some() {
+        return Ok(!own.is_empty() || (!all.is_empty() && (talk || of == Some(who))));
+    }
+    for seq in seqs {
+        let Some(row) = events::event(rows, room, *seq)? else { continue };
+        if in_scope(&own, *seq, &row) || ((talk || row.actor == who) && in_scope(&all, *seq, &row)) {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
