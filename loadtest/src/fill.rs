@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use hansard_client::{Client, v1::Visibility};
 use tokio::task::JoinSet;
 
-use crate::book::{Book, Texts};
+use crate::transcript::{Book, Texts};
 
 /// Calls under way in all while rooms are made and filled: enough to fill entries, little enough for the servers' queues.
 const UNDER_WAY: usize = 1_024;

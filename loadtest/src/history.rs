@@ -14,7 +14,6 @@ use tokio::{
 
 use crate::{
     args::HistoryArgs,
-    book::{Found, Texts},
     fill::{self, Room},
     latency::Latencies,
     meter::Costs,
@@ -22,6 +21,7 @@ use crate::{
     readback::{check, read_room},
     report::Report,
     target::{Target, with_target},
+    transcript::{Found, Texts},
 };
 
 /// A page ends early when its contents have so many bytes; see docs/protocol-reference.md.

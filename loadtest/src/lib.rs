@@ -6,7 +6,6 @@
 
 mod append;
 mod args;
-mod book;
 mod connect;
 mod disk;
 mod failover;
@@ -26,6 +25,7 @@ mod report;
 mod scrape;
 mod search;
 mod target;
+mod transcript;
 
 use anyhow::Result;
 

@@ -8,10 +8,10 @@ use tokio::time::{Instant, sleep};
 
 use crate::{
     args::AppendArgs,
-    book::{Found, Texts},
     fill,
     history::read_whole,
     report::Report,
+    transcript::{Found, Texts},
 };
 
 /// Rooms for messages, when no number of rooms was asked for.

@@ -18,7 +18,6 @@ use tokio::{
 
 use crate::{
     args::RecoveryArgs,
-    book::Texts,
     fill::{self, Room},
     history::read_whole,
     latency::Latencies,
@@ -26,6 +25,7 @@ use crate::{
     report::Report,
     scrape,
     target::{Target, with_target},
+    transcript::Texts,
 };
 
 /// Entries of a shard's record, which are its rooms' messages but for a few.

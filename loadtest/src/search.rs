@@ -17,12 +17,12 @@ use tokio::{
 
 use crate::{
     args::SearchArgs,
-    book::Texts,
     fill,
     latency::Latencies,
     payload::Writer,
     report::Report,
     target::{Target, with_target},
+    transcript::Texts,
 };
 
 /// Messages under way while the rooms are filled.

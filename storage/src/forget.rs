@@ -7,13 +7,13 @@ use hansard_domain::ShardId;
 use crate::error::StoreError;
 use crate::seal::SealedWith;
 use crate::shard::Durable;
-use crate::state::forgetting;
+use crate::state::pending_erasures;
 use crate::store::Store;
 
 /// What the disk is to forget: see [`Store::begin_forgetting`].
 #[derive(Debug)]
 pub struct Forgetting {
-    noted: forgetting::Forgetting,
+    noted: pending_erasures::Forgetting,
     /// All of the log before this segment goes.
     segment: u64,
     /// It is gone. From then on segments are kept to be written over again, which hold nothing of before.

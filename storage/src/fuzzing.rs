@@ -13,7 +13,7 @@ use crate::mark::AppliedMark;
 use crate::snapshot::format::{CHUNK_BYTES, Chunk, ChunkBuilder};
 use crate::snapshot::partial::PartialRow;
 use crate::state::directory::{ShardRow, mark_row, read_mark_row, read_store_row, store_row};
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
 
 /// `IDENTITY`.
 ///

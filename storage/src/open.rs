@@ -20,7 +20,7 @@ use crate::seal::{self, Sealer};
 use crate::shard::{Durable, ShardStore};
 use crate::state::ShardRows;
 use crate::state::directory::{self, Listed};
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 use crate::store::Inner;

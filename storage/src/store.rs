@@ -25,7 +25,7 @@ use crate::shard::{Durable, ShardStore};
 use crate::snapshot::Partial;
 use crate::state::ShardRows;
 use crate::state::directory;
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 

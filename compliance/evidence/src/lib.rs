@@ -9,9 +9,9 @@ mod key;
 mod ledger;
 mod note;
 mod proof;
-mod single;
 mod sparse;
 mod tile;
+mod tlog_proof;
 
 pub use checkpoint::{Checkpoint, Origin};
 pub use history::{Accepted, History, Refused};
@@ -19,9 +19,9 @@ pub use key::{KeyError, Signer, Verifier, node_name, succession};
 pub use ledger::{Ledger, LedgerError};
 pub use note::{Note, NoteError, Signature};
 pub use proof::{Subtree, consistency, cover, includes, inclusion, is_consistent, range_hash};
-pub use single::TlogProof;
 pub use sparse::{SparseTree, gaps};
 pub use tile::{Tile, new_tiles, push_entry};
+pub use tlog_proof::TlogProof;
 
 pub use hansard_domain::tree::Hash;
 

@@ -1,7 +1,7 @@
 //! Lends the reader of containers, which is private, to `tests/fuzz`.
 
-use crate::inside::Inside;
 use crate::packing::Packings;
+use crate::unpack::Inside;
 
 /// Whether all of a file was looked into, and nothing met that a scanner may fail to open. It comes in pieces of `piece_bytes`.
 pub fn is_plainly_packed(file: &[u8], piece_bytes: usize) -> bool {

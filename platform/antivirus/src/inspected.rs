@@ -6,8 +6,8 @@ use bytes::Bytes;
 use tokio::task::spawn_blocking;
 
 use crate::content::Content;
-use crate::inside::Inside;
 use crate::packing::{Packing, Packings};
+use crate::unpack::Inside;
 
 /// See the module.
 pub(crate) struct Inspected<C> {

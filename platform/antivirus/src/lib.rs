@@ -17,16 +17,16 @@ mod error;
 #[doc(hidden)]
 pub mod fuzzing;
 mod icap;
-mod inside;
 mod inspected;
 mod packing;
-mod proof;
 mod scanner;
+mod self_test;
+mod unpack;
 mod wire;
 mod zip;
 
 pub use address::{Address, AddressError};
 pub use content::Content;
 pub use error::{ProofError, ScanError};
-pub use proof::harmless;
 pub use scanner::{Scanner, Signatures, Verdict};
+pub use self_test::harmless;

@@ -7,7 +7,7 @@ use std::io::Read;
 use bzip2::read::BzEncoder;
 use flate2::read::ZlibEncoder;
 
-use crate::proof::harmless;
+use crate::self_test::harmless;
 use crate::zip;
 
 /// See the module.

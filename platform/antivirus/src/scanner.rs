@@ -11,9 +11,9 @@ use crate::clamd;
 use crate::content::Content;
 use crate::error::ScanError;
 use crate::icap::{self, Place, Service};
-use crate::inside::Inside;
 use crate::inspected::Inspected;
 use crate::packing::{Packing, Packings};
+use crate::unpack::Inside;
 use crate::wire::{self, Trouble};
 
 /// Characters of what a scanner found that are kept.

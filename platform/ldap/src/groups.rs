@@ -7,8 +7,8 @@ use crate::Directory;
 use crate::config::DirectoryError;
 use crate::entry::{Entry, plain};
 use crate::link::Link;
-use crate::look::There;
 use crate::person::MARKS;
+use crate::snapshot::There;
 
 /// Groups that are taken over.
 const MAX_GROUPS: usize = 10_000;

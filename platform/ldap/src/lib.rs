@@ -9,16 +9,16 @@ mod config;
 mod entry;
 mod groups;
 mod link;
-mod look;
 mod person;
 mod sign_in;
+mod snapshot;
 mod wire;
 
 pub use config::{Config, DirectoryError, Secret};
 pub use groups::{Group, KnownGroups};
-pub use look::{Look, Marks, There};
 pub use person::Person;
 pub use sign_in::{Claimant, SignIn};
+pub use snapshot::{Look, Marks, There};
 
 use tokio::sync::OnceCell;
 

@@ -25,7 +25,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use tower::Service;
 
-use crate::lively::Lively;
+use crate::idle_timeout::Lively;
 
 /// How long a connection may take.
 const CONNECT: Duration = Duration::from_secs(10);

@@ -10,10 +10,10 @@
 
 mod credentials;
 mod error;
+mod failures;
 mod http;
-mod lively;
+mod idle_timeout;
 mod location;
-mod troubles;
 
 use std::ops::Range;
 use std::os::unix::fs::DirBuilderExt;
@@ -29,8 +29,8 @@ use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload}
 
 pub use credentials::Credentials;
 pub use error::ObjectsError;
+use failures::Troubles;
 pub use location::Location;
-use troubles::Troubles;
 
 /// How long one call may take, its repetitions included, and each page of a listing.
 const CALL: Duration = Duration::from_secs(180);

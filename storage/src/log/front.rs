@@ -10,7 +10,7 @@ use hansard_domain::ShardId;
 use super::ledger::ShardLedger;
 use crate::entry::LogEntry;
 use crate::mark::{LogBounds, LogPosition, Vote};
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
 
 /// An entry; its frame is in memory until it is on disk and the cache is short.
 pub(super) struct Slot {

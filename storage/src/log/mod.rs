@@ -27,7 +27,7 @@ use hansard_domain::bug::{self, Bug};
 use crate::disk::DiskFile;
 use crate::options::{FatalHook, WriterMode};
 use crate::seal::Sealer;
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
 use crate::stats::Stats;
 use pace::Pace;
 use queue::{Drained, Op, Queue};

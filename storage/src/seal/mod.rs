@@ -10,10 +10,10 @@
 //! The same row is sealed to the same bytes each time (AES-256-GCM-SIV), so no dice are needed. Snapshots leave a node in the clear, over
 //! mutual TLS, and are sealed again where they arrive.
 
-mod again;
 mod entries;
 mod keys;
 mod note;
+mod reseal;
 mod rows;
 #[cfg(test)]
 mod tests;
@@ -25,11 +25,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use aws_lc_rs::aead::{AES_256_GCM_SIV, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use hansard_domain::Table;
 
-pub(crate) use again::Again;
 pub(crate) use entries::{open_entry, seal_again, seal_entry};
 pub use keys::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring};
 pub(crate) use note::FILE;
 use note::Note;
+pub(crate) use reseal::Again;
 pub(crate) use rows::{is_sealed_block, opened};
 
 use crate::disk::{Disk, RealDisk};

@@ -11,8 +11,8 @@ use crate::engine::View;
 use crate::error::StoreError;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::snapshot::partial::PartialRow;
-use crate::state::forgetting::Forgetting;
-use crate::state::former::Former;
+use crate::state::former_replica::Former;
+use crate::state::pending_erasures::Forgetting;
 
 const STORE: u8 = b'I';
 const NEXT: u8 = b'N';

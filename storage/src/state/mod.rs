@@ -1,8 +1,8 @@
 //! Tables of bytes per shard.
 
 pub(crate) mod directory;
-pub(crate) mod forgetting;
-pub(crate) mod former;
+pub(crate) mod former_replica;
+pub(crate) mod pending_erasures;
 pub(crate) mod tables;
 
 use std::sync::Arc;

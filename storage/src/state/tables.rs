@@ -9,8 +9,8 @@ use hansard_domain::{Change, Key, ShardId, Table};
 use hansard_failpoint::{self as failpoint, Point};
 
 use super::directory::{self, Keyspace, Listed, ShardRow};
-use super::forgetting::Forgetting;
-use super::former::Former;
+use super::former_replica::Former;
+use super::pending_erasures::Forgetting;
 use crate::engine::{Engine, EngineError, LONG_BYTES, WriteBatch, WriteOp};
 use crate::error::StoreError;
 use crate::log::Front;

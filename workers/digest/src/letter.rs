@@ -6,7 +6,7 @@ use lettre::message::{Mailbox, MultiPart};
 
 use crate::address;
 use crate::addressee::{Addressee, Place, Waiting};
-use crate::words::Language;
+use crate::translations::Language;
 
 /// Rooms that are listed; of the others there is the number.
 const ROOMS: usize = 20;

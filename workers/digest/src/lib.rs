@@ -4,16 +4,16 @@
 //! they come back. That it was done is noted in `meta` before it is: so nobody is written to twice, whatever ends a process, and however many
 //! there are.
 
+mod activity;
 mod address;
 mod addressee;
 mod away;
 mod config;
-mod heard;
 mod letter;
 mod mailer;
 mod resets;
 mod rounds;
-mod words;
+mod translations;
 
 pub use config::{DigestConfig, DigestError};
 pub use rounds::{Counters, Digest};

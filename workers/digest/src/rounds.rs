@@ -14,10 +14,10 @@ use lettre::message::Mailbox;
 use prometheus_client::metrics::counter::Counter;
 use tokio::sync::{Mutex, mpsc};
 
+use crate::activity::Heard;
 use crate::addressee::{Addressee, Waiting};
 use crate::away::{Next, next};
 use crate::config::{DigestConfig, DigestError};
-use crate::heard::Heard;
 use crate::letter::compose;
 use crate::mailer::{Mailer, Sent};
 

@@ -18,7 +18,7 @@ use tonic::{Code, Streaming};
 
 use crate::error::RecordError;
 use crate::link::{ANSWER, MESSAGE, PAUSE, Record, is_for_now, refused};
-use crate::places::Places;
+use crate::locations::Places;
 
 /// Shards stand still for a second at most, so nobody is waited for who says nothing for longer.
 const HOLD: Duration = Duration::from_secs(1);

@@ -8,13 +8,13 @@ mod error;
 mod export;
 mod files;
 mod follow;
+mod held_messages;
 mod link;
+mod locations;
 mod person;
-mod places;
 mod run;
 mod searches;
 mod tree;
-mod unsaid;
 
 pub use backup::{Cut, ShardLog, ShardRows, Stand};
 pub use error::RecordError;

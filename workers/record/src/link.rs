@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use crate::error::RecordError;
-use crate::places::Places;
+use crate::locations::Places;
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 

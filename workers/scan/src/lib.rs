@@ -10,11 +10,11 @@
 //! A verdict makes an entry only if it changes what is known of a file. So files may be judged as often as one likes: by two workers, after a
 //! restart, by new signatures.
 
-mod again;
 mod counters;
-mod judge;
-mod newcomers;
-mod trust;
+mod file_scanner;
+mod new_messages;
+mod rescan;
+mod scanner_health;
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -25,8 +25,8 @@ use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 
 pub use counters::Counters;
-use judge::Judge;
-use trust::Trust;
+use file_scanner::Judge;
+use scanner_health::Trust;
 
 /// What scans files.
 #[derive(Clone)]
@@ -56,8 +56,8 @@ impl Scan {
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         tokio::select! {
             never = self.judge.trust.keep() => match never {},
-            failed = newcomers::follow(&self.judge) => failed,
-            failed = again::rounds(&self.judge, &*self.clock) => failed,
+            failed = new_messages::follow(&self.judge) => failed,
+            failed = rescan::rounds(&self.judge, &*self.clock) => failed,
             never = self.judge.counters.tell(&*self.clock) => match never {},
         }
     }

@@ -52,7 +52,7 @@ pub(crate) fn excerpt(text: &str, places: &[Range<usize>]) -> Vec<Piece> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::words::{parts, places};
+    use crate::tokenizer::{parts, places};
 
     fn shown(text: &str, word: &str) -> String {
         let pieces = excerpt(text, &places(text, &[parts(word)]));

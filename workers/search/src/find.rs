@@ -15,7 +15,7 @@ use tantivy::{DocId, Score, Searcher, SegmentReader, Term};
 use crate::documents::{EDIT, ROOM, SEQ, TIME};
 use crate::error::SearchError;
 use crate::index::Index;
-use crate::wanted::Wanted;
+use crate::query::Wanted;
 
 /// Rooms whose lists of messages are read before the words', bounded: of many rooms a look at each message found is cheaper.
 const FEW_ROOMS: usize = 200;

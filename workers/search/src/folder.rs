@@ -10,7 +10,7 @@ use tantivy::directory::MmapDirectory;
 
 use crate::documents::{CUTTER, Fields};
 use crate::error::SearchError;
-use crate::words::{Cutter, VERSION};
+use crate::tokenizer::{Cutter, VERSION};
 
 /// Held while a process uses the folder.
 const LOCK: &str = "LOCK";

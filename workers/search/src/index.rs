@@ -17,7 +17,7 @@ use crate::documents::{Fields, Said, gone};
 use crate::error::SearchError;
 use crate::find::Rooms;
 use crate::folder::{self, Next};
-use crate::gently::gently;
+use crate::low_priority::gently;
 
 /// Memory for words that are not written yet, bytes. Merging takes some more.
 const HEAP: usize = 32 << 20;

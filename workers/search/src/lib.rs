@@ -3,20 +3,20 @@
 //! The index stores no text. It names places, and each is read anew by the same rules as history, for whom it is to be shown. So what was
 //! edited away, redacted or erased, and what was said before somebody came, can't be shown even when the index is late.
 
-mod answer;
 mod documents;
 mod error;
 mod excerpt;
 mod find;
 mod folder;
-mod gently;
 mod index;
+mod low_priority;
+mod query;
 mod run;
-mod wanted;
-mod words;
+mod service;
+mod tokenizer;
 
 pub use error::SearchError;
 pub use find::{Audience, Found, Place};
 pub use index::Index;
+pub use query::Wanted;
 pub use run::run;
-pub use wanted::Wanted;

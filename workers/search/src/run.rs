@@ -13,9 +13,9 @@ use hansard_runtime::Clock;
 use tokio::task::block_in_place;
 use tokio::time::interval;
 
-use crate::answer::Answers;
 use crate::error::SearchError;
 use crate::index::Index;
+use crate::service::Answers;
 
 /// How often it is looked whether something waits long enough.
 const LOOKING: Duration = Duration::from_millis(100);

@@ -2,9 +2,9 @@
 
 use std::io::Write;
 
+use super::describe::written;
 use super::mail::{Encoded, TEXT, address, attachment, date, head, text_body};
 use super::parts::Parts;
-use super::words::written;
 use super::{Entry, Place, Room, Writer};
 use crate::error::Result;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::io::Write as _;
 
+use super::describe::utc;
 use super::index::Index;
-use super::words::utc;
 use super::{Entry, Place, Room, Writer};
 use crate::error::Result;
 

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
 use std::io::Write as _;
 
+use super::describe::utc;
 use super::html::{HEAD, escaped};
-use super::words::utc;
 use super::{Entry, Place, Room, account};
 use crate::error::Result;
 use crate::unsaid::{self, Unsaid};
@@ -131,7 +131,7 @@ fn write_blackened(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::
 
 fn write_message(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::Result {
     let Entry { room, seq, time, .. } = entry;
-    let said = super::words::in_words(entry, place.people, place.changes);
+    let said = super::describe::in_words(entry, place.people, place.changes);
     let (mut short, line) = (String::new(), said.lines().next().unwrap_or_default());
     short.extend(line.chars().take(LETTERS));
     if short.len() < said.len() {

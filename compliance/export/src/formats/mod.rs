@@ -1,6 +1,7 @@
 //! What an export's lines look like in other formats. They are made of the lines, which are proved, and name the leaf that each is made of.
 
 mod account;
+mod describe;
 mod eml;
 mod html;
 mod index;
@@ -8,7 +9,6 @@ mod mail;
 mod out;
 mod parts;
 mod rsmf;
-mod words;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -19,8 +19,8 @@ use hansard_domain::{Content, File as Attached, FileStates, ShardId};
 use serde::Deserialize;
 use tokio::task::yield_now;
 
+use self::describe::Changes;
 use self::out::{Compared, Out};
-use self::words::Changes;
 use crate::attached::Present;
 use crate::error::Result;
 use crate::folder::Folder;
@@ -267,7 +267,7 @@ impl Place<'_> {
 
     /// What an entry says, in words; then its number, and what was noted of it.
     fn in_words(&self, entry: &Entry) -> String {
-        let said = words::in_words(entry, self.people, self.changes);
+        let said = describe::in_words(entry, self.people, self.changes);
         let number = self.numbered.of(&entry.room, entry.seq).map_or_else(String::new, |at| format!("\n[number] {at}"));
         said + &number + &self.remark(entry).map_or_else(String::new, Remark::told)
     }

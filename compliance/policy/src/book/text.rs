@@ -9,8 +9,8 @@ use hansard_domain::{GroupId, PersonId, RoomId};
 use serde::Deserialize;
 use toml::Spanned;
 
-use super::files;
-use super::texts::{self, Reviews, Texts};
+use super::content_rules::{self, Reviews, Texts};
+use super::file_rules;
 
 /// Everybody, whatever their zone.
 const EVERYBODY: &str = "everybody";
@@ -35,7 +35,7 @@ struct File {
     #[serde(default)]
     open: Vec<Entry>,
     #[serde(default)]
-    files: Vec<files::Entry>,
+    files: Vec<file_rules::Entry>,
     #[serde(default)]
     content: Vec<Texts>,
     #[serde(default)]
@@ -154,7 +154,7 @@ impl Draft {
                 chapters.rules.push(Rule { name, effect, between, note });
             }
         }
-        chapters.files = files::rules(self, files)?;
+        chapters.files = file_rules::rules(self, files)?;
         chapters.content = content.iter().map(|texts| self.content_rule(texts)).collect::<Result<_, _>>()?;
         chapters.shares = review.iter().map(|share| self.share(share)).collect::<Result<_, _>>()?;
         chapters.approvers = self.side(&approval.by)?;
@@ -254,12 +254,12 @@ pub fn write(book: &Book, group: impl Fn(GroupId) -> String, person: impl Fn(Per
         }
     }
     for rule in content {
-        line(format_args!("{}", texts::rule(rule, names)));
+        line(format_args!("{}", content_rules::rule(rule, names)));
     }
     for share in shares {
-        line(format_args!("{}", texts::share(share, names)));
+        line(format_args!("{}", content_rules::share(share, names)));
     }
-    files::write(files, names, &mut out);
+    file_rules::write(files, names, &mut out);
     out
 }
 

@@ -4,12 +4,12 @@
 //! too, has what their messages carry compared ([`carried`]). Once it is the same in a few talks, one place is asked that counts for all
 //! nodes ([`Counts`]), and says when it is enough. All times are seconds of whoever counts.
 
-mod carried;
 mod counts;
+mod fingerprint;
 mod watch;
 
-pub use carried::{Carried, carried};
 pub use counts::{Counts, Enough};
+pub use fingerprint::{Carried, carried};
 pub use watch::{Asks, Look, Watch};
 
 /// In how many talks the same may come within minutes from one account: more people than anybody writes the same to one by one.

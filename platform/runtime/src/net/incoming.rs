@@ -13,7 +13,7 @@ use tokio_stream::Stream;
 use tonic::transport::server::Connected;
 
 use super::handshakes::{Handshakes, host_of};
-use super::strangers::{Patience, Strangers};
+use super::unadmitted::{Patience, Strangers};
 use super::{Admittance, BoxIo, Listener, Role, Tls};
 
 /// The longest a handshake may take.

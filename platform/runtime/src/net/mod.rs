@@ -4,28 +4,28 @@
 //! whatever stream the transport yields, so that they run in simulations as well.
 
 mod channel;
+mod coalesce;
 mod handshakes;
 mod incoming;
-mod strangers;
 mod tcp;
 mod tls;
 mod tls_check;
 mod tls_files;
-mod together;
+mod unadmitted;
 
 use std::fmt;
 use std::io;
 
 pub use channel::{LINK_FRAME, channel};
+pub use coalesce::Together;
 pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};
 pub use incoming::{HANDSHAKE_TIMEOUT, Incoming, PeerInfo, PeerIo, incoming, public_incoming};
-pub use strangers::{Admittance, MAX_STRANGERS_PER_ADDRESS, STRANGER_TIMEOUT};
 pub use tcp::TcpTransport;
 pub use tls::{Ends, Http, Tls, TlsError};
 pub use tls_files::TlsPaths;
-pub use together::Together;
 use tokio::io::{AsyncRead, AsyncWrite};
+pub use unadmitted::{Admittance, MAX_STRANGERS_PER_ADDRESS, STRANGER_TIMEOUT};
 
 /// A byte stream of any transport.
 pub trait Io: AsyncRead + AsyncWrite + Send + Unpin + 'static {}

@@ -11,7 +11,7 @@ use tantivy::Term;
 
 use super::Index;
 use crate::find::{Audience, Found};
-use crate::wanted::Wanted;
+use crate::query::Wanted;
 
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 const OPS: RoomId = RoomId::from_bytes([0x10; 16]);

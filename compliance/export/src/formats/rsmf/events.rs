@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, HashMap};
 use serde_json::{Value, json};
 
 use super::Day;
+use crate::formats::describe::written;
 use crate::formats::parts::Part;
-use crate::formats::words::written;
 use crate::formats::{Entry, Place};
 
 /// Letters of a reaction, at most: so the format has it.

@@ -18,7 +18,7 @@ use tonic::Code;
 
 use crate::documents::Fields;
 use crate::find::Place;
-use crate::words::{Part, parts};
+use crate::tokenizer::{Part, parts};
 
 /// Words of the index that the beginning of a phrase's last word may stand for, in one file.
 const BEGINNINGS: u32 = 1_000;

@@ -10,7 +10,7 @@ use hansard_record::RecordError;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
-use crate::judge::{Judge, Sent, files_of};
+use crate::file_scanner::{Judge, Sent, files_of};
 
 /// How often new shards are looked for.
 const LOOKING: Duration = Duration::from_secs(30);

@@ -18,8 +18,8 @@ use tonic::Code;
 use crate::excerpt::excerpt;
 use crate::find::{Audience, Found};
 use crate::index::Index;
-use crate::wanted::Wanted;
-use crate::words::places;
+use crate::query::Wanted;
+use crate::tokenizer::places;
 
 /// Places that are looked at beyond those that are wanted: some are not shown any more.
 const SPARE: usize = 10;

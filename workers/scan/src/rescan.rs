@@ -9,7 +9,7 @@ use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 use tokio::time::sleep;
 
-use crate::judge::{Judge, files_of};
+use crate::file_scanner::{Judge, files_of};
 
 /// Files that are as old are judged again, microseconds.
 const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;

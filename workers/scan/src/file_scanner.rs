@@ -15,7 +15,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::sleep;
 
 use crate::counters::Counters;
-use crate::trust::{Trust, is_scanners};
+use crate::scanner_health::{Trust, is_scanners};
 
 /// Files that are scanned at the same time, and how many of them may be large: small ones find a place beside these.
 const AT_A_TIME: u32 = 4;
