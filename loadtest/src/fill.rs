@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use hansard_client::{Client, v1::Visibility};
 use tokio::task::JoinSet;
 
-use crate::transcript::{Book, Texts};
+use crate::transcript::{Texts, Transcript};
 
 /// Calls under way in all while rooms are made and filled: enough to fill entries, little enough for the servers' queues.
 const UNDER_WAY: usize = 1_024;
@@ -18,7 +18,7 @@ const UNDER_WAY: usize = 1_024;
 pub(crate) struct Room {
     pub(crate) client: Client,
     pub(crate) id: String,
-    pub(crate) book: Book,
+    pub(crate) transcript: Transcript,
 }
 
 /// Makes rooms, shared out among the clients.
@@ -36,8 +36,8 @@ pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Resul
                 }
                 let room = client.create_room(&format!("filled {number}"), "", Visibility::Private).await;
                 let id = room.with_context(|| format!("room {number} of {count} was not made"))?.id;
-                let book = Book::new(Texts { room: texts.room + number, ..texts });
-                made.push(Arc::new(Room { client: client.clone(), id, book }));
+                let transcript = Transcript::new(Texts { room: texts.room + number, ..texts });
+                made.push(Arc::new(Room { client: client.clone(), id, transcript }));
             }
         });
     }
@@ -45,7 +45,7 @@ pub(crate) async fn rooms(clients: &[Client], count: u32, texts: Texts) -> Resul
     while let Some(some) = makers.join_next().await {
         made.extend(some??);
     }
-    made.sort_unstable_by_key(|room| room.book.texts.room);
+    made.sort_unstable_by_key(|room| room.transcript.texts.room);
     Ok(made)
 }
 
@@ -76,14 +76,14 @@ pub(crate) async fn fill(rooms: &[Arc<Room>], each: u64) -> Result<()> {
 impl Room {
     /// Sends the next message.
     pub(crate) async fn send_next(&self) -> Result<()> {
-        let counter = self.book.next();
-        let receipt = self.client.send(&self.id, self.book.texts.of(counter)).await?;
-        self.book.acked(counter, receipt.seq);
+        let counter = self.transcript.next();
+        let receipt = self.client.send(&self.id, self.transcript.texts.of(counter)).await?;
+        self.transcript.acked(counter, receipt.seq);
         Ok(())
     }
 }
 
 /// How many messages are acked in all.
 pub(crate) fn acked(rooms: &[Arc<Room>]) -> u64 {
-    rooms.iter().map(|room| room.book.count()).sum()
+    rooms.iter().map(|room| room.transcript.count()).sum()
 }

@@ -21,7 +21,7 @@ use crate::{
     readback::{check, read_room},
     report::Report,
     target::{Target, with_target},
-    transcript::{Found, Texts},
+    transcript::{ReadbackErrors, Texts},
 };
 
 /// A page ends early when its contents have so many bytes; see docs/protocol-reference.md.
@@ -126,16 +126,16 @@ impl Tally {
 }
 
 /// Reads every room from end to end.
-pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<Found> {
+pub(crate) async fn read_whole(rooms: &[Arc<Room>]) -> Result<ReadbackErrors> {
     const AT_ONCE: usize = 8;
-    let mut found = Found::default();
+    let mut found = ReadbackErrors::default();
     for some in rooms.chunks(AT_ONCE) {
         let mut some = some.iter();
         let reading = crate::connect::all(some.len(), || {
             let room = some.next().cloned();
             async move {
                 let room = room.context("one for each")?;
-                let mut reading = room.book.reading();
+                let mut reading = room.transcript.reading();
                 read_room(&room.client, &room.id, |event| reading.see(event)).await?;
                 Ok(reading.found())
             }
@@ -154,7 +154,7 @@ async fn read(client: Client, mut dice: Writer, load: Arc<Load>) -> Result<()> {
         }
         let room = &load.rooms[dice.below(load.rooms.len() as u64) as usize];
         // The room's creation, and its messages.
-        let head = room.book.count() + 1;
+        let head = room.transcript.count() + 1;
         let backwards = dice.below(2) == 1;
         let cursor = dice.below(head);
         let (after, before) = if backwards { (0, cursor + 2) } else { (cursor, 0) };
@@ -199,7 +199,7 @@ fn check_page(page: &ListHistoryResponse, (after, before): (u64, u64), head: u64
 
 fn check_texts(page: &ListHistoryResponse, room: &Room) -> Result<()> {
     let mut messages = page.events.iter().filter(|event| event.kind == "message");
-    match messages.find(|event| room.book.find(event).is_none()) {
+    match messages.find(|event| room.transcript.find(event).is_none()) {
         Some(event) => anyhow::bail!("seq {} is not what was sent", event.seq),
         None => Ok(()),
     }

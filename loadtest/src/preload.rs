@@ -11,7 +11,7 @@ use crate::{
     fill,
     history::read_whole,
     report::Report,
-    transcript::{Found, Texts},
+    transcript::{ReadbackErrors, Texts},
 };
 
 /// Rooms for messages, when no number of rooms was asked for.
@@ -30,7 +30,7 @@ pub(crate) struct Preloaded {
     messages: u64,
     rooms_took: Duration,
     messages_took: Duration,
-    found: Found,
+    found: ReadbackErrors,
 }
 
 /// Stores what was asked for, and reads some of it.

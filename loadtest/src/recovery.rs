@@ -144,7 +144,7 @@ impl Talk {
 /// One place under way of a room's sender. A message counts where it should have been sent.
 async fn send(room: Arc<Room>, due: Arc<AtomicU64>, talk: Arc<Talk>) -> Result<()> {
     // So that rooms do not send in step.
-    let offset = talk.interval.mul_f64(f64::from(room.book.texts.room % 64) / 64.0);
+    let offset = talk.interval.mul_f64(f64::from(room.transcript.texts.room % 64) / 64.0);
     while !talk.stop.load(Ordering::Relaxed) {
         let turn = due.fetch_add(1, Ordering::Relaxed);
         let intended = talk.begun + offset + talk.interval.mul_f64(turn as f64);

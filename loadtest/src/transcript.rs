@@ -25,13 +25,13 @@ impl Texts {
 }
 
 /// What was sent to a room, and where it was acked to be.
-pub(crate) struct Book {
+pub(crate) struct Transcript {
     pub(crate) texts: Texts,
     /// By the messages' numbers; 0 where nothing was acked.
     acks: Mutex<Vec<u64>>,
 }
 
-impl Book {
+impl Transcript {
     pub(crate) fn new(texts: Texts) -> Self {
         Self { texts, acks: Mutex::default() }
     }
@@ -66,14 +66,14 @@ impl Book {
     }
 
     /// Begins to compare the whole room.
-    pub(crate) fn reading(&self) -> Reading<'_> {
-        Reading { book: self, seen: vec![false; self.acks().len()], wrong: 0, doubled: 0 }
+    pub(crate) fn reading(&self) -> Readback<'_> {
+        Readback { transcript: self, seen: vec![false; self.acks().len()], wrong: 0, doubled: 0 }
     }
 }
 
 /// A room that is read once from end to end.
-pub(crate) struct Reading<'a> {
-    book: &'a Book,
+pub(crate) struct Readback<'a> {
+    transcript: &'a Transcript,
     seen: Vec<bool>,
     wrong: u64,
     doubled: u64,
@@ -81,7 +81,7 @@ pub(crate) struct Reading<'a> {
 
 /// What was found.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Found {
+pub(crate) struct ReadbackErrors {
     /// Acked, and not there.
     pub(crate) lost: u64,
     /// There twice.
@@ -90,35 +90,35 @@ pub(crate) struct Found {
     pub(crate) wrong: u64,
 }
 
-impl Found {
-    pub(crate) fn add(&mut self, other: Found) {
+impl ReadbackErrors {
+    pub(crate) fn add(&mut self, other: ReadbackErrors) {
         self.lost += other.lost;
         self.doubled += other.doubled;
         self.wrong += other.wrong;
     }
 
     pub(crate) fn broken(self) -> bool {
-        self != Found::default()
+        self != ReadbackErrors::default()
     }
 }
 
-impl Reading<'_> {
+impl Readback<'_> {
     /// One of its events.
     pub(crate) fn see(&mut self, event: &Event) {
         if event.kind != "message" {
             return;
         }
-        match self.book.find(event) {
+        match self.transcript.find(event) {
             Some(counter) => self.doubled += u64::from(std::mem::replace(&mut self.seen[counter as usize], true)),
             None => self.wrong += 1,
         }
     }
 
     /// All of it was read.
-    pub(crate) fn found(self) -> Found {
-        let acks = self.book.acks();
+    pub(crate) fn found(self) -> ReadbackErrors {
+        let acks = self.transcript.acks();
         let lost = acks.iter().zip(&self.seen).filter(|(acked, seen)| **acked != 0 && !**seen).count() as u64;
-        Found { lost, doubled: self.doubled, wrong: self.wrong }
+        ReadbackErrors { lost, doubled: self.doubled, wrong: self.wrong }
     }
 }
 
@@ -132,23 +132,23 @@ mod tests {
 
     #[test]
     fn finds_what_is_lost_doubled_and_wrong() {
-        let book = Book::new(Texts { seed: 1, room: 7, bytes: 100 });
+        let transcript = Transcript::new(Texts { seed: 1, room: 7, bytes: 100 });
         for seq in [2, 3, 4] {
-            book.acked(book.next(), seq);
+            transcript.acked(transcript.next(), seq);
         }
-        assert_eq!((book.next(), book.count()), (3, 3));
-        let mut whole = book.reading();
-        (0..4).for_each(|number| whole.see(&event(number + 2, book.texts.of(number))));
-        assert_eq!(whole.found(), Found::default(), "what nobody heard of may be there");
-        let mut bad = book.reading();
-        bad.see(&event(2, book.texts.of(0)));
-        bad.see(&event(2, book.texts.of(0)));
-        bad.see(&event(9, book.texts.of(1)));
-        bad.see(&event(3, book.texts.of(1).replace('a', "b").replace('c', "d")));
+        assert_eq!((transcript.next(), transcript.count()), (3, 3));
+        let mut whole = transcript.reading();
+        (0..4).for_each(|number| whole.see(&event(number + 2, transcript.texts.of(number))));
+        assert_eq!(whole.found(), ReadbackErrors::default(), "what nobody heard of may be there");
+        let mut bad = transcript.reading();
+        bad.see(&event(2, transcript.texts.of(0)));
+        bad.see(&event(2, transcript.texts.of(0)));
+        bad.see(&event(9, transcript.texts.of(1)));
+        bad.see(&event(3, transcript.texts.of(1).replace('a', "b").replace('c', "d")));
         bad.see(&event(5, "what is this?".into()));
-        bad.see(&event(5, Texts { room: 8, ..book.texts }.of(0)));
+        bad.see(&event(5, Texts { room: 8, ..transcript.texts }.of(0)));
         let found = bad.found();
-        assert_eq!(found, Found { lost: 2, doubled: 1, wrong: 4 });
+        assert_eq!(found, ReadbackErrors { lost: 2, doubled: 1, wrong: 4 });
         assert!(found.broken());
     }
 }

@@ -13,7 +13,7 @@ use crate::store::Store;
 /// What the disk is to forget: see [`Store::begin_forgetting`].
 #[derive(Debug)]
 pub struct Forgetting {
-    noted: pending_erasures::Forgetting,
+    noted: pending_erasures::PendingErasures,
     /// All of the log before this segment goes.
     segment: u64,
     /// It is gone. From then on segments are kept to be written over again, which hold nothing of before.

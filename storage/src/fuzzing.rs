@@ -13,7 +13,7 @@ use crate::mark::AppliedMark;
 use crate::snapshot::format::{CHUNK_BYTES, Chunk, ChunkBuilder};
 use crate::snapshot::partial::PartialRow;
 use crate::state::directory::{ShardRow, mark_row, read_mark_row, read_store_row, store_row};
-use crate::state::former_replica::Former;
+use crate::state::former_replica::FormerReplica;
 
 /// `IDENTITY`.
 ///
@@ -55,7 +55,7 @@ pub fn directory_partial_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
 
 /// The directory's row of a replica that was removed.
 pub fn directory_former_row(bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
-    Former::decode(bytes).map(|row| row.encode())
+    FormerReplica::decode(bytes).map(|row| row.encode())
 }
 
 /// A header slot of a log segment, without the zeros that fill its block.

@@ -15,18 +15,18 @@ use crate::lives::Lives;
 use crate::log::{self, Front, Ledger, LogConfig, NodeLog};
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::{Options, Seams};
-use crate::pressure::Space;
+use crate::pressure::SpaceMonitor;
 use crate::seal::{self, Sealer};
 use crate::shard::{Durable, ShardStore};
 use crate::state::ShardRows;
-use crate::state::directory::{self, Listed};
-use crate::state::former_replica::Former;
+use crate::state::directory::{self, ListedShard};
+use crate::state::former_replica::FormerReplica;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 use crate::store::Inner;
 
 /// An open directory.
-pub(crate) struct Opened {
+pub(crate) struct OpenedDirectory {
     pub(crate) inner: Inner,
 }
 
@@ -42,7 +42,7 @@ enum Repair {
     Replay,
 }
 
-pub(crate) fn open(options: &Options, seams: Seams) -> Result<Opened, OpenError> {
+pub(crate) fn open(options: &Options, seams: Seams) -> Result<OpenedDirectory, OpenError> {
     check(options)?;
     let disk = seams.disk;
     let lock = take_lock(disk.as_ref(), options)?;
@@ -55,7 +55,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Opened, OpenError>
     let fresh = Identity::new(options.fresh.store, options.fresh.node);
     let identity = known.unwrap_or(fresh);
     let stats = Arc::new(Stats::default());
-    let space = Arc::new(Space::new(Arc::clone(&disk), options, Arc::clone(&stats)));
+    let space = Arc::new(SpaceMonitor::new(Arc::clone(&disk), options, Arc::clone(&stats)));
     space.check()?;
 
     let sealer = Sealer::open(&disk, options.keys.as_deref())?;
@@ -121,7 +121,7 @@ pub(crate) fn open(options: &Options, seams: Seams) -> Result<Opened, OpenError>
         background: Mutex::new(None),
         _lock: lock,
     };
-    Ok(Opened { inner })
+    Ok(OpenedDirectory { inner })
 }
 
 fn check(options: &Options) -> Result<(), OpenError> {
@@ -151,7 +151,7 @@ fn unreadable(error: StoreError) -> OpenError {
 }
 
 /// The shards the state has, once it is sure that the state is this store's.
-fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId, Listed)>, OpenError> {
+fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId, ListedShard)>, OpenError> {
     let row = state.get(&directory::store_key())?;
     if let Some(row) = row {
         let (store, cluster) = directory::read_store_row(&row).map_err(|e| unreadable(e.into()))?;
@@ -167,7 +167,7 @@ fn read_directory(state: &dyn View, identity: &Identity) -> Result<Vec<(ShardId,
 
 /// The shards of a state without IDENTITY: none. It may be that of a start which ended before the directory had one; what it
 /// says of the store is written anew.
-fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, Listed)>, OpenError> {
+fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, OpenError> {
     let row = state.get(&directory::store_key())?;
     let cluster = row.map(|row| directory::read_store_row(&row)).transpose().map_err(|e| unreadable(e.into()))?;
     let listed = directory::list(state).map_err(unreadable)?;
@@ -180,8 +180,8 @@ fn expect_unused(state: &dyn View) -> Result<Vec<(ShardId, Listed)>, OpenError> 
 /// Compares log and state, shard by shard.
 fn compare(
     ledger: &Ledger,
-    listed: &[(ShardId, Listed)],
-    formers: &BTreeMap<ShardId, Former>,
+    listed: &[(ShardId, ListedShard)],
+    formers: &BTreeMap<ShardId, FormerReplica>,
 ) -> Result<BTreeMap<ShardId, Repair>, OpenError> {
     let mut repairs = BTreeMap::new();
     let state: BTreeMap<_, _> = listed.iter().map(|(id, listed)| (*id, listed)).collect();
@@ -247,8 +247,8 @@ fn assemble(
     log: &Arc<NodeLog>,
     tables: &Arc<Tables>,
     identity: &Arc<IdentityFile>,
-    listed: Vec<(ShardId, Listed)>,
-    formers: &BTreeMap<ShardId, Former>,
+    listed: Vec<(ShardId, ListedShard)>,
+    formers: &BTreeMap<ShardId, FormerReplica>,
     repairs: &BTreeMap<ShardId, Repair>,
 ) -> Result<BTreeMap<ShardId, ShardStore>, StoreError> {
     let fronts: BTreeMap<ShardId, Arc<Front>> = log.fronts().into_iter().map(|f| (f.id, f)).collect();
@@ -267,7 +267,7 @@ fn assemble(
             Some(Repair::Remove) => {
                 if let Some(front) = fronts.get(&id) {
                     if formers.get(&id).is_none_or(|former| former.number != front.number) {
-                        tables.keep_former(id, &Former::of(front))?;
+                        tables.keep_former(id, &FormerReplica::of(front))?;
                     }
                     let (done, removed) = Durable::new(log);
                     log.remove(front, done);

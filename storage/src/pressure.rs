@@ -32,7 +32,7 @@ pub struct StorePressure {
 }
 
 /// Watches free space; holds a file that can be given up when it runs out.
-pub(crate) struct Space {
+pub(crate) struct SpaceMonitor {
     disk: Arc<dyn Disk>,
     ballast_bytes: u64,
     stop_below: u64,
@@ -43,7 +43,7 @@ pub(crate) struct Space {
     stats: Arc<Stats>,
 }
 
-impl Space {
+impl SpaceMonitor {
     pub(crate) fn new(disk: Arc<dyn Disk>, options: &crate::Options, stats: Arc<Stats>) -> Self {
         let ballast = matches!(disk.len(BALLAST), Ok(Some(len)) if len >= options.ballast_bytes);
         Self {

@@ -16,16 +16,16 @@ use crate::error::{OpenError, SnapshotError, StoreError};
 use crate::identity::{Identity, IdentityFile};
 use crate::lives::Lives;
 use crate::log::NodeLog;
-use crate::open::{self, Opened};
+use crate::open::{self, OpenedDirectory};
 use crate::options::{FatalHook, Options, Seams, WriterMode};
-use crate::pressure::{Space, StorePressure};
-use crate::seal::{Again, Sealer};
+use crate::pressure::{SpaceMonitor, StorePressure};
+use crate::seal::{Resealer, Sealer};
 use crate::seeds::Seeds;
 use crate::shard::{Durable, ShardStore};
 use crate::snapshot::Partial;
 use crate::state::ShardRows;
 use crate::state::directory;
-use crate::state::former_replica::Former;
+use crate::state::former_replica::FormerReplica;
 use crate::state::tables::Tables;
 use crate::stats::Stats;
 
@@ -45,7 +45,7 @@ pub(crate) struct Inner {
     pub(crate) log: Arc<NodeLog>,
     pub(crate) tables: Arc<Tables>,
     pub(crate) shards: Mutex<BTreeMap<ShardId, ShardStore>>,
-    pub(crate) space: Arc<Space>,
+    pub(crate) space: Arc<SpaceMonitor>,
     pub(crate) stats: Arc<Stats>,
     pub(crate) fatal: FatalHook,
     pub(crate) flush_after_bytes: u64,
@@ -55,7 +55,7 @@ pub(crate) struct Inner {
     pub(crate) background: Mutex<Option<Background>>,
     pub(crate) sealer: Option<Arc<Sealer>>,
     /// Seals anew what an older key has sealed, or none.
-    pub(crate) sealing: Mutex<Option<Again>>,
+    pub(crate) sealing: Mutex<Option<Resealer>>,
     /// Given up last.
     pub(crate) _lock: Box<dyn DiskLock>,
 }
@@ -84,13 +84,13 @@ impl Store {
     /// It is in use, of another cluster, of a newer format, or damaged; see [`OpenError`].
     pub fn open(options: Options, seams: Seams) -> Result<Self, OpenError> {
         let mode = seams.writer;
-        let Opened { inner } = open::open(&options, seams)?;
+        let OpenedDirectory { inner } = open::open(&options, seams)?;
         let inner = Arc::new(inner);
         if mode == WriterMode::Thread {
             let background = Background::start(&inner).map_err(OpenError::io("starting the flush thread"))?;
             *locked(&inner.background) = Some(background);
             if let Some(sealer) = &inner.sealer {
-                let again = Again::start(&inner.tables, Arc::clone(sealer), Arc::clone(&inner.space));
+                let again = Resealer::start(&inner.tables, Arc::clone(sealer), Arc::clone(&inner.space));
                 *locked(&inner.sealing) = Some(again.map_err(OpenError::io("starting the sealing thread"))?);
             }
         }
@@ -221,7 +221,7 @@ impl Store {
             return Ok(());
         };
         let keyspace = shard.rows.shard.current().row.keyspace;
-        self.inner.tables.begin_remove(&shard.rows.shard, &Former::of(&shard.rows.front))?;
+        self.inner.tables.begin_remove(&shard.rows.shard, &FormerReplica::of(&shard.rows.front))?;
         failpoint::pass(Point::ShardRemoving);
         let (done, removed) = Durable::new(&self.inner.log);
         self.inner.log.remove(&shard.rows.front, done);

@@ -42,7 +42,7 @@ pub struct Finder {
     numbers: Vec<Number>,
     words: Option<AhoCorasick>,
     /// What each of them is for.
-    listed: Vec<Word>,
+    listed: Vec<ListedWord>,
     patterns: RegexSet,
     /// The rule of each pattern, and the pattern alone where finds are counted.
     counted: Vec<(usize, Option<Regex>)>,
@@ -56,7 +56,7 @@ struct Rule {
 }
 
 #[derive(Debug)]
-struct Word {
+struct ListedWord {
     rule: usize,
     /// Others may follow that belong to it.
     begins: bool,
@@ -65,7 +65,7 @@ struct Word {
 
 /// What was found for a rule.
 #[derive(Clone, Copy, Default)]
-struct Found {
+struct RuleMatches {
     times: usize,
     near: bool,
 }
@@ -132,7 +132,7 @@ impl Finder {
                     return Err(SoughtError("a word is empty".to_owned()));
                 }
                 texts.push(fold(word).into_owned());
-                listed.push(Word { rule, begins, near });
+                listed.push(ListedWord { rule, begins, near });
             }
             for pattern in &of.patterns {
                 let alone = compile(pattern)?;
@@ -169,7 +169,7 @@ impl Finder {
         // Most texts have nothing, and cost no allocation.
         let mut note = |rule: usize, times: usize, near: bool| {
             if found.is_empty() {
-                found = vec![Found::default(); self.rules.len()];
+                found = vec![RuleMatches::default(); self.rules.len()];
             }
             found[rule].times += times;
             found[rule].near |= near;
@@ -195,7 +195,7 @@ impl Finder {
                 note(*rule, times, false);
             }
         }
-        let is_enough = |(rule, found): (&Rule, &Found)| found.times >= rule.times && (found.near || !rule.near);
+        let is_enough = |(rule, found): (&Rule, &RuleMatches)| found.times >= rule.times && (found.near || !rule.near);
         let places = self.rules.iter().zip(&found).enumerate();
         places.filter(|(_, of)| is_enough(*of)).map(|(place, _)| place).collect()
     }

@@ -23,11 +23,11 @@ pub struct Message {
     pub index: u64,
     pub room: String,
     pub seq: u64,
-    content: Said,
+    content: MessageFiles,
 }
 
 #[derive(Deserialize)]
-struct Said {
+struct MessageFiles {
     files: String,
 }
 

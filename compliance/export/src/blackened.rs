@@ -17,7 +17,7 @@ const LONGEST: usize = 80;
 const NAMED: usize = 10;
 
 /// What is kept back of a message.
-enum What {
+enum Extent {
     All,
     Text(String),
     /// The file at this place.
@@ -25,7 +25,7 @@ enum What {
 }
 
 struct Passage {
-    what: What,
+    what: Extent,
     ground: String,
 }
 
@@ -33,7 +33,7 @@ struct Passage {
 pub struct Blackened(BTreeMap<(RoomId, u64), Vec<Passage>>);
 
 /// What is left of an entry.
-pub struct Left {
+pub struct Remainder {
     pub content: Content,
     /// On what grounds the rest is kept back.
     pub grounds: Vec<String>,
@@ -66,7 +66,7 @@ impl Blackened {
     }
 
     /// What is left of an entry; none: all of it.
-    pub fn left(&self, entry: &RecordEntry) -> Option<Left> {
+    pub fn left(&self, entry: &RecordEntry) -> Option<Remainder> {
         let passages = self.0.get(&message_of(&entry.header)?)?;
         let (mut content, mut grounds) = (said(entry)?, BTreeSet::new());
         for text in [&mut content.text, &mut content.reason].into_iter().flatten() {
@@ -82,13 +82,13 @@ impl Blackened {
         content.files = (!files.is_empty()).then(|| files_text(&files));
         // Whom it mentions may be what is kept back.
         (content.mentions, content.groups) = (None, None);
-        Some(Left { content, grounds: grounds.into_iter().collect() })
+        Some(Remainder { content, grounds: grounds.into_iter().collect() })
     }
 
     /// Where else passages stand that are kept back, in whatever letters: in other messages, or among `names`.
     pub fn elsewhere<'a>(&self, entries: &[&RecordEntry], names: impl Iterator<Item = &'a str>) -> Option<String> {
         let texts = self.0.values().flatten().filter_map(|passage| match &passage.what {
-            What::Text(text) => Some(text.to_lowercase()),
+            Extent::Text(text) => Some(text.to_lowercase()),
             _ => None,
         });
         let texts: BTreeSet<String> = texts.collect();
@@ -141,7 +141,7 @@ fn passage<'a>(cell: impl Fn(&str) -> &'a str, entries: &[&RecordEntry]) -> Resu
     let mut versions =
         entries.iter().filter(|entry| message_of(&entry.header) == Some(message)).filter_map(|it| said(it));
     let what = match (text, file) {
-        ("", "") => What::All,
+        ("", "") => Extent::All,
         (text, "") => {
             let has = |said: Content| {
                 let files = said.attached();
@@ -153,12 +153,12 @@ fn passage<'a>(cell: impl Fn(&str) -> &'a str, entries: &[&RecordEntry]) -> Resu
                     "{text:?} does not stand in message {seq} of room {room}: copy it from `hansard audit versions {room} {seq}`, letter by letter"
                 ));
             }
-            What::Text(text.to_owned())
+            Extent::Text(text.to_owned())
         }
         ("", file) => {
             let place =
                 file.parse().ok().filter(|place| versions.any(|said| (1..=said.attached().len()).contains(place)));
-            What::File(
+            Extent::File(
                 place.ok_or_else(|| {
                     format!("message {seq} of room {room} has no file {file}: say 1 for its first one")
                 })?,
@@ -178,8 +178,8 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
     let mut found: Vec<(Range<usize>, BTreeSet<&str>)> = Vec::new();
     for Passage { what, ground } in passages {
         let places = match what {
-            What::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
-            What::Text(part) => {
+            Extent::All if !text.is_empty() => std::iter::once(0..text.len()).collect(),
+            Extent::Text(part) => {
                 let begins = text.char_indices().filter(|(at, _)| text[*at..].starts_with(part.as_str()));
                 begins.map(|(at, _)| at..at + part.len()).collect()
             }
@@ -212,9 +212,9 @@ fn marked(text: &str, passages: &[Passage], grounds: &mut BTreeSet<String>) -> S
 /// Takes out of a message's line what is kept back of a file. Of one that is kept back as a whole nothing is left but that it was there.
 fn black_out(file: &mut File, place: usize, passages: &[Passage], grounds: &mut BTreeSet<String>) {
     let all = passages.iter().filter(|passage| match passage.what {
-        What::All => true,
-        What::File(at) => at == place,
-        What::Text(_) => false,
+        Extent::All => true,
+        Extent::File(at) => at == place,
+        Extent::Text(_) => false,
     });
     let why: BTreeSet<&str> = all.map(|passage| passage.ground.as_str()).collect();
     if why.is_empty() {

@@ -47,11 +47,11 @@ pub enum ExportError {
 }
 
 /// Adds to an error what was being done.
-pub(crate) trait Doing<T> {
+pub(crate) trait ErrorContext<T> {
     fn doing(self, what: impl FnOnce() -> String) -> Result<T>;
 }
 
-impl<T, E: Error + Send + Sync + 'static> Doing<T> for Result<T, E> {
+impl<T, E: Error + Send + Sync + 'static> ErrorContext<T> for Result<T, E> {
     fn doing(self, what: impl FnOnce() -> String) -> Result<T> {
         self.map_err(|source| ExportError::Failed { doing: what(), source: source.into() })
     }

@@ -7,7 +7,7 @@ use std::io::{self, BufRead, BufReader, BufWriter, Cursor, ErrorKind, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use crate::error::{Doing, Result};
+use crate::error::{ErrorContext, Result};
 use crate::zip::{Archive, crc32};
 
 /// Bytes that are read from a disk at once.
@@ -28,11 +28,11 @@ pub enum Folder<'a> {
 /// Files in memory, up to a bound.
 pub struct Memory {
     most_bytes: usize,
-    held: Mutex<Held>,
+    held: Mutex<MemoryContents>,
 }
 
 #[derive(Default)]
-struct Held {
+struct MemoryContents {
     files: BTreeMap<String, Vec<u8>>,
     /// All that was written.
     bytes: usize,
@@ -181,7 +181,7 @@ impl Memory {
         self.held().files.keys().cloned().collect()
     }
 
-    fn held(&self) -> MutexGuard<'_, Held> {
+    fn held(&self) -> MutexGuard<'_, MemoryContents> {
         self.held.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

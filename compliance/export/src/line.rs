@@ -10,7 +10,7 @@ use hansard_domain::tree::Hash;
 use hansard_domain::{Body, Content, ContentState, Kind, Refusal, Role, ShardId, Visibility};
 use serde::Serialize;
 
-use crate::blackened::Left;
+use crate::blackened::Remainder;
 
 #[derive(Serialize)]
 struct Line<'a> {
@@ -85,14 +85,14 @@ pub fn write_all(
 /// Appends a line for each entry, with what is left of those of which something is kept back.
 pub fn write_left(
     entries: &[&RecordEntry],
-    left: impl Fn(&RecordEntry) -> Option<Left>,
+    left: impl Fn(&RecordEntry) -> Option<Remainder>,
     out: &mut Vec<u8>,
 ) -> Result<(), String> {
     let leaves = leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body)));
     entries.iter().zip(&leaves).try_for_each(|(entry, leaf)| write(entry, left(entry), leaf, out))
 }
 
-fn write(entry: &RecordEntry, left: Option<Left>, leaf: &Hash, out: &mut Vec<u8>) -> Result<(), String> {
+fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Vec<u8>) -> Result<(), String> {
     let header = &entry.header;
     let erased = matches!(entry.body, Body::Erased(_));
     let bytes = match entry.content() {
@@ -104,7 +104,7 @@ fn write(entry: &RecordEntry, left: Option<Left>, leaf: &Hash, out: &mut Vec<u8>
         }
     };
     let (content, blackened) = match left {
-        Some(Left { content, grounds }) => (Some(content), grounds),
+        Some(Remainder { content, grounds }) => (Some(content), grounds),
         None if header.shard == ShardId::META => (None, Vec::new()),
         None => (Content::decode(&bytes).ok(), Vec::new()),
     };

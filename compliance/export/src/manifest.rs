@@ -8,7 +8,7 @@ use std::path::Path;
 use hansard_domain::{Kind, PersonId, RoomId, ShardId};
 use serde::{Deserialize, Serialize};
 
-use crate::error::{Doing, ExportError, Result};
+use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
 use crate::members::{Members, Spell};
 use crate::production::{Numbers, Remark, Title};
@@ -94,7 +94,7 @@ struct Line {
 
 /// What is counted of a room.
 #[derive(Default)]
-struct Counted {
+struct RoomCounts {
     entries: u64,
     last: u64,
     members: Members,
@@ -183,7 +183,7 @@ impl Manifest {
     /// Something is missing: what.
     pub fn counted<'a>(mut self, folder: impl Into<Folder<'a>>, read_to: &BTreeMap<ShardId, u64>) -> Result<Self> {
         let folder = folder.into();
-        let mut rooms: BTreeMap<String, Counted> = BTreeMap::new();
+        let mut rooms: BTreeMap<String, RoomCounts> = BTreeMap::new();
         (self.shards, self.last_seqs) = Default::default();
         if self.has_whole_rooms() {
             self.members.clear();
@@ -192,7 +192,7 @@ impl Manifest {
             let lines = self.count(folder, *shard, *read_to, &mut rooms)?;
             self.shards.insert(shard.to_string(), Part { read_to: *read_to, lines });
         }
-        for (room, Counted { entries, last, members }) in rooms {
+        for (room, RoomCounts { entries, last, members }) in rooms {
             if self.has_whole_rooms() {
                 if entries != last {
                     let missing = last.abs_diff(entries);
@@ -216,7 +216,7 @@ impl Manifest {
         folder: Folder<'_>,
         shard: ShardId,
         read_to: u64,
-        rooms: &mut BTreeMap<String, Counted>,
+        rooms: &mut BTreeMap<String, RoomCounts>,
     ) -> Result<u64> {
         let name = lines_of(shard);
         let (path, mut lines, mut next) = (folder.shown(&name), 0, 0);

@@ -11,7 +11,7 @@ use hansard_domain::{CredentialId, PersonId, ShardId};
 use hansard_proto::v1;
 use serde::{Deserialize, Serialize};
 
-use crate::error::{Doing, Result};
+use crate::error::{ErrorContext, Result};
 use crate::folder::Folder;
 use crate::line::time;
 use crate::lines_of;

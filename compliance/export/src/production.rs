@@ -42,7 +42,7 @@ pub struct Title {
 
 /// The number of each entry, by room and seq.
 #[derive(Default)]
-pub(crate) struct Numbered(HashMap<(String, u64), String>);
+pub(crate) struct EntryNumbers(HashMap<(String, u64), String>);
 
 /// Takes what numbers begin with, as somebody types it: it stands in heads of mails and in names of files.
 pub fn prefix(text: &str) -> Result<String, String> {
@@ -63,7 +63,7 @@ impl Remark {
     }
 }
 
-impl Numbered {
+impl EntryNumbers {
     /// Numbers all entries of rooms: one room after the other, as they begin, and each room's in their order.
     pub(crate) fn read(folder: Folder<'_>, shards: &[ShardId], numbers: &Numbers) -> Result<Self> {
         #[derive(Deserialize)]
@@ -112,7 +112,7 @@ mod tests {
         std::fs::write(file_of(folder.path(), shards[0]), later).unwrap();
         std::fs::write(file_of(folder.path(), shards[1]), line("c", 2, 1)).unwrap();
         let numbers = Numbers { prefix: prefix("ACME").unwrap(), first: 101 };
-        let numbered = Numbered::read(folder.path().into(), &shards, &numbers).unwrap();
+        let numbered = EntryNumbers::read(folder.path().into(), &shards, &numbers).unwrap();
         let found = [("c", 2), ("a", 4), ("a", 5), ("b", 7), ("b", 8)].map(|(room, seq)| numbered.of(room, seq));
         assert_eq!(found, [Some("ACME000101"), Some("ACME000102"), Some("ACME000103"), Some("ACME000104"), None]);
     }

@@ -9,7 +9,7 @@ use std::path::Path;
 use aws_lc_rs::digest;
 use data_encoding::HEXLOWER;
 
-use crate::error::{Doing, Result};
+use crate::error::{ErrorContext, Result};
 use crate::folder::Folder;
 use crate::{manifest, people};
 

@@ -14,7 +14,7 @@ const NAME: &str = "unsaid.jsonl";
 
 /// A line of it.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Unsaid {
+pub(crate) struct HeldMessage {
     pub(crate) written: String,
     room: String,
     kind: String,
@@ -23,7 +23,7 @@ pub(crate) struct Unsaid {
     pub(crate) content: BTreeMap<String, String>,
 }
 
-impl Unsaid {
+impl HeldMessage {
     fn new(item: &ReviewItem) -> Self {
         let content = Content::decode(&item.held).unwrap_or_default();
         Self {
@@ -40,14 +40,14 @@ impl Unsaid {
 pub fn write<'a>(folder: impl Into<Folder<'a>>, items: &[ReviewItem]) -> Result<()> {
     let mut lines = Vec::new();
     for item in items {
-        serde_json::to_writer(&mut lines, &Unsaid::new(item))?;
+        serde_json::to_writer(&mut lines, &HeldMessage::new(item))?;
         lines.push(b'\n');
     }
     folder.into().put(NAME, &lines)
 }
 
 /// What an export has of it.
-pub(crate) fn read(folder: Folder<'_>) -> Result<Vec<Unsaid>> {
+pub(crate) fn read(folder: Folder<'_>) -> Result<Vec<HeldMessage>> {
     if !folder.has(NAME) {
         return Ok(Vec::new());
     }
@@ -72,7 +72,7 @@ mod tests {
             held: Content::text("We guarantee it").encode(),
             decided: None,
         };
-        let (folder, said) = (tempfile::tempdir().unwrap(), Unsaid::new(&item));
+        let (folder, said) = (tempfile::tempdir().unwrap(), HeldMessage::new(&item));
         assert_eq!((said.state.as_str(), said.content["text"].as_str()), ("waits", "We guarantee it"));
         assert_eq!(read(folder.path().into()).unwrap(), [], "earlier exports have none");
         write(folder.path(), &[item]).unwrap();

@@ -4,10 +4,10 @@ use crate::address::Address;
 use crate::content::Content;
 use crate::date;
 use crate::scanner::{Signatures, Verdict, found};
-use crate::wire::{self, Trouble, Writer, garbage};
+use crate::wire::{self, Failure, Writer, garbage};
 
 /// What clamd is, and its signatures.
-pub(crate) async fn signatures(address: &Address) -> Result<Signatures, Trouble> {
+pub(crate) async fn signatures(address: &Address) -> Result<Signatures, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     wire::send(&mut writer, &b"zVERSION\0"[..]).await?;
     let said = wire::answer(wire::read_to(&mut reader, 0)).await?;
@@ -23,7 +23,7 @@ fn version(said: &str) -> Option<Signatures> {
 }
 
 /// Has a file scanned.
-pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result<Verdict, Trouble> {
+pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result<Verdict, Failure> {
     let (mut reader, mut writer) = wire::connect(address).await?;
     let hearing = async { verdict(&wire::read_to(&mut reader, 0).await?) };
     let (verdict, whole) = wire::exchange(stream(&mut writer, &mut content), hearing).await?;
@@ -31,9 +31,9 @@ pub(crate) async fn scan(address: &Address, mut content: impl Content) -> Result
 }
 
 /// The file, each piece after its length.
-async fn stream(writer: &mut Writer, content: &mut impl Content) -> Result<(), Trouble> {
+async fn stream(writer: &mut Writer, content: &mut impl Content) -> Result<(), Failure> {
     wire::send(writer, &b"zINSTREAM\0"[..]).await?;
-    while let Some(mut piece) = content.piece().await.map_err(Trouble::Content)? {
+    while let Some(mut piece) = content.piece().await.map_err(Failure::Content)? {
         // One of no length would be the end.
         while !piece.is_empty() {
             let part = piece.split_to(piece.len().min(1 << 20));
@@ -43,7 +43,7 @@ async fn stream(writer: &mut Writer, content: &mut impl Content) -> Result<(), T
     wire::send(writer, &[0; 4][..]).await
 }
 
-fn verdict(said: &[u8]) -> Result<Verdict, Trouble> {
+fn verdict(said: &[u8]) -> Result<Verdict, Failure> {
     let text = String::from_utf8_lossy(said);
     if text == "INSTREAM size limit exceeded. ERROR" {
         return Ok(Verdict::Unscannable("it is larger than clamd's StreamMaxLength".to_owned()));
@@ -51,7 +51,7 @@ fn verdict(said: &[u8]) -> Result<Verdict, Trouble> {
     match text.strip_prefix("stream: ") {
         Some("OK") => Ok(Verdict::Clean),
         Some(rest) if rest.ends_with(" FOUND") => Ok(found(rest.trim_end_matches(" FOUND"))),
-        _ if text.ends_with(" ERROR") => Err(Trouble::Scanner(text.into_owned())),
+        _ if text.ends_with(" ERROR") => Err(Failure::Scanner(text.into_owned())),
         _ => Err(garbage(said)),
     }
 }

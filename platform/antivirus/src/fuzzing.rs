@@ -1,14 +1,14 @@
 //! Lends the reader of containers, which is private, to `tests/fuzz`.
 
 use crate::packing::Packings;
-use crate::unpack::Inside;
+use crate::unpack::PackingDetector;
 
 /// Whether all of a file was looked into, and nothing met that a scanner may fail to open. It comes in pieces of `piece_bytes`.
 pub fn is_plainly_packed(file: &[u8], piece_bytes: usize) -> bool {
-    let (mut packings, mut next) = (Packings::default(), Some(Inside::new()));
-    while let Some(mut inside) = next {
-        file.chunks(piece_bytes).for_each(|piece| inside.take(piece));
-        (packings, next) = inside.finish();
+    let (mut packings, mut next) = (Packings::default(), Some(PackingDetector::new()));
+    while let Some(mut detector) = next {
+        file.chunks(piece_bytes).for_each(|piece| detector.take(piece));
+        (packings, next) = detector.finish();
     }
     packings.beyond(Packings::default()).is_none()
 }

@@ -4,14 +4,14 @@ use bytes::{Bytes, BytesMut};
 
 use crate::content::Content;
 use crate::scanner::{Verdict, found};
-use crate::wire::{self, Reader, Trouble, Writer, garbage};
+use crate::wire::{self, Failure, Reader, Writer, garbage};
 
 /// Lines of an answer's head.
 const LINES: usize = 200;
 
 /// What a service says of itself.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Service {
+pub(crate) struct ServiceOptions {
     /// The program.
     pub(crate) name: String,
     /// Changes with the signatures.
@@ -22,12 +22,12 @@ pub(crate) struct Service {
 
 /// Where a service is.
 #[derive(Clone, Copy)]
-pub(crate) struct Place<'a> {
+pub(crate) struct ServiceAddress<'a> {
     pub(crate) host: &'a str,
     pub(crate) service: &'a str,
 }
 
-impl Place<'_> {
+impl ServiceAddress<'_> {
     /// The lines with which a request begins.
     fn head(&self, method: &str) -> String {
         let Self { host, service } = self;
@@ -36,26 +36,29 @@ impl Place<'_> {
 }
 
 /// Asks a service what it is.
-pub(crate) async fn options(place: Place<'_>, (mut reader, mut writer): (Reader, Writer)) -> Result<Service, Trouble> {
+pub(crate) async fn options(
+    place: ServiceAddress<'_>,
+    (mut reader, mut writer): (Reader, Writer),
+) -> Result<ServiceOptions, Failure> {
     wire::send(&mut writer, format!("{}\r\n", place.head("OPTIONS")).as_bytes()).await?;
-    let head = wire::answer(Head::read(&mut reader, "ICAP/")).await?;
+    let head = wire::answer(ResponseHead::read(&mut reader, "ICAP/")).await?;
     if head.status != 200 || !head.field("methods").is_some_and(|methods| methods.contains("RESPMOD")) {
-        return Err(Trouble::Scanner(format!("the service takes no files: it answers {:?}", head.first)));
+        return Err(Failure::Scanner(format!("the service takes no files: it answers {:?}", head.first)));
     }
     let text = |name| head.field(name).unwrap_or_default().trim_matches('"').to_owned();
     // Some megabytes are no preview.
     let preview = head.field("preview").and_then(|bytes| bytes.parse().ok()).map(|bytes: usize| bytes.min(64 << 10));
-    Ok(Service { name: text("service"), tag: text("istag"), preview })
+    Ok(ServiceOptions { name: text("service"), tag: text("istag"), preview })
 }
 
 /// Has a file of this size scanned.
 pub(crate) async fn scan(
-    place: Place<'_>,
+    place: ServiceAddress<'_>,
     (mut reader, mut writer): (Reader, Writer),
     preview: Option<usize>,
     size: u64,
     mut content: impl Content,
-) -> Result<Verdict, Trouble> {
+) -> Result<Verdict, Failure> {
     // It goes without its name: what a file is shows in what it holds.
     let asked = "GET /file HTTP/1.1\r\nHost: hansard\r\n\r\n";
     let page = format!("HTTP/1.1 200 OK\r\nContent-Type: application/octet-stream\r\nContent-Length: {size}\r\n\r\n");
@@ -74,20 +77,20 @@ pub(crate) async fn scan(
         (first, rest) = take(&mut content, bytes).await?;
         chunk(&mut writer, first).await?;
         wire::send(&mut writer, &b"0\r\n\r\n"[..]).await?;
-        let head = wire::answer(Head::read(&mut reader, "ICAP/")).await?;
+        let head = wire::answer(ResponseHead::read(&mut reader, "ICAP/")).await?;
         if head.status != 100 {
             return Ok(verdict(&mut reader, &head, size).await?.of_all(false));
         }
     }
     let sending = async {
         chunk(&mut writer, rest).await?;
-        while let Some(piece) = content.piece().await.map_err(Trouble::Content)? {
+        while let Some(piece) = content.piece().await.map_err(Failure::Content)? {
             chunk(&mut writer, piece).await?;
         }
         wire::send(&mut writer, &b"0\r\n\r\n"[..]).await
     };
     let hearing = async {
-        let head = Head::read(&mut reader, "ICAP/").await?;
+        let head = ResponseHead::read(&mut reader, "ICAP/").await?;
         verdict(&mut reader, &head, size).await
     };
     let (verdict, whole) = wire::exchange(sending, hearing).await?;
@@ -95,15 +98,15 @@ pub(crate) async fn scan(
 }
 
 /// The first bytes of a file, and what came with them.
-async fn take(content: &mut impl Content, bytes: usize) -> Result<(Bytes, Bytes), Trouble> {
+async fn take(content: &mut impl Content, bytes: usize) -> Result<(Bytes, Bytes), Failure> {
     let mut first = BytesMut::with_capacity(bytes);
     loop {
         let wanted = bytes - first.len();
         if wanted == 0 {
             return Ok((first.freeze(), Bytes::new()));
         }
-        let Some(mut piece) = content.piece().await.map_err(Trouble::Content)? else {
-            return Err(Trouble::Content(std::io::ErrorKind::UnexpectedEof.into()));
+        let Some(mut piece) = content.piece().await.map_err(Failure::Content)? else {
+            return Err(Failure::Content(std::io::ErrorKind::UnexpectedEof.into()));
         };
         first.extend_from_slice(&piece.split_to(wanted.min(piece.len())));
         if !piece.is_empty() {
@@ -112,7 +115,7 @@ async fn take(content: &mut impl Content, bytes: usize) -> Result<(Bytes, Bytes)
     }
 }
 
-async fn chunk(writer: &mut Writer, piece: Bytes) -> Result<(), Trouble> {
+async fn chunk(writer: &mut Writer, piece: Bytes) -> Result<(), Failure> {
     match piece.len() {
         // It would be the end.
         0 => Ok(()),
@@ -121,7 +124,7 @@ async fn chunk(writer: &mut Writer, piece: Bytes) -> Result<(), Trouble> {
 }
 
 /// What an answer means. A 200 alone means nothing: it may hold the file as it was, or a page that says what was found.
-async fn verdict(reader: &mut Reader, head: &Head, size: u64) -> Result<Verdict, Trouble> {
+async fn verdict(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<Verdict, Failure> {
     if let Some(said) = head.field("x-infection-found") {
         let part = |name: &str| said.split(';').find_map(|part| part.trim().strip_prefix(name));
         let name = part("Threat=").unwrap_or(said);
@@ -134,16 +137,16 @@ async fn verdict(reader: &mut Reader, head: &Head, size: u64) -> Result<Verdict,
     match head.status {
         204 => Ok(Verdict::Clean),
         200 => {
-            let inner = Head::read(reader, "HTTP/").await?;
+            let inner = ResponseHead::read(reader, "HTTP/").await?;
             let whole = inner.status == 200 && came_back(reader, head, size).await?;
             Ok(if whole { Verdict::Clean } else { Verdict::held_back(&inner.first) })
         }
-        _ => Err(Trouble::Scanner(format!("it answers {:?}", head.first))),
+        _ => Err(Failure::Scanner(format!("it answers {:?}", head.first))),
     }
 }
 
 /// Whether a body follows that is as long as the file.
-async fn came_back(reader: &mut Reader, head: &Head, size: u64) -> Result<bool, Trouble> {
+async fn came_back(reader: &mut Reader, head: &ResponseHead, size: u64) -> Result<bool, Failure> {
     if !head.field("encapsulated").is_some_and(|parts| parts.contains("res-body")) {
         return Ok(size == 0);
     }
@@ -164,14 +167,14 @@ async fn came_back(reader: &mut Reader, head: &Head, size: u64) -> Result<bool, 
 
 /// The head of an answer.
 #[derive(Debug, Default)]
-struct Head {
+struct ResponseHead {
     first: String,
     status: u16,
     fields: Vec<(String, String)>,
 }
 
-impl Head {
-    async fn read(reader: &mut Reader, protocol: &str) -> Result<Self, Trouble> {
+impl ResponseHead {
+    async fn read(reader: &mut Reader, protocol: &str) -> Result<Self, Failure> {
         let line = wire::read_to(reader, b'\n').await?;
         let first = String::from_utf8_lossy(&line).trim_end().to_owned();
         let status = first.split(' ').nth(1).and_then(|status| status.parse().ok());
@@ -190,7 +193,7 @@ impl Head {
                 }
             }
         }
-        Err(Trouble::Scanner("its answer has no end".to_owned()))
+        Err(Failure::Scanner("its answer has no end".to_owned()))
     }
 
     fn field(&self, name: &str) -> Option<&str> {
@@ -207,7 +210,7 @@ mod tests {
     /// What an answer says of a file of five bytes.
     async fn said(answer: &'static str) -> Option<Verdict> {
         let mut reader: Reader = Box::new(BufReader::new(answer.as_bytes()));
-        let head = Head::read(&mut reader, "ICAP/").await.ok()?;
+        let head = ResponseHead::read(&mut reader, "ICAP/").await.ok()?;
         verdict(&mut reader, &head, 5).await.ok()
     }
 

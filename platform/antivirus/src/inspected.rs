@@ -7,44 +7,44 @@ use tokio::task::spawn_blocking;
 
 use crate::content::Content;
 use crate::packing::{Packing, Packings};
-use crate::unpack::Inside;
+use crate::unpack::PackingDetector;
 
 /// See the module.
-pub(crate) struct Inspected<C> {
+pub(crate) struct InspectedContent<C> {
     content: C,
     /// None once it has failed at the file.
-    inside: Option<Inside>,
+    detector: Option<PackingDetector>,
     has_ended: bool,
 }
 
-impl<C: Content> Inspected<C> {
-    pub(crate) fn new(content: C, inside: Inside) -> Self {
-        Self { content, inside: Some(inside), has_ended: false }
+impl<C: Content> InspectedContent<C> {
+    pub(crate) fn new(content: C, detector: PackingDetector) -> Self {
+        Self { content, detector: Some(detector), has_ended: false }
     }
 
-    /// Reads what is left of the file, and says what [`Inside::finish`] does.
-    pub(crate) async fn finish(mut self) -> io::Result<(Packings, Option<Inside>)> {
+    /// Reads what is left of the file, and says what [`PackingDetector::finish`] does.
+    pub(crate) async fn finish(mut self) -> io::Result<(Packings, Option<PackingDetector>)> {
         while !self.has_ended {
             self.piece().await?;
         }
         let mut failed = Packings::default();
         failed.add(Packing::Damaged);
-        Ok(apart(self.inside.take(), Inside::finish).await?.unwrap_or((failed, None)))
+        Ok(apart(self.detector.take(), PackingDetector::finish).await?.unwrap_or((failed, None)))
     }
 }
 
-impl<C: Content> Content for Inspected<C> {
+impl<C: Content> Content for InspectedContent<C> {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         let Some(piece) = self.content.piece().await? else {
             self.has_ended = true;
             return Ok(None);
         };
         let bytes = piece.clone();
-        let take = move |mut inside: Inside| {
-            inside.take(&bytes);
-            inside
+        let take = move |mut detector: PackingDetector| {
+            detector.take(&bytes);
+            detector
         };
-        self.inside = apart(self.inside.take(), take).await?;
+        self.detector = apart(self.detector.take(), take).await?;
         Ok(Some(piece))
     }
 }
@@ -52,10 +52,10 @@ impl<C: Content> Content for Inspected<C> {
 /// A small piece may unpack for seconds, for which no other task must wait. None if a decoder has panicked: that is
 /// this file's trouble alone.
 async fn apart<T: Send + 'static>(
-    inside: Option<Inside>,
-    work: impl FnOnce(Inside) -> T + Send + 'static,
+    detector: Option<PackingDetector>,
+    work: impl FnOnce(PackingDetector) -> T + Send + 'static,
 ) -> io::Result<Option<T>> {
-    match spawn_blocking(move || inside.map(work)).await {
+    match spawn_blocking(move || detector.map(work)).await {
         Err(error) if error.is_panic() => Ok(None),
         done => done.map_err(io::Error::other),
     }

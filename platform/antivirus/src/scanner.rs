@@ -10,11 +10,11 @@ use crate::address::Address;
 use crate::clamd;
 use crate::content::Content;
 use crate::error::ScanError;
-use crate::icap::{self, Place, Service};
-use crate::inspected::Inspected;
+use crate::icap::{self, ServiceAddress, ServiceOptions};
+use crate::inspected::InspectedContent;
 use crate::packing::{Packing, Packings};
-use crate::unpack::Inside;
-use crate::wire::{self, Trouble};
+use crate::unpack::PackingDetector;
+use crate::wire::{self, Failure};
 
 /// Characters of what a scanner found that are kept.
 const NAME: usize = 200;
@@ -84,7 +84,7 @@ pub struct Scanner {
     address: Address,
     largest: u64,
     /// What an ICAP service has said of itself lately.
-    service: Mutex<Option<Service>>,
+    service: Mutex<Option<ServiceOptions>>,
     /// The ways of packing into which it has shown that it looks.
     opens: Mutex<Packings>,
     /// Whether it has shown that it says so when it finds a virus.
@@ -119,10 +119,12 @@ impl Scanner {
     /// It is away.
     pub async fn signatures(&self) -> Result<Signatures, ScanError> {
         let asked = match &self.address {
-            Address::Icap { host, service } => self.ask_service(Place { host, service }).await.map(|service| {
-                let scanner = if service.name.is_empty() { "ICAP".to_owned() } else { line(&service.name) };
-                Signatures { scanner, version: service.tag, date_s: None }
-            }),
+            Address::Icap { host, service } => {
+                self.ask_service(ServiceAddress { host, service }).await.map(|service| {
+                    let scanner = if service.name.is_empty() { "ICAP".to_owned() } else { line(&service.name) };
+                    Signatures { scanner, version: service.tag, date_s: None }
+                })
+            }
             address => clamd::signatures(address).await,
         };
         asked.map_err(|trouble| self.error(trouble))
@@ -140,7 +142,8 @@ impl Scanner {
         if size == 0 {
             return Ok(Verdict::Clean);
         }
-        let mut content = Inspected::new(Whole { content: open(), left: size }, Inside::new());
+        let mut content =
+            InspectedContent::new(ExactSizeContent { content: open(), left: size }, PackingDetector::new());
         let verdict = self.ask(size, &mut content).await?;
         let mut opens = *self.opens.lock().unwrap_or_else(PoisonError::into_inner);
         match &verdict {
@@ -164,7 +167,9 @@ impl Scanner {
                         "{packing}; the scanner holds it back, maybe for a virus"
                     )));
                 }
-                (None, Some(inside)) => content = Inspected::new(Whole { content: open(), left: size }, inside),
+                (None, Some(detector)) => {
+                    content = InspectedContent::new(ExactSizeContent { content: open(), left: size }, detector)
+                }
                 (None, None) => return Ok(verdict),
             }
         }
@@ -181,7 +186,7 @@ impl Scanner {
     /// What it says itself of a file.
     async fn ask(&self, size: u64, content: impl Content) -> Result<Verdict, ScanError> {
         let scanned = match &self.address {
-            Address::Icap { host, service } => self.scan_by_icap(Place { host, service }, size, content).await,
+            Address::Icap { host, service } => self.scan_by_icap(ServiceAddress { host, service }, size, content).await,
             address => clamd::scan(address, content).await,
         };
         scanned.map_err(|trouble| self.error(trouble))
@@ -206,7 +211,12 @@ impl Scanner {
         Ok(())
     }
 
-    async fn scan_by_icap(&self, place: Place<'_>, size: u64, content: impl Content) -> Result<Verdict, Trouble> {
+    async fn scan_by_icap(
+        &self,
+        place: ServiceAddress<'_>,
+        size: u64,
+        content: impl Content,
+    ) -> Result<Verdict, Failure> {
         let known = self.service.lock().unwrap_or_else(PoisonError::into_inner).clone();
         let service = match known {
             Some(service) => service,
@@ -215,27 +225,27 @@ impl Scanner {
         icap::scan(place, wire::connect(&self.address).await?, service.preview, size, content).await
     }
 
-    async fn ask_service(&self, place: Place<'_>) -> Result<Service, Trouble> {
+    async fn ask_service(&self, place: ServiceAddress<'_>) -> Result<ServiceOptions, Failure> {
         let service = icap::options(place, wire::connect(&self.address).await?).await?;
         *self.service.lock().unwrap_or_else(PoisonError::into_inner) = Some(service.clone());
         Ok(service)
     }
 
-    fn error(&self, trouble: Trouble) -> ScanError {
+    fn error(&self, trouble: Failure) -> ScanError {
         match trouble {
-            Trouble::Scanner(why) => ScanError::Unavailable { scanner: self.address.to_string(), why },
-            Trouble::Content(error) => ScanError::Content(error),
+            Failure::Scanner(why) => ScanError::Unavailable { scanner: self.address.to_string(), why },
+            Failure::Content(error) => ScanError::Content(error),
         }
     }
 }
 
 /// A file that must have the size that was said: half of one may be clean where the whole is not.
-struct Whole<C> {
+struct ExactSizeContent<C> {
     content: C,
     left: u64,
 }
 
-impl<C: Content> Content for Whole<C> {
+impl<C: Content> Content for ExactSizeContent<C> {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         let piece = self.content.piece().await?;
         let length = piece.as_ref().map_or(0, |piece| piece.len() as u64);

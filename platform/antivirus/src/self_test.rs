@@ -83,7 +83,7 @@ fn pieces(file: Vec<u8>) -> impl Fn() -> std::vec::IntoIter<Bytes> {
 }
 
 /// An archive of at most this size: zeros, and after them the virus.
-fn large(virus: &[u8], most: u64) -> (u64, Large) {
+fn large(virus: &[u8], most: u64) -> (u64, LargeFile) {
     // Heads and directory take less.
     let count = most.saturating_sub(virus.len() as u64 + 400);
     let mut archive = Archive::new();
@@ -92,17 +92,17 @@ fn large(virus: &[u8], most: u64) -> (u64, Large) {
     let last = Member { name: "eicar.com", bytes: virus.len() as u32, crc: zip::crc32(virus), encrypted: false };
     let tail = [archive.member(&last), virus.to_vec(), archive.end()].concat();
     let size = (head.len() + tail.len()) as u64 + count;
-    (size, Large { head: Some(head.into()), zeros: count, tail: Some(tail.into()) })
+    (size, LargeFile { head: Some(head.into()), zeros: count, tail: Some(tail.into()) })
 }
 
 #[derive(Clone)]
-struct Large {
+struct LargeFile {
     head: Option<Bytes>,
     zeros: u64,
     tail: Option<Bytes>,
 }
 
-impl Content for Large {
+impl Content for LargeFile {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         static ZEROS: [u8; 64 << 10] = [0; 64 << 10];
         if self.head.is_none() && self.zeros > 0 {

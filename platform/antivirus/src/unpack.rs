@@ -34,15 +34,15 @@ const MOST_HELD: u64 = 80 << 20;
 const PIECE: usize = 32 << 10;
 
 /// A file, as far as it has come.
-pub(crate) struct Inside {
+pub(crate) struct PackingDetector {
     stream: Stream,
-    found: Found,
+    found: FileState,
     reading: u8,
 }
 
-impl Inside {
+impl PackingDetector {
     pub(crate) fn new() -> Self {
-        Self { stream: Stream::new(Place::new()), found: Found::default(), reading: 1 }
+        Self { stream: Stream::new(StreamPath::new()), found: FileState::default(), reading: 1 }
     }
 
     /// Looks at the next bytes.
@@ -60,8 +60,8 @@ impl Inside {
         }
         let packings = found.packings;
         let again = (found.must_read_again && reading < READINGS).then(|| {
-            let found = Found { unpacked_bytes: 0, must_read_again: false, ..found };
-            Self { stream: Stream::new(Place::new()), found, reading: reading + 1 }
+            let found = FileState { unpacked_bytes: 0, must_read_again: false, ..found };
+            Self { stream: Stream::new(StreamPath::new()), found, reading: reading + 1 }
         });
         (packings, again)
     }
@@ -69,20 +69,20 @@ impl Inside {
 
 /// Where a stream is in the file, the same in each reading: for each part around it, where that begins and which of its
 /// members this is.
-type Place = Vec<(u64, u64)>;
+type StreamPath = Vec<(u64, u64)>;
 
 /// What all streams of a file share.
 #[derive(Default)]
-struct Found {
+struct FileState {
     packings: Packings,
     unpacked_bytes: u64,
     held_bytes: u64,
     /// What the headers of 7z archives say, by the stream and the offset at which each archive begins.
-    seven_zips: BTreeMap<(Place, u64), Vec<Folder>>,
+    seven_zips: BTreeMap<(StreamPath, u64), Vec<Folder>>,
     must_read_again: bool,
 }
 
-impl Found {
+impl FileState {
     /// Counts work; returns whether more may be done.
     fn spend(&mut self, bytes: u64) -> bool {
         self.unpacked_bytes += bytes;

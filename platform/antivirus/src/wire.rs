@@ -25,27 +25,27 @@ pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
 /// What keeps a scanner from a verdict.
 #[derive(Debug)]
-pub(crate) enum Trouble {
+pub(crate) enum Failure {
     /// The scanner's side, in words.
     Scanner(String),
     /// The file's.
     Content(io::Error),
 }
 
-impl From<io::Error> for Trouble {
+impl From<io::Error> for Failure {
     fn from(error: io::Error) -> Self {
         Self::Scanner(error.to_string())
     }
 }
 
 /// What came is no answer of such a scanner.
-pub(crate) fn garbage(answer: &[u8]) -> Trouble {
+pub(crate) fn garbage(answer: &[u8]) -> Failure {
     let shown: String = String::from_utf8_lossy(answer).chars().take(100).collect();
-    Trouble::Scanner(format!("it answers {shown:?}, which no scanner of this kind says"))
+    Failure::Scanner(format!("it answers {shown:?}, which no scanner of this kind says"))
 }
 
 /// Connects.
-pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Trouble> {
+pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Failure> {
     let opening = async {
         Ok::<(Reader, Writer), io::Error>(match address {
             Address::Socket(path) => {
@@ -64,17 +64,17 @@ pub(crate) async fn connect(address: &Address) -> Result<(Reader, Writer), Troub
 }
 
 /// Sends something whole.
-pub(crate) async fn send(writer: &mut Writer, mut bytes: impl Buf) -> Result<(), Trouble> {
+pub(crate) async fn send(writer: &mut Writer, mut bytes: impl Buf) -> Result<(), Failure> {
     Ok(within(PATIENCE, writer.write_all_buf(&mut bytes)).await??)
 }
 
 /// Sends a piece between what goes before and after it.
-pub(crate) async fn send_piece(writer: &mut Writer, head: &[u8], piece: Bytes, end: &[u8]) -> Result<(), Trouble> {
+pub(crate) async fn send_piece(writer: &mut Writer, head: &[u8], piece: Bytes, end: &[u8]) -> Result<(), Failure> {
     send(writer, Buf::chain(head, piece).chain(end)).await
 }
 
 /// Reads up to this byte, which is left out.
-pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Trouble> {
+pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Failure> {
     let mut found = Vec::new();
     reader.take(ANSWER).read_until(end, &mut found).await?;
     match found.pop() {
@@ -83,22 +83,22 @@ pub(crate) async fn read_to(reader: &mut Reader, end: u8) -> Result<Vec<u8>, Tro
             found.push(last);
             Err(garbage(&found))
         }
-        None => Err(Trouble::Scanner("it hung up without an answer".to_owned())),
+        None => Err(Failure::Scanner("it hung up without an answer".to_owned())),
     }
 }
 
 /// Reads so many bytes, and forgets them.
-pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Trouble> {
+pub(crate) async fn skip(reader: &mut Reader, bytes: u64) -> Result<(), Failure> {
     let came = tokio::io::copy(&mut reader.take(bytes), &mut tokio::io::sink()).await?;
-    if came == bytes { Ok(()) } else { Err(Trouble::Scanner("it hung up in the middle of its answer".to_owned())) }
+    if came == bytes { Ok(()) } else { Err(Failure::Scanner("it hung up in the middle of its answer".to_owned())) }
 }
 
 /// Sends a file and hears what is said of it, at the same time: who has seen enough says so and hangs up, and who sends it back does so while it
 /// comes. Also says whether all of it was taken.
 pub(crate) async fn exchange<T>(
-    sending: impl Future<Output = Result<(), Trouble>>,
-    hearing: impl Future<Output = Result<T, Trouble>>,
-) -> Result<(T, bool), Trouble> {
+    sending: impl Future<Output = Result<(), Failure>>,
+    hearing: impl Future<Output = Result<T, Failure>>,
+) -> Result<(T, bool), Failure> {
     let sending = pin!(sending);
     let mut hearing = pin!(hearing);
     let sent = tokio::select! {
@@ -106,17 +106,17 @@ pub(crate) async fn exchange<T>(
         sent = sending => sent,
         early = &mut hearing => return Ok((early?, false)),
     };
-    if let Err(Trouble::Content(error)) = sent {
-        return Err(Trouble::Content(error));
+    if let Err(Failure::Content(error)) = sent {
+        return Err(Failure::Content(error));
     }
     Ok((within(LOOKING, hearing).await??, sent.is_ok()))
 }
 
 /// Waits for an answer to something short.
-pub(crate) async fn answer<T>(hearing: impl Future<Output = Result<T, Trouble>>) -> Result<T, Trouble> {
+pub(crate) async fn answer<T>(hearing: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
     within(PATIENCE, hearing).await?
 }
 
-async fn within<T>(time: Duration, work: impl Future<Output = T>) -> Result<T, Trouble> {
-    timeout(time, work).await.map_err(|_| Trouble::Scanner(format!("it has said nothing for {} s", time.as_secs())))
+async fn within<T>(time: Duration, work: impl Future<Output = T>) -> Result<T, Failure> {
+    timeout(time, work).await.map_err(|_| Failure::Scanner(format!("it has said nothing for {} s", time.as_secs())))
 }

@@ -81,7 +81,7 @@ impl Directory {
         for entry in &mut found {
             read_members(&mut link, entry, &mut count).await?;
         }
-        let mut inner = Inner { link, base, any, wanted, names: None, count };
+        let mut inner = NestedGroups { link, base, any, wanted, names: None, count };
         let inner = inner.of(&found, people).await?;
         now.inner = inner.iter().map(|entry| (entry.dn.clone(), entry.one_of(&MARKS).to_owned())).collect();
         *known = now;
@@ -97,7 +97,7 @@ impl KnownGroups {
 }
 
 /// The groups within others that are not among those that are taken over.
-struct Inner<'a> {
+struct NestedGroups<'a> {
     link: Link,
     base: &'a str,
     /// A filter that fits all groups.
@@ -108,7 +108,7 @@ struct Inner<'a> {
     count: usize,
 }
 
-impl Inner<'_> {
+impl NestedGroups<'_> {
     async fn of(&mut self, found: &[Entry], people: &[There]) -> Result<Vec<Entry>, DirectoryError> {
         let mut seen: HashSet<String> = people.iter().map(|there| plain(&there.dn)).collect();
         seen.extend(found.iter().map(|entry| plain(&entry.dn)));

@@ -57,7 +57,7 @@ pub struct Person {
 
 /// What things are called in a directory.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Names<'a> {
+pub(crate) struct AttributeNames<'a> {
     pub(crate) id: &'a str,
     pub(crate) user_name: &'a str,
     pub(crate) people: &'a str,
@@ -83,7 +83,7 @@ impl Kind {
     }
 
     /// What things are called there, unless the configuration says it.
-    pub(crate) fn names(self, config: &Config) -> Names<'_> {
+    pub(crate) fn names(self, config: &Config) -> AttributeNames<'_> {
         let (id, user_name, people, groups) = match self {
             Self::ActiveDirectory => (
                 "objectGUID",
@@ -93,7 +93,7 @@ impl Kind {
             ),
             Self::Other => ("entryUUID", "uid", "(objectClass=inetOrgPerson)", GROUPS),
         };
-        Names {
+        AttributeNames {
             id: config.id.as_deref().unwrap_or(id),
             user_name: config.user_name.as_deref().unwrap_or(user_name),
             people: config.people.as_deref().unwrap_or(people),
@@ -102,7 +102,7 @@ impl Kind {
     }
 }
 
-impl<'a> Names<'a> {
+impl<'a> AttributeNames<'a> {
     /// All that is read of a person.
     pub(crate) fn attributes(&self) -> Vec<&'a str> {
         let mut wanted = vec![self.id, self.user_name];

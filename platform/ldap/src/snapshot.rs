@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use crate::Directory;
 use crate::config::DirectoryError;
 use crate::entry::Entry;
-use crate::person::{MARKS, MAX_ID_BYTES, Names, Person};
+use crate::person::{AttributeNames, MARKS, MAX_ID_BYTES, Person};
 
 /// People of a directory that are taken over: more than any company has that runs a cluster.
 const MAX_PEOPLE: usize = 500_000;
@@ -83,7 +83,7 @@ impl Directory {
     }
 }
 
-fn there(names: &Names<'_>, entry: Entry) -> Option<There> {
+fn there(names: &AttributeNames<'_>, entry: Entry) -> Option<There> {
     let (id, user_name) = (entry.id(names.id), names.user_name_of(&entry));
     let mark = entry.one_of(&MARKS).to_owned();
     let uid = entry.one_of(&["uid", "sAMAccountName", names.user_name]).to_owned();

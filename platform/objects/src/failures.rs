@@ -15,12 +15,12 @@ const QUIET: Duration = Duration::from_secs(60);
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Troubles {
+pub(crate) struct FailureCounter {
     count: AtomicU64,
     told: Mutex<Option<Instant>>,
 }
 
-impl Troubles {
+impl FailureCounter {
     pub(crate) fn count(&self) -> u64 {
         self.count.load(Ordering::Relaxed)
     }
@@ -58,7 +58,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn calls_that_take_long_are_counted_while_they_wait() {
-        let troubles = Troubles::default();
+        let troubles = FailureCounter::default();
         troubles.watch("s3://here", "a", tokio::time::sleep(LONG / 2)).await;
         assert_eq!(troubles.count(), 0);
         let waits = troubles.watch("s3://here", "a", std::future::pending::<()>());

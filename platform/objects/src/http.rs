@@ -25,7 +25,7 @@ use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore, crypto};
 use tower::Service;
 
-use crate::idle_timeout::Lively;
+use crate::idle_timeout::IdleTimeout;
 
 /// How long a connection may take.
 const CONNECT: Duration = Duration::from_secs(10);
@@ -113,7 +113,7 @@ async fn connect(uri: Uri, tls: TlsConnector) -> io::Result<TokioIo<Stream>> {
     // An IPv6 address stands in brackets.
     let host = host.trim_matches(['[', ']']).to_owned();
     let port = uri.port_u16().unwrap_or(if secure { 443 } else { 80 });
-    let plain = Lively::new(dial(&host, port).await?);
+    let plain = IdleTimeout::new(dial(&host, port).await?);
     if !secure {
         return Ok(TokioIo::new(Stream(Box::new(plain))));
     }

@@ -12,12 +12,12 @@ use tokio::time::{Instant, Sleep, sleep};
 const SILENCE: Duration = Duration::from_secs(30);
 
 /// See the module.
-pub(crate) struct Lively<T> {
+pub(crate) struct IdleTimeout<T> {
     io: T,
     silence: Pin<Box<Sleep>>,
 }
 
-impl<T> Lively<T> {
+impl<T> IdleTimeout<T> {
     pub(crate) fn new(io: T) -> Self {
         Self { io, silence: Box::pin(sleep(SILENCE)) }
     }
@@ -32,14 +32,14 @@ impl<T> Lively<T> {
     }
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for Lively<T> {
+impl<T: AsyncRead + Unpin> AsyncRead for IdleTimeout<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let read = Pin::new(&mut self.io).poll_read(cx, buf);
         self.watch(cx, read)
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for Lively<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for IdleTimeout<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.io).poll_write(cx, buf);
         self.watch(cx, written)
@@ -63,7 +63,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_slow_line_is_waited_for_and_a_dead_one_is_not() {
         let (near, mut far) = tokio::io::duplex(1);
-        let (mut near, begun) = (Lively::new(near), Instant::now());
+        let (mut near, begun) = (IdleTimeout::new(near), Instant::now());
         let slow = async {
             for _ in 0..5 {
                 sleep(SILENCE * 9 / 10).await;

@@ -29,7 +29,7 @@ use object_store::{ObjectMeta, ObjectStore, ObjectStoreExt, PutMode, PutPayload}
 
 pub use credentials::Credentials;
 pub use error::ObjectsError;
-use failures::Troubles;
+use failures::FailureCounter;
 pub use location::Location;
 
 /// How long one call may take, its repetitions included, and each page of a listing.
@@ -70,7 +70,7 @@ pub struct Objects {
     store: Arc<dyn ObjectStore>,
     prefix: Path,
     shown: String,
-    troubles: Arc<Troubles>,
+    troubles: Arc<FailureCounter>,
 }
 
 impl Objects {

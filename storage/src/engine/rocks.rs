@@ -149,7 +149,7 @@ impl RocksEngine {
         } else if holds_rows(dir).map_err(OpenError::io("listing state/"))? {
             return Err(OpenError::damaged("CURRENT is missing, but files with rows are there", "state/"));
         } else {
-            check(&Nothing)?;
+            check(&EmptyView)?;
         }
         Ok(Self::open(dir, options)?)
     }
@@ -204,9 +204,9 @@ impl View for Reader {
 }
 
 /// A database that is not there yet.
-struct Nothing;
+struct EmptyView;
 
-impl View for Nothing {
+impl View for EmptyView {
     fn get(&self, _: &[u8]) -> Result<Option<Bytes>, EngineError> {
         Ok(None)
     }

@@ -148,13 +148,13 @@ pub(crate) fn put_record(key: RecordKey, out: &mut Vec<u8>, header: &RecordHeade
 }
 
 /// A record as it lies there, its checksum not compared.
-struct Raw<'a> {
+struct RawRecord<'a> {
     header: RecordHeader,
     crc: u32,
     body: &'a [u8],
 }
 
-fn read_raw(key: RecordKey, bytes: &[u8]) -> Result<Raw<'_>, CodecError> {
+fn read_raw(key: RecordKey, bytes: &[u8]) -> Result<RawRecord<'_>, CodecError> {
     let mut cursor = Cursor::new(bytes);
     if cursor.take(2)? != key.magic {
         return Err(CodecError::Range);
@@ -169,7 +169,7 @@ fn read_raw(key: RecordKey, bytes: &[u8]) -> Result<Raw<'_>, CodecError> {
     if header.lsn == 0 || u64::from(header.delta) >= header.lsn {
         return Err(CodecError::Range);
     }
-    Ok(Raw { header, crc, body })
+    Ok(RawRecord { header, crc, body })
 }
 
 /// Reads the record at the front of `bytes`.

@@ -10,7 +10,7 @@ use hansard_domain::ShardId;
 use super::ledger::ShardLedger;
 use crate::entry::LogEntry;
 use crate::mark::{LogBounds, LogPosition, Vote};
-use crate::state::former_replica::Former;
+use crate::state::former_replica::FormerReplica;
 
 /// An entry; its frame is in memory until it is on disk and the cache is short.
 pub(super) struct Slot {
@@ -29,7 +29,7 @@ pub(super) struct FrontState {
 }
 
 /// What is known of an index.
-pub(super) enum Found {
+pub(super) enum EntryLookup {
     /// The entry.
     Memory(Bytes),
     /// It is on disk, with this term.
@@ -107,7 +107,7 @@ impl Front {
 
     /// The replica follows another one of this node, whose promises hold. Nothing of its own waits for the disk. Gives back a vote that
     /// the log does not have yet.
-    pub(crate) fn follows(&self, former: &Former) -> Option<Vote> {
+    pub(crate) fn follows(&self, former: &FormerReplica) -> Option<Vote> {
         let mut state = self.state();
         self.set_floor(former.last.filter(|last| state.bounds.last < Some(*last)));
         let term = |vote: Option<Vote>| vote.map(|vote| vote.term);
@@ -216,12 +216,12 @@ impl FrontState {
     }
 
     /// What is at `index`.
-    pub(super) fn find(&self, index: u64) -> Found {
+    pub(super) fn find(&self, index: u64) -> EntryLookup {
         let slot = index.checked_sub(self.first).and_then(|at| self.slots.get(at as usize));
         match slot {
-            Some(Slot { frame: Some(frame), .. }) => Found::Memory(frame.clone()),
-            Some(slot) => Found::Disk(slot.term),
-            None => Found::Nothing,
+            Some(Slot { frame: Some(frame), .. }) => EntryLookup::Memory(frame.clone()),
+            Some(slot) => EntryLookup::Disk(slot.term),
+            None => EntryLookup::Nothing,
         }
     }
 

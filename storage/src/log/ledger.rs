@@ -12,7 +12,7 @@ use crate::mark::LogPosition;
 
 /// Where an entry's frame is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct FrameLocation {
     pub(crate) segment: u64,
     pub(crate) offset: u32,
     pub(crate) len: u32,
@@ -26,7 +26,7 @@ pub(crate) type Contradiction = String;
 pub(crate) struct ShardLedger {
     pub(crate) state: ShardState,
     /// Live entries: index to term and place. During replay, entries whose segment is gone may be missing.
-    pub(crate) entries: BTreeMap<u64, (u64, Place)>,
+    pub(crate) entries: BTreeMap<u64, (u64, FrameLocation)>,
 }
 
 /// All shards, and how much of each segment is live.
@@ -48,7 +48,7 @@ impl Ledger {
     }
 
     /// Takes in a record that is durable. `place` is that of its body.
-    pub(crate) fn apply(&mut self, number: u32, record: &Record, place: Place) -> Result<(), Contradiction> {
+    pub(crate) fn apply(&mut self, number: u32, record: &Record, place: FrameLocation) -> Result<(), Contradiction> {
         match record {
             Record::Checkpoint { .. } => return self.apply_checkpoint(record),
             Record::Create(id) => return self.create(number, *id),
@@ -148,7 +148,7 @@ impl Ledger {
     }
 }
 
-fn release(live: &mut BTreeMap<u64, u64>, place: Place) {
+fn release(live: &mut BTreeMap<u64, u64>, place: FrameLocation) {
     let bytes = live.get_mut(&place.segment).expect("a placed entry is counted as live");
     *bytes -= u64::from(place.len);
     if *bytes == 0 {
@@ -161,7 +161,7 @@ impl ShardLedger {
         &mut self,
         live: &mut BTreeMap<u64, u64>,
         frame: &bytes::Bytes,
-        place: Place,
+        place: FrameLocation,
     ) -> Result<(), Contradiction> {
         let (term, index) = LogEntry::peek(frame).map_err(|e| e.to_string())?;
         let follows = match self.state.last {
@@ -180,7 +180,7 @@ impl ShardLedger {
         &mut self,
         live: &mut BTreeMap<u64, u64>,
         frame: &bytes::Bytes,
-        place: Place,
+        place: FrameLocation,
     ) -> Result<(), Contradiction> {
         let (term, index) = LogEntry::peek(frame).map_err(|e| e.to_string())?;
         let bounds =
@@ -196,7 +196,7 @@ impl ShardLedger {
         Ok(())
     }
 
-    fn put(&mut self, live: &mut BTreeMap<u64, u64>, term: u64, index: u64, place: Place) {
+    fn put(&mut self, live: &mut BTreeMap<u64, u64>, term: u64, index: u64, place: FrameLocation) {
         *live.entry(place.segment).or_default() += u64::from(place.len);
         self.entries.insert(index, (term, place));
     }

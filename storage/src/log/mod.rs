@@ -27,7 +27,7 @@ use hansard_domain::bug::{self, Bug};
 use crate::disk::DiskFile;
 use crate::options::{FatalHook, WriterMode};
 use crate::seal::Sealer;
-use crate::state::former_replica::Former;
+use crate::state::former_replica::FormerReplica;
 use crate::stats::Stats;
 use pace::Pace;
 use queue::{Drained, Op, Queue};
@@ -186,7 +186,7 @@ impl NodeLog {
     }
 
     /// Gives a new shard its number, and the vote of the replica that was here before, if there was one.
-    pub(crate) fn create(&self, id: ShardId, former: Option<&Former>) -> Arc<Front> {
+    pub(crate) fn create(&self, id: ShardId, former: Option<&FormerReplica>) -> Arc<Front> {
         let mut next = locked(&self.next_shard);
         let number = *next;
         *next += 1;

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hansard_domain::bug::{self, Bug};
 
-use super::front::{Found, Front};
-use super::ledger::Place;
+use super::front::{EntryLookup, Front};
+use super::ledger::FrameLocation;
 use super::queue::{Done, Op};
 use super::record::Record;
 use super::{NodeLog, Shared, locked};
@@ -22,14 +22,14 @@ const READ_ATTEMPTS: usize = 4;
 
 impl Shared {
     /// The frame at `place`, not verified.
-    pub(super) fn read_place(&self, place: Place) -> io::Result<Bytes> {
+    pub(super) fn read_place(&self, place: FrameLocation) -> io::Result<Bytes> {
         let file = locked(&self.files).get(&place.segment).cloned();
         let file = file.ok_or_else(|| io::Error::from(io::ErrorKind::NotFound))?;
         Stats::add(&self.stats.log_disk_reads, 1);
         file.read_at(u64::from(place.offset), place.len as usize)
     }
 
-    fn place(&self, shard: u32, index: u64) -> Option<(u64, Place)> {
+    fn place(&self, shard: u32, index: u64) -> Option<(u64, FrameLocation)> {
         self.ledger().shards.get(&shard)?.entries.get(&index).copied()
     }
 }
@@ -144,11 +144,11 @@ impl NodeLog {
         for _ in 0..READ_ATTEMPTS {
             let found = front.state().find(index);
             let term = match found {
-                Found::Nothing => return Ok(None),
-                Found::Memory(frame) => {
+                EntryLookup::Nothing => return Ok(None),
+                EntryLookup::Memory(frame) => {
                     return Ok(Some(LogEntry::trusted(frame).map_err(io::Error::other)?));
                 }
-                Found::Disk(term) => term,
+                EntryLookup::Disk(term) => term,
             };
             // Truncated and appended again meanwhile: look again.
             let Some((placed_term, place)) = self.shared.place(front.number, index) else {

@@ -18,7 +18,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::format::{
     BLOCK, DATA_START, RECORD_HEADER, RecordHeader, RecordKey, SegmentHeader, align, find_records, read_record,
 };
-use super::ledger::{Ledger, Place};
+use super::ledger::{FrameLocation, Ledger};
 use super::queue::Queue;
 use super::record::Record;
 use super::segments::{DIR, Segments, segment_name};
@@ -63,7 +63,7 @@ struct Chain {
 }
 
 /// The log as it was found; nothing in it was changed yet.
-pub(crate) struct Scanned<'a> {
+pub(crate) struct ScannedLog<'a> {
     config: LogConfig<'a>,
     segments: Segments,
     survey: Survey,
@@ -73,7 +73,7 @@ pub(crate) struct Scanned<'a> {
 }
 
 /// Reads the log in `log/`, or makes it in a new directory.
-pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<Scanned<'_>, OpenError> {
+pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<ScannedLog<'_>, OpenError> {
     let options = config.options;
     let threaded = config.mode == WriterMode::Thread;
     let make_room = std::mem::replace(&mut config.make_room, Box::new(|| false));
@@ -82,10 +82,10 @@ pub(crate) fn scan(mut config: LogConfig<'_>) -> Result<Scanned<'_>, OpenError> 
     let disk = config.disk.as_ref();
     let survey = if config.fresh { found(disk, config.store, &segments)? } else { survey(disk, config.store)? };
     let (chain, tail_segment, offset) = replay(&survey, RecordKey::of(config.store))?;
-    Ok(Scanned { config, segments, survey, chain, tail_segment, offset })
+    Ok(ScannedLog { config, segments, survey, chain, tail_segment, offset })
 }
 
-impl Scanned<'_> {
+impl ScannedLog<'_> {
     /// What the log holds.
     pub(crate) fn ledger(&self) -> &Ledger {
         &self.chain.ledger
@@ -242,7 +242,7 @@ impl Chain {
             match read_record(self.key, &bytes[offset..]) {
                 Ok((header, body)) if self.continues(&header, offset) => {
                     let at = offset + RECORD_HEADER;
-                    let place = Place { segment, offset: at as u32, len: body.len() as u32 };
+                    let place = FrameLocation { segment, offset: at as u32, len: body.len() as u32 };
                     self.take(&header, bytes.slice(at..at + body.len()), place).map_err(|what| {
                         OpenError::damaged(what, format!("{} at offset {offset}", segment_name(segment)))
                     })?;
@@ -266,7 +266,7 @@ impl Chain {
         Some(header.lsn) == self.expected && (same_batch || starts_batch && header.epoch >= last.epoch)
     }
 
-    fn take(&mut self, header: &RecordHeader, body: Bytes, place: Place) -> Result<(), String> {
+    fn take(&mut self, header: &RecordHeader, body: Bytes, place: FrameLocation) -> Result<(), String> {
         let record = Record::decode(header.kind, &body).map_err(|e| format!("record {}: {e}", header.lsn))?;
         let first_of_segment = u64::from(place.offset) == DATA_START + RECORD_HEADER as u64;
         if first_of_segment != matches!(record, Record::Checkpoint { .. }) {

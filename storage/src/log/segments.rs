@@ -35,13 +35,13 @@ fn spare_name(number: u64) -> String {
 }
 
 /// A segment that is ready: its header and name are durable.
-pub(crate) type Ready = (SegmentHeader, Arc<dyn DiskFile>);
+pub(crate) type ReadySegment = (SegmentHeader, Arc<dyn DiskFile>);
 
 #[derive(Default)]
 struct State {
     /// The segment to make ready.
     wanted: Option<SegmentHeader>,
-    ready: Option<Ready>,
+    ready: Option<ReadySegment>,
     /// Segments to make spares of.
     retired: Vec<u64>,
     spares: Vec<String>,
@@ -82,7 +82,7 @@ impl Segments {
     }
 
     /// Takes over what a former life left: spare files, and a segment that was made ready.
-    pub(crate) fn adopt(&self, spares: Vec<String>, ready: Option<Ready>) {
+    pub(crate) fn adopt(&self, spares: Vec<String>, ready: Option<ReadySegment>) {
         let mut state = self.state();
         state.spares = spares;
         state.ready = ready;
@@ -98,7 +98,7 @@ impl Segments {
     }
 
     /// The segment with this header, made now if it is not ready.
-    pub(crate) fn take(&self, header: SegmentHeader) -> io::Result<Ready> {
+    pub(crate) fn take(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         let mut state = self.state();
         while state.busy {
             state.awaited = true;
@@ -230,7 +230,7 @@ impl Segments {
         if retired.is_empty() { Ok(()) } else { self.disk.sync_dir(DIR) }
     }
 
-    fn make(&self, header: SegmentHeader) -> io::Result<Ready> {
+    fn make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         match self.try_make(header) {
             Err(error) if error.kind() == io::ErrorKind::StorageFull && (self.make_room)() => self.try_make(header),
             other => other,
@@ -238,7 +238,7 @@ impl Segments {
     }
 
     /// The file gets its name only when its header is durable, so a named segment always has one.
-    fn try_make(&self, header: SegmentHeader) -> io::Result<Ready> {
+    fn try_make(&self, header: SegmentHeader) -> io::Result<ReadySegment> {
         let spare = self.state().spares.pop();
         let (name, file) = match spare {
             Some(name) => match self.disk.open(&name) {

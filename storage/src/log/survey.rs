@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::format::{BLOCK, DATA_START, SegmentHeader, VERSION};
-use super::segments::{DIR, Ready, segment_name, segment_number};
+use super::segments::{DIR, ReadySegment, segment_name, segment_number};
 use super::witness;
 use crate::codec::CodecError;
 use crate::disk::{Disk, DiskFile};
@@ -23,7 +23,7 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    pub(super) fn of_one((header, file): Ready) -> Self {
+    pub(super) fn of_one((header, file): ReadySegment) -> Self {
         let number = header.segment;
         Self {
             headers: BTreeMap::from([(number, header)]),

@@ -15,7 +15,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use super::Shared;
 use super::format::{DATA_START, RECORD_HEADER, RecordHeader, RecordKey, SegmentHeader, align, put_record};
 use super::front::Front;
-use super::ledger::{Ledger, Place};
+use super::ledger::{FrameLocation, Ledger};
 use super::queue::{Done, Op};
 use super::record::Record;
 use crate::disk::DiskFile;
@@ -26,7 +26,7 @@ use crate::stats::Stats;
 const MARK_EVERY: u64 = 128 << 10;
 
 /// An entry that was written, in the order in which memory forgets them.
-struct Written {
+struct WrittenEntry {
     front: Arc<Front>,
     term: u64,
     index: u64,
@@ -44,10 +44,10 @@ pub(crate) struct Writer {
     epoch: u32,
     key: RecordKey,
     buffer: Vec<u8>,
-    staged: Vec<(u32, Record, Place)>,
+    staged: Vec<(u32, Record, FrameLocation)>,
     dones: Vec<Done>,
     unmarked: u64,
-    written: VecDeque<Written>,
+    written: VecDeque<WrittenEntry>,
 }
 
 /// Where the writer goes on.
@@ -184,7 +184,7 @@ impl Writer {
     fn put(&mut self, shard: u32, record: Record, body: &[u8]) {
         let delta = self.staged.len() as u32;
         let lsn = self.synced + 1 + u64::from(delta);
-        let place = Place {
+        let place = FrameLocation {
             segment: self.header.segment,
             offset: (self.offset as usize + self.buffer.len() + RECORD_HEADER) as u32,
             len: body.len() as u32,
@@ -255,7 +255,7 @@ impl Writer {
             };
             front.set_synced(last);
             if let (Record::Entry(_), Some((term, index))) = (record, last) {
-                self.written.push_back(Written { front: Arc::clone(front), term, index });
+                self.written.push_back(WrittenEntry { front: Arc::clone(front), term, index });
             }
         }
         frees
@@ -385,7 +385,7 @@ fn relocations(shared: &Shared, segment: u64) -> io::Result<Vec<Op>> {
     Ok(ops)
 }
 
-fn live_places(ledger: &Ledger, segment: u64) -> Vec<(u32, Place)> {
+fn live_places(ledger: &Ledger, segment: u64) -> Vec<(u32, FrameLocation)> {
     let mut places = Vec::new();
     for (number, shard) in &ledger.shards {
         let here = shard.entries.values().filter(|(_, place)| place.segment == segment);

@@ -29,7 +29,7 @@ pub(crate) use entries::{open_entry, seal_again, seal_entry};
 pub use keys::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyring};
 pub(crate) use note::FILE;
 use note::Note;
-pub(crate) use reseal::Again;
+pub(crate) use reseal::Resealer;
 pub(crate) use rows::{is_sealed_block, opened};
 
 use crate::disk::{Disk, RealDisk};

@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::Sealer;
 use crate::engine::WriteOp;
 use crate::error::StoreError;
-use crate::pressure::Space;
+use crate::pressure::SpaceMonitor;
 use crate::state::directory::{self, Keyspace, PREFIX};
 use crate::state::tables::{ShardTables, Tables};
 
@@ -20,13 +20,13 @@ const REST: Duration = Duration::from_millis(50);
 const LOOK: Duration = Duration::from_secs(1);
 
 /// The thread that does it.
-pub(crate) struct Again {
+pub(crate) struct Resealer {
     stop: Arc<(Mutex<bool>, Condvar)>,
     thread: Option<JoinHandle<()>>,
 }
 
-impl Again {
-    pub(crate) fn start(tables: &Arc<Tables>, sealer: Arc<Sealer>, space: Arc<Space>) -> std::io::Result<Self> {
+impl Resealer {
+    pub(crate) fn start(tables: &Arc<Tables>, sealer: Arc<Sealer>, space: Arc<SpaceMonitor>) -> std::io::Result<Self> {
         let stop: Arc<(Mutex<bool>, Condvar)> = Arc::default();
         let (theirs, tables) = (Arc::clone(&stop), Arc::downgrade(tables));
         let work = move || {
@@ -42,7 +42,7 @@ impl Again {
     }
 }
 
-impl Drop for Again {
+impl Drop for Resealer {
     fn drop(&mut self) {
         *self.stop.0.lock().unwrap_or_else(PoisonError::into_inner) = true;
         self.stop.1.notify_all();
@@ -63,7 +63,7 @@ fn work(
     stop: &(Mutex<bool>, Condvar),
     tables: &Weak<Tables>,
     sealer: &Sealer,
-    space: &Space,
+    space: &SpaceMonitor,
 ) -> Result<(), StoreError> {
     let Some(all) = tables.upgrade() else { return Ok(()) };
     if all.to_forget().is_some_and(|forgetting| forgetting.sealed_again == Some(sealer.newest)) {

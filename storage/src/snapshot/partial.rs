@@ -85,14 +85,14 @@ impl PartialRow {
 
 /// The snapshots of a shard that are not installed. Only who has the right to take one in changes them.
 #[derive(Default)]
-pub(crate) struct Unfinished {
+pub(crate) struct UnfinishedSnapshots {
     /// The one that is taken in.
     partial: Mutex<Option<PartialRow>>,
     /// What there is of an earlier one, to be compared with it.
     base: Mutex<Option<PartialRow>>,
 }
 
-impl Unfinished {
+impl UnfinishedSnapshots {
     pub(crate) fn partial(&self) -> Option<PartialRow> {
         self.partial.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -20,12 +20,12 @@ pub struct SnapshotSource {
     /// Bytes at which a chunk is full.
     chunk_bytes: usize,
     /// Where the chunks begin that follow those which were read, in order.
-    begins: Mutex<Vec<Begin>>,
+    begins: Mutex<Vec<ChunkStart>>,
 }
 
 /// Where a chunk begins.
 #[derive(Clone)]
-struct Begin {
+struct ChunkStart {
     /// A key led by its table; none after the last chunk.
     key: Option<Vec<u8>>,
     /// Rows of the chunks before.
@@ -48,7 +48,7 @@ impl SnapshotSource {
 
     /// Reads from the first chunk on.
     pub fn reader(self: &Arc<Self>) -> SnapshotReader {
-        let first = Begin { key: Some(Vec::new()), rows: 0, taken: Taken::default() };
+        let first = ChunkStart { key: Some(Vec::new()), rows: 0, taken: Taken::default() };
         SnapshotReader { source: Arc::clone(self), at: first }
     }
 
@@ -61,12 +61,12 @@ impl SnapshotSource {
         }
     }
 
-    fn begins(&self) -> MutexGuard<'_, Vec<Begin>> {
+    fn begins(&self) -> MutexGuard<'_, Vec<ChunkStart>> {
         self.begins.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Remembers where the next chunk begins.
-    fn remember(&self, begin: &Begin) {
+    fn remember(&self, begin: &ChunkStart) {
         let mut begins = self.begins();
         if begins.len() + 1 == begin.taken.chunks as usize {
             begins.push(begin.clone());
@@ -77,7 +77,7 @@ impl SnapshotSource {
 /// Reads a snapshot's chunks in order.
 pub struct SnapshotReader {
     source: Arc<SnapshotSource>,
-    at: Begin,
+    at: ChunkStart,
 }
 
 impl SnapshotReader {
@@ -127,7 +127,7 @@ impl SnapshotReader {
         }
         let rows = self.at.rows + u64::from(builder.rows());
         let chunk = builder.finish(next.is_none().then_some(rows));
-        self.at = Begin { key: next, rows, taken: self.at.taken.and(&chunk) };
+        self.at = ChunkStart { key: next, rows, taken: self.at.taken.and(&chunk) };
         self.source.remember(&self.at);
         Ok(Some(chunk))
     }

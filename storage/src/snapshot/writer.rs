@@ -27,7 +27,7 @@ pub struct SnapshotWriter {
 impl SnapshotWriter {
     /// From the first chunk on; what was kept of another is compared with it.
     pub(crate) fn new(store: ShardStore) -> Result<Self, SnapshotError> {
-        let claim = Claim::of(&store)?;
+        let claim = InstallClaim::of(&store)?;
         let tables = &store.rows.tables;
         set_aside(tables, &store.rows.shard)?;
         let keyspace = tables.new_keyspace()?;
@@ -37,7 +37,7 @@ impl SnapshotWriter {
 
     /// From where another one stopped.
     pub(crate) fn resume(store: ShardStore, partial: Partial) -> Result<Self, SnapshotError> {
-        let claim = Claim::of(&store)?;
+        let claim = InstallClaim::of(&store)?;
         let row = store.rows.shard.unfinished.partial().filter(|row| row.partial() == partial);
         let row = row.ok_or(SnapshotError::NotKept)?;
         failpoint::pass(Point::SnapshotResume);
@@ -159,7 +159,7 @@ impl Drop for SnapshotWriter {
 
 /// Drops what is kept of a snapshot that is not taken in any further, unless that goes on just now.
 pub(crate) fn abandon(store: &ShardStore, partial: Partial) -> Result<(), SnapshotError> {
-    let Ok(_claim) = Claim::of(store) else { return Ok(()) };
+    let Ok(_claim) = InstallClaim::of(store) else { return Ok(()) };
     let shard = &store.rows.shard;
     if shard.unfinished.newest() == Some(partial) {
         discard(&store.rows.tables, shard)?;
@@ -202,12 +202,12 @@ fn discard(tables: &Tables, shard: &ShardTables) -> Result<(), StoreError> {
 }
 
 /// The right to take a snapshot in; one holder at a time.
-struct Claim<'a> {
+struct InstallClaim<'a> {
     shard: &'a ShardTables,
     kept: bool,
 }
 
-impl<'a> Claim<'a> {
+impl<'a> InstallClaim<'a> {
     fn of(store: &'a ShardStore) -> Result<Self, StoreError> {
         let shard = store.rows.shard.as_ref();
         if shard.installing.swap(true, Ordering::AcqRel) {
@@ -222,7 +222,7 @@ impl<'a> Claim<'a> {
     }
 }
 
-impl Drop for Claim<'_> {
+impl Drop for InstallClaim<'_> {
     fn drop(&mut self) {
         if !self.kept {
             self.shard.installing.store(false, Ordering::Release);

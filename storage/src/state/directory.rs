@@ -11,8 +11,8 @@ use crate::engine::View;
 use crate::error::StoreError;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::snapshot::partial::PartialRow;
-use crate::state::former_replica::Former;
-use crate::state::pending_erasures::Forgetting;
+use crate::state::former_replica::FormerReplica;
+use crate::state::pending_erasures::PendingErasures;
 
 const STORE: u8 = b'I';
 const NEXT: u8 = b'N';
@@ -175,14 +175,14 @@ pub(crate) fn read_mark_row(row: &[u8]) -> Result<(AppliedMark, u64), CodecError
 
 /// A shard as the directory has it.
 #[derive(Clone, Debug)]
-pub(crate) struct Listed {
+pub(crate) struct ListedShard {
     pub(crate) row: ShardRow,
     pub(crate) mark: Option<AppliedMark>,
     pub(crate) logged: u64,
 }
 
 /// The directory's rows of one shard.
-pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<Listed>, StoreError> {
+pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<ListedShard>, StoreError> {
     let Some(row) = view.get(&shard_key(shard))? else {
         return Ok(None);
     };
@@ -191,11 +191,11 @@ pub(crate) fn find(view: &dyn View, shard: ShardId) -> Result<Option<Listed>, St
         Some(bytes) => read_mark_row(&bytes).map(|(mark, logged)| (Some(mark), logged))?,
         None => (None, 0),
     };
-    Ok(Some(Listed { row, mark, logged }))
+    Ok(Some(ListedShard { row, mark, logged }))
 }
 
 /// All shards of the directory.
-pub(crate) fn list(view: &dyn View) -> Result<Vec<(ShardId, Listed)>, StoreError> {
+pub(crate) fn list(view: &dyn View) -> Result<Vec<(ShardId, ListedShard)>, StoreError> {
     let mut shards = Vec::new();
     for id in ids(view, SHARD)? {
         shards.extend(find(view, id)?.map(|listed| (id, listed)));
@@ -235,13 +235,13 @@ fn partials_of(view: &dyn View, kind: u8) -> Result<Vec<(ShardId, PartialRow)>, 
 }
 
 /// What the replica of a shard had promised that was removed last.
-pub(crate) fn former(view: &dyn View, shard: ShardId) -> Result<Option<Former>, StoreError> {
+pub(crate) fn former(view: &dyn View, shard: ShardId) -> Result<Option<FormerReplica>, StoreError> {
     let row = view.get(&former_key(shard))?;
-    Ok(row.map(|row| Former::decode(&row)).transpose()?)
+    Ok(row.map(|row| FormerReplica::decode(&row)).transpose()?)
 }
 
 /// The same of all shards.
-pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, Former>, StoreError> {
+pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, FormerReplica>, StoreError> {
     let mut formers = BTreeMap::new();
     for id in ids(view, FORMER)? {
         formers.extend(former(view, id)?.map(|former| (id, former)));
@@ -250,9 +250,9 @@ pub(crate) fn formers(view: &dyn View) -> Result<BTreeMap<ShardId, Former>, Stor
 }
 
 /// What may still have to leave the disk.
-pub(crate) fn forgetting(view: &dyn View) -> Result<Option<Forgetting>, StoreError> {
+pub(crate) fn forgetting(view: &dyn View) -> Result<Option<PendingErasures>, StoreError> {
     let row = view.get(&forgetting_key())?;
-    Ok(row.map(|row| Forgetting::decode(&row)).transpose()?)
+    Ok(row.map(|row| PendingErasures::decode(&row)).transpose()?)
 }
 
 /// The next keyspace to give out.

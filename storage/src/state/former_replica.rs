@@ -12,7 +12,7 @@ const VERSION: u8 = 1;
 
 /// Its row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Former {
+pub(crate) struct FormerReplica {
     /// The number that the log gave it, which tells it from the next one.
     pub(crate) number: u32,
     pub(crate) vote: Option<Vote>,
@@ -20,7 +20,7 @@ pub(crate) struct Former {
     pub(crate) last: Option<LogPosition>,
 }
 
-impl Former {
+impl FormerReplica {
     /// What is to be kept of a replica that goes.
     pub(crate) fn of(front: &Front) -> Self {
         Self { number: front.number, vote: front.vote(), last: front.bounds().last.max(front.floor()) }
@@ -54,11 +54,14 @@ mod tests {
 
     #[test]
     fn golden() {
-        let row =
-            Former { number: 6, vote: Some(Vote { term: 3, node: 0xabcd, committed: false }), last: Some((2, 9)) };
+        let row = FormerReplica {
+            number: 6,
+            vote: Some(Vote { term: 3, node: 0xabcd, committed: false }),
+            last: Some((2, 9)),
+        };
         crate::golden::check("former_row", &row.encode());
-        assert_eq!(Former::decode(&row.encode()), Ok(row));
-        let empty = Former { number: 6, vote: None, last: None };
-        assert_eq!(Former::decode(&empty.encode()), Ok(empty));
+        assert_eq!(FormerReplica::decode(&row.encode()), Ok(row));
+        let empty = FormerReplica { number: 6, vote: None, last: None };
+        assert_eq!(FormerReplica::decode(&empty.encode()), Ok(empty));
     }
 }

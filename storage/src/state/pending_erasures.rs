@@ -19,13 +19,13 @@ use crate::seal::KeyId;
 const VERSION: u8 = 1;
 
 /// A keyspace and a table of it.
-type Place = [u8; PREFIX];
+type TablePrefix = [u8; PREFIX];
 
 /// See the module.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Forgetting {
+pub(crate) struct PendingErasures {
     /// Of each table the first and the last row that something was erased from.
-    ranges: BTreeMap<Place, (Vec<u8>, Vec<u8>)>,
+    ranges: BTreeMap<TablePrefix, (Vec<u8>, Vec<u8>)>,
     /// One of them was long, and the engine keeps long values in files of their own.
     pub(crate) long: bool,
     /// All rows were sealed with this key: whatever was there before is to go.
@@ -35,7 +35,7 @@ pub(crate) struct Forgetting {
     times: u64,
 }
 
-impl Forgetting {
+impl PendingErasures {
     /// Something was erased from the row with this key of the engine.
     pub(crate) fn add(&mut self, key: &[u8]) {
         let place = *key.first_chunk().expect("rows have a keyspace and a table");
@@ -103,7 +103,7 @@ impl Tables {
     pub(super) fn write_forgetting(
         &self,
         mut ops: Vec<WriteOp>,
-        note: impl FnOnce(&mut Forgetting),
+        note: impl FnOnce(&mut PendingErasures),
     ) -> Result<(), StoreError> {
         let mut known = self.forgetting();
         let mut next = known.clone().unwrap_or_default();
@@ -115,17 +115,17 @@ impl Tables {
         Ok(())
     }
 
-    fn forgetting(&self) -> MutexGuard<'_, Option<Forgetting>> {
+    fn forgetting(&self) -> MutexGuard<'_, Option<PendingErasures>> {
         self.forgetting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// What may still have to leave the disk.
-    pub(crate) fn to_forget(&self) -> Option<Forgetting> {
+    pub(crate) fn to_forget(&self) -> Option<PendingErasures> {
         self.forgetting().clone()
     }
 
     /// Has the engine begin to forget that. What comes later is for another time.
-    pub(crate) fn begin_forgetting(&self, all: &Forgetting) -> Result<(), StoreError> {
+    pub(crate) fn begin_forgetting(&self, all: &PendingErasures) -> Result<(), StoreError> {
         self.flush()?;
         self.engine.forget(all.ranges(), all.long).map_err(|e| self.failed(e))
     }
@@ -137,7 +137,7 @@ impl Tables {
     }
 
     /// Nothing of that is on the disk any more.
-    pub(crate) fn forgot(&self, all: &Forgetting) -> Result<(), StoreError> {
+    pub(crate) fn forgot(&self, all: &PendingErasures) -> Result<(), StoreError> {
         let mut known = self.forgetting();
         // What was noted since comes on top: then all of it is done once more.
         if known.as_ref() == Some(all) {
@@ -204,17 +204,17 @@ mod tests {
 
     #[test]
     fn golden() {
-        let mut all = Forgetting { long: true, ..Forgetting::default() };
+        let mut all = PendingErasures { long: true, ..PendingErasures::default() };
         for key in [b"\0\0\0\x01\x04c", b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04b", b"\0\0\0\x02\x04z"] {
             all.add(key);
         }
         crate::golden::check("forgetting_row", &all.encode());
-        assert_eq!(Forgetting::decode(&all.encode()).as_ref(), Ok(&all));
+        assert_eq!(PendingErasures::decode(&all.encode()).as_ref(), Ok(&all));
         let range = |from: &'static [u8], to: &'static [u8]| (Bytes::from_static(from), Bytes::from_static(to));
         let expected =
             [range(b"\0\0\0\x01\x04a", b"\0\0\0\x01\x04c\0"), range(b"\0\0\0\x02\x04z", b"\0\0\0\x02\x04z\0")];
         assert_eq!(all.ranges(), expected);
-        let all = Forgetting { sealed_again: Some(KeyId([1, 2, 3, 4])), ..all };
-        assert_eq!((Forgetting::decode(&all.encode()).as_ref(), all.ranges().len()), (Ok(&all), 1));
+        let all = PendingErasures { sealed_again: Some(KeyId([1, 2, 3, 4])), ..all };
+        assert_eq!((PendingErasures::decode(&all.encode()).as_ref(), all.ranges().len()), (Ok(&all), 1));
     }
 }

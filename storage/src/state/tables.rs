@@ -8,20 +8,20 @@ use bytes::Bytes;
 use hansard_domain::{Change, Key, ShardId, Table};
 use hansard_failpoint::{self as failpoint, Point};
 
-use super::directory::{self, Keyspace, Listed, ShardRow};
-use super::former_replica::Former;
-use super::pending_erasures::Forgetting;
+use super::directory::{self, Keyspace, ListedShard, ShardRow};
+use super::former_replica::FormerReplica;
+use super::pending_erasures::PendingErasures;
 use crate::engine::{Engine, EngineError, LONG_BYTES, WriteBatch, WriteOp};
 use crate::error::StoreError;
 use crate::log::Front;
 use crate::mark::{AppliedMark, LogPosition};
 use crate::options::FatalHook;
 use crate::seal::{Sealer, is_sealed_block};
-use crate::snapshot::partial::{PartialRow, Unfinished};
+use crate::snapshot::partial::{PartialRow, UnfinishedSnapshots};
 use crate::stats::Stats;
 
 /// A shard's generation of rows at this moment.
-pub(crate) struct Current {
+pub(crate) struct CurrentGeneration {
     pub(crate) row: ShardRow,
     pub(crate) gone: bool,
 }
@@ -31,7 +31,7 @@ pub(crate) struct ShardTables {
     pub(crate) id: ShardId,
     /// Read-locked while rows are read, so that a generation is not dropped under a reader; written by the switch to a new one and
     /// by a removal only, which wait for readers and have new ones wait.
-    current: RwLock<Current>,
+    current: RwLock<CurrentGeneration>,
     /// Apart from `current`: a commit waits for no reader. Set after the write of its rows.
     applied: Mutex<Option<AppliedMark>>,
     durable: Mutex<Option<LogPosition>>,
@@ -42,15 +42,15 @@ pub(crate) struct ShardTables {
     pub(crate) has_former: AtomicBool,
     /// Bytes of the rows that were committed since the directory was opened.
     written: AtomicU64,
-    pub(crate) unfinished: Unfinished,
+    pub(crate) unfinished: UnfinishedSnapshots,
 }
 
 impl ShardTables {
-    pub(crate) fn current(&self) -> RwLockReadGuard<'_, Current> {
+    pub(crate) fn current(&self) -> RwLockReadGuard<'_, CurrentGeneration> {
         self.current.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn current_mut(&self) -> RwLockWriteGuard<'_, Current> {
+    pub(super) fn current_mut(&self) -> RwLockWriteGuard<'_, CurrentGeneration> {
         self.current.write().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -96,7 +96,7 @@ pub(crate) struct Tables {
     /// State bytes written since the last flush.
     unflushed: AtomicU64,
     /// What may still have to leave the disk.
-    pub(super) forgetting: Mutex<Option<Forgetting>>,
+    pub(super) forgetting: Mutex<Option<PendingErasures>>,
     pub(crate) sealer: Option<Arc<Sealer>>,
     fatal: FatalHook,
     stats: Arc<Stats>,
@@ -106,7 +106,7 @@ impl Tables {
     pub(crate) fn new(
         engine: Arc<dyn Engine>,
         next: Keyspace,
-        forgetting: Option<Forgetting>,
+        forgetting: Option<PendingErasures>,
         sealer: Option<Arc<Sealer>>,
         fatal: FatalHook,
         stats: Arc<Stats>,
@@ -138,9 +138,9 @@ impl Tables {
     }
 
     /// Takes over a shard that the directory has. All of it is durable.
-    pub(crate) fn adopt(&self, id: ShardId, listed: Listed) {
+    pub(crate) fn adopt(&self, id: ShardId, listed: ListedShard) {
         let durable = listed.mark.as_ref().map(AppliedMark::position);
-        let current = Current { row: listed.row, gone: false };
+        let current = CurrentGeneration { row: listed.row, gone: false };
         let tables = ShardTables {
             id,
             current: RwLock::new(current),
@@ -150,7 +150,7 @@ impl Tables {
             installing: AtomicBool::new(false),
             has_former: AtomicBool::new(false),
             written: AtomicU64::new(0),
-            unfinished: Unfinished::default(),
+            unfinished: UnfinishedSnapshots::default(),
         };
         self.shards().insert(id, Arc::new(tables));
     }
@@ -163,7 +163,7 @@ impl Tables {
     pub(crate) fn create(&self, id: ShardId) -> Result<Arc<ShardTables>, StoreError> {
         let row = ShardRow { keyspace: self.new_keyspace()?, removed: false, installed: None };
         self.write(vec![WriteOp::Put(directory::shard_key(id).into(), row.encode().into())])?;
-        self.adopt(id, Listed { row, mark: None, logged: 0 });
+        self.adopt(id, ListedShard { row, mark: None, logged: 0 });
         Ok(self.shard(id).expect("it was just adopted"))
     }
 
@@ -358,7 +358,7 @@ impl Tables {
     }
 
     /// Marks a shard as going and keeps what its replica had promised, durably; its handles fail from here on.
-    pub(crate) fn begin_remove(&self, shard: &ShardTables, former: &Former) -> Result<(), StoreError> {
+    pub(crate) fn begin_remove(&self, shard: &ShardTables, former: &FormerReplica) -> Result<(), StoreError> {
         {
             let mut current = shard.current_mut();
             current.gone = true;
@@ -373,7 +373,7 @@ impl Tables {
     }
 
     /// Keeps what a replica had promised that is about to go, durably.
-    pub(crate) fn keep_former(&self, id: ShardId, former: &Former) -> Result<(), StoreError> {
+    pub(crate) fn keep_former(&self, id: ShardId, former: &FormerReplica) -> Result<(), StoreError> {
         self.write(vec![WriteOp::Put(directory::former_key(id).into(), former.encode().into())])?;
         self.flush()
     }

@@ -17,7 +17,7 @@ const REMEMBERED: usize = 500_000;
 const LOOKED_BACK: u64 = 10_000;
 
 /// See the module.
-pub(crate) struct Heard {
+pub(crate) struct ActivityTracker {
     name: String,
     record: Record,
     clock: Arc<dyn Clock>,
@@ -26,7 +26,7 @@ pub(crate) struct Heard {
     last_us: Mutex<HashMap<PersonId, i64>>,
 }
 
-impl Heard {
+impl ActivityTracker {
     pub(crate) fn new(name: &str, record: Record, clock: Arc<dyn Clock>, resets: mpsc::Sender<PersonId>) -> Self {
         Self { name: name.to_owned(), record, clock, resets, last_us: Mutex::default() }
     }
@@ -37,7 +37,7 @@ impl Heard {
     }
 }
 
-impl Worker for Heard {
+impl Worker for ActivityTracker {
     fn name(&self) -> &str {
         &self.name
     }

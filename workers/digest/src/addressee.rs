@@ -39,17 +39,17 @@ impl Addressee {
 
 /// What waits for somebody, in all rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Waiting {
+pub(crate) struct UnreadSummary {
     /// When the person last read anything, microseconds UTC; 0 if never.
     pub(crate) read_us: i64,
     /// Since when something waits, microseconds UTC; 0 if nothing does.
     pub(crate) oldest_us: i64,
-    pub(crate) rooms: Vec<Place>,
+    pub(crate) rooms: Vec<UnreadRoom>,
 }
 
 /// A room where something waits.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct UnreadRoom {
     /// Its name; of a direct one, the other person's.
     pub(crate) name: String,
     pub(crate) peer: Option<PersonId>,
@@ -57,14 +57,14 @@ pub(crate) struct Place {
     pub(crate) mentions: u64,
 }
 
-impl Waiting {
+impl UnreadSummary {
     /// Adds what waits in the rooms of one more shard.
     pub(crate) fn add(&mut self, told: wire::WaitingOf) {
         self.read_us = self.read_us.max(told.read_us);
         if told.oldest_us != 0 && (self.oldest_us == 0 || told.oldest_us < self.oldest_us) {
             self.oldest_us = told.oldest_us;
         }
-        self.rooms.extend(told.rooms.into_iter().map(|room| Place {
+        self.rooms.extend(told.rooms.into_iter().map(|room| UnreadRoom {
             name: room.name,
             peer: PersonId::from_slice(&room.peer).ok(),
             messages: room.messages,

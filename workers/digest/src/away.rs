@@ -3,14 +3,14 @@
 use chrono::{DateTime, Timelike, Utc};
 use chrono_tz::Tz;
 
-use crate::addressee::{Addressee, Waiting};
+use crate::addressee::{Addressee, UnreadSummary};
 
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
 /// What to do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Next {
+pub(crate) enum NextStep {
     /// Nothing before this time, microseconds UTC.
     Look(i64),
     /// Write.
@@ -18,20 +18,20 @@ pub(crate) enum Next {
 }
 
 /// `here_us`: when the person last gave a sign of life; `away_us`: how long one must be away who has not said it.
-pub(crate) fn next(who: &Addressee, waits: &Waiting, here_us: i64, now_us: i64, away_us: i64) -> Next {
+pub(crate) fn next(who: &Addressee, waits: &UnreadSummary, here_us: i64, now_us: i64, away_us: i64) -> NextStep {
     let away_us = if who.wish.after_hours > 0 { i64::from(who.wish.after_hours) * HOUR_US } else { away_us };
     // Whoever comes back now can be away again after that time at the earliest; and what comes now waits as long.
     let earliest_us = now_us.saturating_add(away_us);
     if who.wish.off || waits.messages() + waits.mentions() == 0 || who.told_us >= here_us {
-        return Next::Look(earliest_us);
+        return NextStep::Look(earliest_us);
     }
     let due_us = here_us.max(waits.oldest_us).saturating_add(away_us);
     if due_us > now_us {
-        return Next::Look(due_us);
+        return NextStep::Look(due_us);
     }
     match quiet_for(who, now_us) {
-        0 => Next::Tell,
-        minutes => Next::Look(now_us + i64::from(minutes) * MINUTE_US),
+        0 => NextStep::Tell,
+        minutes => NextStep::Look(now_us + i64::from(minutes) * MINUTE_US),
     }
 }
 
@@ -53,7 +53,7 @@ mod tests {
     use hansard_domain::meta::accounts::DigestWish;
 
     use super::*;
-    use crate::addressee::Place;
+    use crate::addressee::UnreadRoom;
 
     /// A Monday at noon in Berlin, in winter.
     const NOON_US: i64 = 1_768_215_600_000_000;
@@ -72,30 +72,37 @@ mod tests {
         }
     }
 
-    fn waits(since_us: i64) -> Waiting {
-        let room = Place { name: "Support".to_owned(), peer: None, messages: 2, mentions: 0 };
-        Waiting { read_us: 0, oldest_us: since_us, rooms: vec![room] }
+    fn waits(since_us: i64) -> UnreadSummary {
+        let room = UnreadRoom { name: "Support".to_owned(), peer: None, messages: 2, mentions: 0 };
+        UnreadSummary { read_us: 0, oldest_us: since_us, rooms: vec![room] }
     }
 
     #[test]
     fn who_is_away_for_long_is_told_once_until_they_come_back() {
         let (day, now) = (24 * HOUR_US, NOON_US);
-        let next = |who: &Addressee, waits: &Waiting, here_us| super::next(who, waits, here_us, now, day);
-        assert_eq!(next(&ann(), &waits(now - day), now - 2 * day), Next::Tell);
-        assert_eq!(next(&ann(), &waits(now - 5), now - 2 * day), Next::Look(now - 5 + day), "it waits since a moment");
+        let next = |who: &Addressee, waits: &UnreadSummary, here_us| super::next(who, waits, here_us, now, day);
+        assert_eq!(next(&ann(), &waits(now - day), now - 2 * day), NextStep::Tell);
+        assert_eq!(
+            next(&ann(), &waits(now - 5), now - 2 * day),
+            NextStep::Look(now - 5 + day),
+            "it waits since a moment"
+        );
         assert_eq!(
             next(&ann(), &waits(now - 9 * day), now - HOUR_US),
-            Next::Look(now - HOUR_US + day),
+            NextStep::Look(now - HOUR_US + day),
             "they were here"
         );
-        assert_eq!(next(&ann(), &Waiting::default(), 0), Next::Look(now + day));
+        assert_eq!(next(&ann(), &UnreadSummary::default(), 0), NextStep::Look(now + day));
         let told = Addressee { told_us: now - day, ..ann() };
-        assert_eq!(next(&told, &waits(now - day), now - 2 * day), Next::Look(now + day));
-        assert_eq!(next(&Addressee { told_us: now - 3 * day, ..ann() }, &waits(now - day), now - 2 * day), Next::Tell);
+        assert_eq!(next(&told, &waits(now - day), now - 2 * day), NextStep::Look(now + day));
+        assert_eq!(
+            next(&Addressee { told_us: now - 3 * day, ..ann() }, &waits(now - day), now - 2 * day),
+            NextStep::Tell
+        );
         let off = Addressee { wish: DigestWish { off: true, ..DigestWish::default() }, ..ann() };
-        assert_eq!(next(&off, &waits(now - day), now - 2 * day), Next::Look(now + day));
+        assert_eq!(next(&off, &waits(now - day), now - 2 * day), NextStep::Look(now + day));
         let soon = Addressee { wish: DigestWish { after_hours: 2, ..DigestWish::default() }, ..ann() };
-        assert_eq!(next(&soon, &waits(now - 3 * HOUR_US), now - 3 * HOUR_US), Next::Tell);
+        assert_eq!(next(&soon, &waits(now - 3 * HOUR_US), now - 3 * HOUR_US), NextStep::Tell);
     }
 
     #[test]

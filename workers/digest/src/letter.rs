@@ -5,7 +5,7 @@ use lettre::message::header::{Header, HeaderName, HeaderValue};
 use lettre::message::{Mailbox, MultiPart};
 
 use crate::address;
-use crate::addressee::{Addressee, Place, Waiting};
+use crate::addressee::{Addressee, UnreadRoom, UnreadSummary};
 use crate::translations::Language;
 
 /// Rooms that are listed; of the others there is the number.
@@ -50,11 +50,11 @@ impl Header for NoReplies {
 }
 
 /// The letter to somebody; none if their address is none.
-pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &Waiting, link: &str) -> Option<Message> {
+pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, link: &str) -> Option<Message> {
     let address = address::parse(&who.email)?;
     let language = Language::of(&who.language);
     let name = line(&who.name);
-    let mut rooms: Vec<&Place> = waits.rooms.iter().collect();
+    let mut rooms: Vec<&UnreadRoom> = waits.rooms.iter().collect();
     rooms.sort_by_key(|room| std::cmp::Reverse((room.mentions, room.messages)));
     let (shown, more) = (&rooms[..rooms.len().min(ROOMS)], rooms.len().saturating_sub(ROOMS));
     // The name of a call to that: two servers that got it know it for one.
@@ -98,7 +98,7 @@ pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Opti
     builder.multipart(MultiPart::alternative_plain_html(text, page)).ok()
 }
 
-fn plain(language: Language, name: &str, rooms: &[&Place], more: usize, link: &str) -> String {
+fn plain(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
     let mut text = format!("{}\n\n{}\n\n", language.greeting(name), language.intro());
     for room in rooms {
         text.push_str(&format!("- {}: {}\n", line(&room.name), language.count(room.messages, room.mentions)));
@@ -110,7 +110,7 @@ fn plain(language: Language, name: &str, rooms: &[&Place], more: usize, link: &s
     text
 }
 
-fn page(language: Language, name: &str, rooms: &[&Place], more: usize, link: &str) -> String {
+fn page(language: Language, name: &str, rooms: &[&UnreadRoom], more: usize, link: &str) -> String {
     let mut items = String::new();
     for room in rooms {
         let count = language.count(room.messages, room.mentions);
@@ -162,9 +162,11 @@ mod tests {
             told_us: 0,
             revision: 7,
         };
-        let room = Place { name: room.to_owned(), peer: None, messages: 3, mentions: 1 };
-        let (from, waits) =
-            ("chat@example.com".parse().unwrap(), Waiting { rooms: vec![room.clone(); 22], ..Waiting::default() });
+        let room = UnreadRoom { name: room.to_owned(), peer: None, messages: 3, mentions: 1 };
+        let (from, waits) = (
+            "chat@example.com".parse().unwrap(),
+            UnreadSummary { rooms: vec![room.clone(); 22], ..UnreadSummary::default() },
+        );
         let language = Language::of(language);
         let text = plain(language, &line(name), &[&room], 2, "https://x");
         let page = page(language, &line(name), &[&room], 2, "https://x");

@@ -19,7 +19,7 @@ pub(crate) struct Mailer(AsyncSmtpTransport<Tokio1Executor>);
 
 /// What became of a letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Sent {
+pub(crate) enum SendOutcome {
     /// The server has it.
     Yes,
     /// It surely has not, and may take it later: also what it refuses for good may be mended, such as the sender's address.
@@ -68,11 +68,11 @@ impl Mailer {
         }
     }
 
-    pub(crate) async fn send(&self, letter: Message) -> Sent {
+    pub(crate) async fn send(&self, letter: Message) -> SendOutcome {
         match self.0.send(letter).await {
-            Ok(_) => Sent::Yes,
-            Err(error) if error.is_permanent() || error.is_transient() => Sent::NotTaken(error.to_string()),
-            Err(error) => Sent::Unknown(error.to_string()),
+            Ok(_) => SendOutcome::Yes,
+            Err(error) if error.is_permanent() || error.is_transient() => SendOutcome::NotTaken(error.to_string()),
+            Err(error) => SendOutcome::Unknown(error.to_string()),
         }
     }
 }

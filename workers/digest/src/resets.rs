@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 use crate::addressee::Addressee;
 use crate::config::DigestError;
 use crate::letter::compose_reset;
-use crate::mailer::Sent;
+use crate::mailer::SendOutcome;
 use crate::rounds::Digest;
 
 /// Before a server or a cluster that was away is tried again.
@@ -68,12 +68,12 @@ impl Digest {
         for _ in 0..TRIES {
             let Some(letter) = compose_reset(&self.from, &who, &link) else { break };
             match self.mailer.send(letter).await {
-                Sent::Yes => {
+                SendOutcome::Yes => {
                     self.counters.sent.inc();
                     return Ok(());
                 }
-                Sent::NotTaken(why) => tracing::warn!(%person, why, "the mail server puts a letter off"),
-                Sent::Unknown(why) => {
+                SendOutcome::NotTaken(why) => tracing::warn!(%person, why, "the mail server puts a letter off"),
+                SendOutcome::Unknown(why) => {
                     tracing::warn!(%person, why, "a letter with a link for another password did not go out");
                     break;
                 }

@@ -14,12 +14,12 @@ use lettre::message::Mailbox;
 use prometheus_client::metrics::counter::Counter;
 use tokio::sync::{Mutex, mpsc};
 
-use crate::activity::Heard;
-use crate::addressee::{Addressee, Waiting};
-use crate::away::{Next, next};
+use crate::activity::ActivityTracker;
+use crate::addressee::{Addressee, UnreadSummary};
+use crate::away::{NextStep, next};
 use crate::config::{DigestConfig, DigestError};
 use crate::letter::compose;
-use crate::mailer::{Mailer, Sent};
+use crate::mailer::{Mailer, SendOutcome};
 
 /// People about whom a shard is asked at once: each takes some reads of rows.
 const AT_ONCE: usize = 100;
@@ -54,7 +54,7 @@ pub struct Digest {
     pub(crate) from: Mailbox,
     pub(crate) mailer: Mailer,
     pub(crate) record: Record,
-    heard: Arc<Heard>,
+    activity: Arc<ActivityTracker>,
     /// For whom a link for another password was asked for.
     pub(crate) resets: Mutex<mpsc::Receiver<PersonId>>,
     clock: Arc<dyn Clock>,
@@ -87,8 +87,8 @@ impl Digest {
         let from = config.sender()?;
         let mailer = Mailer::new(&config, from.email.domain())?;
         let (asked, resets) = mpsc::channel(RESETS);
-        let heard = Arc::new(Heard::new(&config.name, record.clone(), clock.clone(), asked));
-        Ok(Self { config, from, mailer, record, heard, resets: Mutex::new(resets), clock, counters })
+        let activity = Arc::new(ActivityTracker::new(&config.name, record.clone(), clock.clone(), asked));
+        Ok(Self { config, from, mailer, record, activity, resets: Mutex::new(resets), clock, counters })
     }
 
     /// Writes to people for ever. It can be dropped at any moment.
@@ -97,7 +97,7 @@ impl Digest {
     /// What no waiting mends: a certificate that is refused, another process of the same name.
     pub async fn run(&self) -> Result<Infallible, DigestError> {
         tokio::select! {
-            ended = hansard_record::run(&self.record, self.heard.clone(), Until::Stopped) => {
+            ended = hansard_record::run(&self.record, self.activity.clone(), Until::Stopped) => {
                 ended?;
                 Err(DigestError::Record(RecordError::Work("the record's feed has ended".to_owned())))
             }
@@ -141,7 +141,7 @@ impl Digest {
         shards: &[ShardId],
         plans: &mut HashMap<PersonId, Plan>,
     ) -> Result<(), DigestError> {
-        let mut waiting: HashMap<PersonId, Waiting> = HashMap::new();
+        let mut waiting: HashMap<PersonId, UnreadSummary> = HashMap::new();
         for shard in shards.iter().filter(|shard| **shard != ShardId::META) {
             let ids = people.iter().map(|who| bytes(who.person)).collect();
             for told in self.record.waiting(*shard, ids).await? {
@@ -151,21 +151,27 @@ impl Digest {
         }
         for who in people {
             let waits = waiting.remove(&who.person).unwrap_or_default();
-            let here_us = waits.read_us.max(who.since_us).max(self.heard.of(who.person));
+            let here_us = waits.read_us.max(who.since_us).max(self.activity.of(who.person));
             let (now_us, away_us) =
                 (self.clock.now_us(), i64::try_from(self.config.away.as_micros()).unwrap_or(i64::MAX));
             let plan = plans.entry(who.person).or_default();
             plan.wish = who.wish;
             match next(who, &waits, here_us, now_us, away_us) {
-                Next::Look(at_us) => *plan = Plan { look_us: at_us, tries: 0, ..*plan },
-                Next::Tell => self.tell(who, waits, now_us, plan).await?,
+                NextStep::Look(at_us) => *plan = Plan { look_us: at_us, tries: 0, ..*plan },
+                NextStep::Tell => self.tell(who, waits, now_us, plan).await?,
             }
         }
         Ok(())
     }
 
     /// Writes to somebody, once that is noted: what comes between, such as the end of this process, costs the letter, and doubles none.
-    async fn tell(&self, who: &Addressee, mut waits: Waiting, now_us: i64, plan: &mut Plan) -> Result<(), DigestError> {
+    async fn tell(
+        &self,
+        who: &Addressee,
+        mut waits: UnreadSummary,
+        now_us: i64,
+        plan: &mut Plan,
+    ) -> Result<(), DigestError> {
         // A server that is away is found out before.
         if let Err(error) = self.mailer.check().await {
             self.counters.failed.inc();
@@ -182,11 +188,11 @@ impl Digest {
             return Ok(());
         }
         match self.mailer.send(letter).await {
-            Sent::Yes => {
+            SendOutcome::Yes => {
                 self.counters.sent.inc();
                 plan.tries = 0;
             }
-            Sent::NotTaken(why) => {
+            SendOutcome::NotTaken(why) => {
                 self.counters.failed.inc();
                 plan.tries += 1;
                 tracing::warn!(person = %who.person, why, tries = plan.tries, "the mail server does not take a letter");
@@ -194,7 +200,7 @@ impl Digest {
                     self.record.note_digest(who.person, who.revision + 1, who.told_us).await?;
                 }
             }
-            Sent::Unknown(why) => {
+            SendOutcome::Unknown(why) => {
                 self.counters.failed.inc();
                 tracing::warn!(person = %who.person, why, "a letter did not go out, and is not sent again");
             }
@@ -203,7 +209,7 @@ impl Digest {
     }
 
     /// Direct rooms are called as the other person is.
-    async fn name_peers(&self, waits: &mut Waiting) -> Result<(), DigestError> {
+    async fn name_peers(&self, waits: &mut UnreadSummary) -> Result<(), DigestError> {
         let peers: BTreeSet<PersonId> = waits.rooms.iter().filter_map(|room| room.peer).collect();
         if peers.is_empty() {
             return Ok(());

@@ -18,7 +18,7 @@ use tonic::{Code, Streaming};
 
 use crate::error::RecordError;
 use crate::link::{ANSWER, MESSAGE, PAUSE, Record, is_for_now, refused};
-use crate::locations::Places;
+use crate::locations::ShardLocations;
 
 /// Shards stand still for a second at most, so nobody is waited for who says nothing for longer.
 const HOLD: Duration = Duration::from_secs(1);
@@ -28,7 +28,7 @@ const SILENCE: Duration = Duration::from_secs(20);
 
 /// Where a shard stood.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stand {
+pub struct ShardPosition {
     /// Term of the newest entry of its log.
     pub term: u64,
     /// Index of the same.
@@ -47,7 +47,7 @@ pub struct Cut {
     /// The feature level in force.
     pub level: u64,
     /// Where each shard stood.
-    pub shards: BTreeMap<ShardId, Stand>,
+    pub shards: BTreeMap<ShardId, ShardPosition>,
 }
 
 type Client = BackupServiceClient<Channel>;
@@ -73,7 +73,7 @@ impl Record {
         }
     }
 
-    async fn cut_once(&self, places: &Places) -> Result<Result<Cut, String>, RecordError> {
+    async fn cut_once(&self, places: &ShardLocations) -> Result<Result<Cut, String>, RecordError> {
         let hold = RandomState::new().build_hasher().finish();
         let until = Instant::now() + HOLD;
         let mut asked: FuturesUnordered<_> = places.addresses().map(|address| self.hold(address, hold)).collect();
@@ -101,8 +101,12 @@ impl Record {
                 cut.at_us = cut.at_us.max(told.now_us);
             }
             cut.shards.extend(told.shards.into_iter().filter_map(|held| {
-                let stand =
-                    Stand { term: held.term, index: held.index, size: held.record_size, root: held.record_root };
+                let stand = ShardPosition {
+                    term: held.term,
+                    index: held.index,
+                    size: held.record_size,
+                    root: held.record_root,
+                };
                 Some((ShardId::from_slice(&held.shard).ok()?, stand))
             }));
         }

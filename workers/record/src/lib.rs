@@ -16,12 +16,12 @@ mod run;
 mod searches;
 mod tree;
 
-pub use backup::{Cut, ShardLog, ShardRows, Stand};
+pub use backup::{Cut, ShardLog, ShardPosition, ShardRows};
 pub use error::RecordError;
 pub use export::ExportNote;
 pub use follow::Follow;
 pub use link::{Cursor, Record, RecordConfig};
-pub use person::Sighted;
+pub use person::VisibleRoom;
 pub use run::{Until, Worker, run, run_to};
-pub use searches::{Answerer, answer_searches};
+pub use searches::{SearchHandler, answer_searches};
 pub use tree::Run;

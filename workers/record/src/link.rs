@@ -14,7 +14,7 @@ use tonic::transport::Channel;
 use tonic::{Code, Status};
 
 use crate::error::RecordError;
-use crate::locations::Places;
+use crate::locations::ShardLocations;
 
 pub(crate) type Client = RecordServiceClient<Channel>;
 
@@ -71,7 +71,7 @@ pub(crate) struct Shared {
 
 #[derive(Default)]
 struct State {
-    places: Places,
+    places: ShardLocations,
     clients: BTreeMap<String, Client>,
 }
 
@@ -291,7 +291,7 @@ pub(crate) fn is_for_now(status: &Status) -> bool {
 }
 
 impl Shared {
-    pub(crate) fn places(&self) -> Places {
+    pub(crate) fn places(&self) -> ShardLocations {
         self.state.lock().unwrap_or_else(PoisonError::into_inner).places.clone()
     }
 
@@ -317,7 +317,7 @@ impl Shared {
     }
 
     /// Asks the nodes, one after the other, where everything is.
-    pub(crate) async fn look(&self) -> Result<Places, RecordError> {
+    pub(crate) async fn look(&self) -> Result<ShardLocations, RecordError> {
         let until = Instant::now() + self.config.patience;
         let mut why = "no node is named".to_owned();
         loop {
@@ -328,7 +328,7 @@ impl Shared {
                 let asked = client.list_replicas(wire::ListReplicasRequest {});
                 match tokio::time::timeout(ANSWER, asked).await {
                     Ok(Ok(told)) => {
-                        let places = Places::from(told.into_inner());
+                        let places = ShardLocations::from(told.into_inner());
                         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
                         state.places.renew(places.clone())?;
                         return Ok(places);

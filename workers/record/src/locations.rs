@@ -10,23 +10,24 @@ use crate::error::RecordError;
 
 /// A node, as far as it matters here.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Place {
+pub(crate) struct NodeLocation {
     pub(crate) site: String,
     pub(crate) address: String,
 }
 
 /// Where shards are, as some node knew it.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Places {
+pub(crate) struct ShardLocations {
     /// The cluster's id, as text.
     pub(crate) cluster: String,
-    nodes: BTreeMap<u64, Place>,
+    nodes: BTreeMap<u64, NodeLocation>,
     shards: BTreeMap<ShardId, (Vec<u64>, u64)>,
 }
 
-impl From<wire::ListReplicasResponse> for Places {
+impl From<wire::ListReplicasResponse> for ShardLocations {
     fn from(told: wire::ListReplicasResponse) -> Self {
-        let nodes = told.nodes.into_iter().map(|node| (node.id, Place { site: node.site, address: node.address }));
+        let nodes =
+            told.nodes.into_iter().map(|node| (node.id, NodeLocation { site: node.site, address: node.address }));
         let shards = told.shards.into_iter().filter_map(|shard| {
             let id = ShardId::from_slice(&shard.shard).ok()?;
             Some((id, (shard.nodes, shard.leader)))
@@ -36,7 +37,7 @@ impl From<wire::ListReplicasResponse> for Places {
     }
 }
 
-impl Places {
+impl ShardLocations {
     /// Takes over what a node has told.
     ///
     /// # Errors
@@ -104,9 +105,9 @@ mod tests {
     fn who_has_read_one_cluster_goes_on_with_no_other() {
         let told = |id| {
             let cluster = ClusterId::from_bytes([id; 16]).as_bytes().to_vec().into();
-            Places::from(wire::ListReplicasResponse { cluster, ..wire::ListReplicasResponse::default() })
+            ShardLocations::from(wire::ListReplicasResponse { cluster, ..wire::ListReplicasResponse::default() })
         };
-        let mut places = Places::default();
+        let mut places = ShardLocations::default();
         places.renew(told(1)).unwrap();
         places.renew(told(1)).unwrap();
         let refused = places.renew(told(2)).unwrap_err().to_string();
@@ -118,7 +119,7 @@ mod tests {
     fn replicas_that_are_equally_good_take_turns() {
         let node = |id| wire::NodeInfo { id, address: format!("n{id}:1"), ..wire::NodeInfo::default() };
         let shard = |byte| wire::ShardReplicas { shard: vec![byte; 16].into(), nodes: vec![1, 2, 3], leader: 0 };
-        let places = Places::from(wire::ListReplicasResponse {
+        let places = ShardLocations::from(wire::ListReplicasResponse {
             nodes: vec![node(1), node(2), node(3)],
             shards: (1..=48).map(shard).collect(),
             ..wire::ListReplicasResponse::default()
@@ -143,7 +144,7 @@ mod tests {
             nodes: nodes.to_vec(),
             leader,
         };
-        let places = Places::from(wire::ListReplicasResponse {
+        let places = ShardLocations::from(wire::ListReplicasResponse {
             nodes: vec![node(1, "boston"), node(2, "denver"), node(3, "boston"), node(4, "denver")],
             shards: vec![shard(0, &[1, 2, 3], 1), shard(7, &[1, 2, 3, 9], 1)],
             ..wire::ListReplicasResponse::default()

@@ -11,7 +11,7 @@ use crate::link::Record;
 
 /// A room that a person may read.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sighted {
+pub struct VisibleRoom {
     /// The room.
     pub room: RoomId,
     /// The shard where it is.
@@ -31,7 +31,7 @@ impl Record {
         person: PersonId,
         rooms: &[RoomId],
         looking: Option<&wire::Looking>,
-    ) -> Result<Vec<Sighted>, RecordError> {
+    ) -> Result<Vec<VisibleRoom>, RecordError> {
         let known = self.shared.places().shards();
         let shards = if known.is_empty() { self.shards().await? } else { known };
         let rooms: Vec<Bytes> = rooms.iter().map(|room| bytes(*room)).collect();
@@ -46,7 +46,7 @@ impl Record {
         person: PersonId,
         rooms: &[Bytes],
         looking: Option<&wire::Looking>,
-    ) -> Result<Vec<Sighted>, RecordError> {
+    ) -> Result<Vec<VisibleRoom>, RecordError> {
         let (mut found, mut after) = (Vec::new(), Bytes::new());
         loop {
             let request = wire::ReadSightsRequest {
@@ -67,7 +67,7 @@ impl Record {
                     to: (range.to_seq > 0).then_some(range.to_seq),
                 };
                 let sight = Sight::new(of.visible.iter().map(interval).collect());
-                Some(Sighted { room: id_of_bytes("room", &of.room).ok()?, shard, sight })
+                Some(VisibleRoom { room: id_of_bytes("room", &of.room).ok()?, shard, sight })
             }));
             // Pages for auditors may be empty though more follow.
             let last = told.rooms.last().map(|last| last.room.clone());

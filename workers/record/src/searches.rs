@@ -29,7 +29,7 @@ const LOOKING: Duration = Duration::from_secs(5);
 const ANSWERS: usize = 64;
 
 /// Who answers.
-pub trait Answerer: Send + Sync + 'static {
+pub trait SearchHandler: Send + Sync + 'static {
     /// All entries until then can be found, microseconds UTC; 0 while that is not known.
     fn searched_us(&self) -> i64;
 
@@ -46,7 +46,11 @@ pub trait Answerer: Send + Sync + 'static {
 ///
 /// # Errors
 /// The certificate is refused.
-pub async fn answer_searches(record: &Record, worker: &str, answerer: Arc<impl Answerer>) -> Result<(), RecordError> {
+pub async fn answer_searches(
+    record: &Record,
+    worker: &str,
+    answerer: Arc<impl SearchHandler>,
+) -> Result<(), RecordError> {
     let (mut tasks, mut offers) = (JoinSet::new(), BTreeMap::<String, AbortHandle>::new());
     loop {
         match record.shared.look().await {
@@ -76,7 +80,7 @@ pub async fn answer_searches(record: &Record, worker: &str, answerer: Arc<impl A
 }
 
 /// Offers to one node, again and again.
-async fn offer(record: Record, address: String, worker: String, answerer: Arc<impl Answerer>) {
+async fn offer(record: Record, address: String, worker: String, answerer: Arc<impl SearchHandler>) {
     loop {
         if let Err(why) = offer_once(&record, &address, &worker, &answerer).await {
             tracing::debug!(address, why, "the node takes no answers now");
@@ -85,13 +89,18 @@ async fn offer(record: Record, address: String, worker: String, answerer: Arc<im
     }
 }
 
-async fn offer_once(record: &Record, address: &str, worker: &str, answerer: &Arc<impl Answerer>) -> Result<(), String> {
+async fn offer_once(
+    record: &Record,
+    address: &str,
+    worker: &str,
+    answerer: &Arc<impl SearchHandler>,
+) -> Result<(), String> {
     let (answers, sent) = mpsc::channel(ANSWERS);
     let site = record.shared.config.site.clone();
     let told = |answerer: &Arc<_>| wire::AnswerSearchesRequest {
         worker: worker.to_owned(),
         site: site.clone(),
-        searched_us: Answerer::searched_us(&**answerer),
+        searched_us: SearchHandler::searched_us(&**answerer),
         ..wire::AnswerSearchesRequest::default()
     };
     answers.send(told(answerer)).await.map_err(|error| error.to_string())?;
@@ -120,7 +129,7 @@ async fn offer_once(record: &Record, address: &str, worker: &str, answerer: &Arc
 }
 
 async fn answer(
-    answerer: Arc<impl Answerer>,
+    answerer: Arc<impl SearchHandler>,
     question: wire::AnswerSearchesResponse,
     answers: mpsc::Sender<wire::AnswerSearchesRequest>,
 ) {

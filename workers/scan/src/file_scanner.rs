@@ -15,7 +15,7 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::sleep;
 
 use crate::counters::Counters;
-use crate::scanner_health::{Trust, is_scanners};
+use crate::scanner_health::{ScannerHealth, is_scanners};
 
 /// Files that are scanned at the same time, and how many of them may be large: small ones find a place beside these.
 const AT_A_TIME: u32 = 4;
@@ -34,7 +34,7 @@ const DAMAGED: &str = "it is damaged in the store of files";
 
 /// A file that somebody has sent.
 #[derive(Clone, Debug)]
-pub(crate) struct Sent {
+pub(crate) struct SentFile {
     shard: ShardId,
     room: RoomId,
     seq: u64,
@@ -44,40 +44,40 @@ pub(crate) struct Sent {
 }
 
 /// The files of an entry.
-pub(crate) fn files_of(entry: &RecordEntry) -> Vec<Sent> {
+pub(crate) fn files_of(entry: &RecordEntry) -> Vec<SentFile> {
     let header = &entry.header;
     let (Some(room), Some(seq), true) = (header.room, header.seq, header.kind.is_message()) else { return Vec::new() };
     // What was erased has none any more.
     let content = entry.content().and_then(|content| hansard_domain::Content::decode(&content).ok());
     let files = content.map(|content| content.attached()).unwrap_or_default();
-    files.into_iter().zip(1..).map(|(file, place)| Sent { shard: header.shard, room, seq, place, file }).collect()
+    files.into_iter().zip(1..).map(|(file, place)| SentFile { shard: header.shard, room, seq, place, file }).collect()
 }
 
 /// See the module.
-pub(crate) struct Judge {
+pub(crate) struct FileScanner {
     pub(crate) name: String,
     pub(crate) record: Record,
-    pub(crate) trust: Trust,
+    pub(crate) health: ScannerHealth,
     pub(crate) counters: Counters,
     files: Files,
     slots: Semaphore,
     large: Semaphore,
 }
 
-impl Judge {
-    pub(crate) fn new(name: String, record: Record, files: Files, trust: Trust, counters: Counters) -> Self {
+impl FileScanner {
+    pub(crate) fn new(name: String, record: Record, files: Files, health: ScannerHealth, counters: Counters) -> Self {
         let (slots, large) = (Semaphore::new(AT_A_TIME as usize), Semaphore::new(LARGE_ONES));
-        Self { name, record, trust, counters, files, slots, large }
+        Self { name, record, health, counters, files, slots, large }
     }
 
     /// Judges a file, and comes back when its verdict is recorded, or the file is gone.
     ///
     /// # Errors
     /// What no waiting mends.
-    pub(crate) async fn judge(&self, sent: &Sent) -> Result<(), RecordError> {
+    pub(crate) async fn scan_and_record(&self, sent: &SentFile) -> Result<(), RecordError> {
         let (mut failures, mut tries) = (0, 0);
         let (basis, state, found) = loop {
-            let basis = self.trust.basis().await;
+            let basis = self.health.basis().await;
             let scanned = {
                 let _turn = self.turn(sent.file.bytes, failures >= ALONE).await;
                 self.scan(&sent.file).await
@@ -91,7 +91,7 @@ impl Judge {
             tries += 1;
             if is_scanners(&why) {
                 failures += 1;
-                self.trust.doubt();
+                self.health.doubt();
             }
             if failures >= FAILURES {
                 break (basis, FileState::Unscannable, "the scanner fails at it, and at no other".to_owned());
@@ -99,7 +99,7 @@ impl Judge {
             if let Some(lost) = lost(&why) {
                 break (basis, FileState::Unscannable, lost.to_owned());
             }
-            let Sent { room, seq, place, .. } = sent;
+            let SentFile { room, seq, place, .. } = sent;
             tracing::warn!(%room, seq, place, %why, "a file could not be scanned, and waits");
             sleep(PAUSE.min(Duration::from_millis(500 << tries.min(10)))).await;
         };
@@ -108,7 +108,7 @@ impl Judge {
         self.record(sent, &said).await
     }
 
-    async fn record(&self, sent: &Sent, said: &Said) -> Result<(), RecordError> {
+    async fn record(&self, sent: &SentFile, said: &Said) -> Result<(), RecordError> {
         loop {
             match self.record.judge_file(&self.name, sent.shard, (sent.room, sent.seq), said).await {
                 Ok(there) => {
@@ -133,8 +133,8 @@ impl Judge {
     async fn scan(&self, file: &File) -> Result<Verdict, ScanError> {
         let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
         let info = self.files.info(&ticket).await.map_err(|error| ScanError::Content(io::Error::other(error)))?;
-        let open = || Pieces(Box::pin(self.files.opened(&ticket, &info).read(0..file.bytes)));
-        self.trust.scanner.scan(file.bytes, open).await
+        let open = || FileContent(Box::pin(self.files.opened(&ticket, &info).read(0..file.bytes)));
+        self.health.scanner.scan(file.bytes, open).await
     }
 }
 
@@ -153,9 +153,9 @@ fn lost(error: &ScanError) -> Option<&'static str> {
 }
 
 /// A file in the clear, as it is read.
-struct Pieces(Pin<Box<dyn Stream<Item = Result<Bytes, FilesError>> + Send>>);
+struct FileContent(Pin<Box<dyn Stream<Item = Result<Bytes, FilesError>> + Send>>);
 
-impl Content for Pieces {
+impl Content for FileContent {
     async fn piece(&mut self) -> io::Result<Option<Bytes>> {
         self.0.next().await.transpose().map_err(io::Error::other)
     }

@@ -2,10 +2,10 @@
 //!
 //! | module | does |
 //! |---|---|
-//! | `trust` | lets the scanner prove itself, again and again; nothing is scanned while it can't |
+//! | `health` | lets the scanner prove itself, again and again; nothing is scanned while it can't |
 //! | `newcomers` | follows the record, and has the files of each message judged; its cursor stands at the first that waits |
 //! | `again` | has last week's files judged again when the scanner has new signatures |
-//! | `judge` | judges one file, however often the scanner fails |
+//! | `file_scanner` | judges one file, however often the scanner fails |
 //!
 //! A verdict makes an entry only if it changes what is known of a file. So files may be judged as often as one likes: by two workers, after a
 //! restart, by new signatures.
@@ -25,13 +25,13 @@ use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 
 pub use counters::Counters;
-use file_scanner::Judge;
-use scanner_health::Trust;
+use file_scanner::FileScanner;
+use scanner_health::ScannerHealth;
 
 /// What scans files.
 #[derive(Clone)]
 pub struct Scan {
-    judge: Arc<Judge>,
+    file_scanner: Arc<FileScanner>,
     clock: Arc<dyn Clock>,
 }
 
@@ -45,8 +45,8 @@ impl Scan {
         clock: Arc<dyn Clock>,
         counters: Counters,
     ) -> Self {
-        let trust = Trust::new(scanner, clock.clone(), counters.clone());
-        Self { judge: Arc::new(Judge::new(name, record, files, trust, counters)), clock }
+        let health = ScannerHealth::new(scanner, clock.clone(), counters.clone());
+        Self { file_scanner: Arc::new(FileScanner::new(name, record, files, health, counters)), clock }
     }
 
     /// Has files scanned for ever. It can be dropped at any moment.
@@ -55,10 +55,10 @@ impl Scan {
     /// What no waiting mends, as a certificate that is refused.
     pub async fn run(&self) -> Result<Infallible, RecordError> {
         tokio::select! {
-            never = self.judge.trust.keep() => match never {},
-            failed = new_messages::follow(&self.judge) => failed,
-            failed = rescan::rounds(&self.judge, &*self.clock) => failed,
-            never = self.judge.counters.tell(&*self.clock) => match never {},
+            never = self.file_scanner.health.keep() => match never {},
+            failed = new_messages::follow(&self.file_scanner) => failed,
+            failed = rescan::rounds(&self.file_scanner, &*self.clock) => failed,
+            never = self.file_scanner.counters.tell(&*self.clock) => match never {},
         }
     }
 }

@@ -10,7 +10,7 @@ use hansard_record::RecordError;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, sleep};
 
-use crate::file_scanner::{Judge, Sent, files_of};
+use crate::file_scanner::{FileScanner, SentFile, files_of};
 
 /// How often new shards are looked for.
 const LOOKING: Duration = Duration::from_secs(30);
@@ -22,13 +22,13 @@ const TELLING: Duration = Duration::from_secs(2);
 const UNDER_WAY: usize = 1_000;
 
 /// Follows all shards.
-pub(crate) async fn follow(judge: &Arc<Judge>) -> Result<Infallible, RecordError> {
+pub(crate) async fn follow(file_scanner: &Arc<FileScanner>) -> Result<Infallible, RecordError> {
     let (mut known, mut shards) = (HashSet::from([ShardId::META]), JoinSet::new());
     loop {
-        match judge.record.shards().await {
+        match file_scanner.record.shards().await {
             Ok(found) => {
                 for shard in found.into_iter().filter(|shard| known.insert(*shard)) {
-                    shards.spawn(one(judge.clone(), shard));
+                    shards.spawn(one(file_scanner.clone(), shard));
                 }
             }
             Err(error @ RecordError::Unreachable { .. }) => tracing::warn!(%error, "trying on"),
@@ -42,9 +42,9 @@ pub(crate) async fn follow(judge: &Arc<Judge>) -> Result<Infallible, RecordError
 }
 
 /// Follows one. The cursor stands at the first message that has a file without a verdict: whoever comes after this process begins there.
-async fn one(judge: Arc<Judge>, shard: ShardId) -> Result<Infallible, RecordError> {
-    let mut next = judge.record.cursor(&judge.name, shard).await?.unwrap_or(0);
-    let mut follow = judge.record.follow(shard, next);
+async fn one(file_scanner: Arc<FileScanner>, shard: ShardId) -> Result<Infallible, RecordError> {
+    let mut next = file_scanner.record.cursor(&file_scanner.name, shard).await?.unwrap_or(0);
+    let mut follow = file_scanner.record.follow(shard, next);
     let (mut waiting, mut judging) = (BTreeSet::new(), JoinSet::new());
     let (mut telling, mut told) = (interval(TELLING), None);
     telling.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -57,8 +57,8 @@ async fn one(judge: Arc<Judge>, shard: ShardId) -> Result<Infallible, RecordErro
                     if !files.is_empty() {
                         let message = (entry.header.time_us, shard, entry.header.index);
                         waiting.insert(entry.header.index);
-                        judge.counters.waits(message);
-                        judging.spawn(message_of(judge.clone(), files, message));
+                        file_scanner.counters.waits(message);
+                        judging.spawn(message_of(file_scanner.clone(), files, message));
                     }
                 }
             }
@@ -70,7 +70,7 @@ async fn one(judge: Arc<Judge>, shard: ShardId) -> Result<Infallible, RecordErro
                 if told == Some(done) {
                     continue;
                 }
-                match judge.record.move_cursor(&judge.name, shard, done).await {
+                match file_scanner.record.move_cursor(&file_scanner.name, shard, done).await {
                     Ok(_) => told = Some(done),
                     Err(error @ RecordError::Unreachable { .. }) => {
                         tracing::warn!(%error, "a cursor could not be moved yet");
@@ -83,8 +83,12 @@ async fn one(judge: Arc<Judge>, shard: ShardId) -> Result<Infallible, RecordErro
 }
 
 /// Judges the files of a message; its index.
-async fn message_of(judge: Arc<Judge>, files: Vec<Sent>, message: (i64, ShardId, u64)) -> Result<u64, RecordError> {
-    futures_util::future::try_join_all(files.iter().map(|file| judge.judge(file))).await?;
-    judge.counters.is_done(&message);
+async fn message_of(
+    file_scanner: Arc<FileScanner>,
+    files: Vec<SentFile>,
+    message: (i64, ShardId, u64),
+) -> Result<u64, RecordError> {
+    futures_util::future::try_join_all(files.iter().map(|file| file_scanner.scan_and_record(file))).await?;
+    file_scanner.counters.is_done(&message);
     Ok(message.2)
 }

@@ -9,7 +9,7 @@ use hansard_record::{Record, RecordError};
 use hansard_runtime::Clock;
 use tokio::time::sleep;
 
-use crate::file_scanner::{Judge, files_of};
+use crate::file_scanner::{FileScanner, files_of};
 
 /// Files that are as old are judged again, microseconds.
 const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
@@ -18,11 +18,11 @@ const WEEK_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 const AGAIN: Duration = Duration::from_secs(10);
 
 /// One round for each new set of signatures, one file at a time: new files go before.
-pub(crate) async fn rounds(judge: &Judge, clock: &dyn Clock) -> Result<Infallible, RecordError> {
+pub(crate) async fn rounds(file_scanner: &FileScanner, clock: &dyn Clock) -> Result<Infallible, RecordError> {
     let mut done: Option<String> = None;
     loop {
-        let basis = judge.trust.other_than(done.as_deref()).await;
-        match round(judge, clock.now_us() - WEEK_US).await {
+        let basis = file_scanner.health.other_than(done.as_deref()).await;
+        match round(file_scanner, clock.now_us() - WEEK_US).await {
             Ok(()) => done = Some(basis.signatures.version),
             Err(error @ RecordError::Unreachable { .. }) => {
                 tracing::warn!(%error, "files are not scanned again yet");
@@ -33,16 +33,16 @@ pub(crate) async fn rounds(judge: &Judge, clock: &dyn Clock) -> Result<Infallibl
     }
 }
 
-async fn round(judge: &Judge, since_us: i64) -> Result<(), RecordError> {
-    for shard in judge.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
-        let end = judge.record.size(shard).await?;
-        let mut next = first_since(&judge.record, shard, end, since_us).await?;
-        let mut follow = judge.record.follow(shard, next);
+async fn round(file_scanner: &FileScanner, since_us: i64) -> Result<(), RecordError> {
+    for shard in file_scanner.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+        let end = file_scanner.record.size(shard).await?;
+        let mut next = first_since(&file_scanner.record, shard, end, since_us).await?;
+        let mut follow = file_scanner.record.follow(shard, next);
         while next < end {
             for entry in follow.next().await? {
                 next = entry.header.index + 1;
                 for file in files_of(&entry) {
-                    judge.judge(&file).await?;
+                    file_scanner.scan_and_record(&file).await?;
                 }
             }
         }

@@ -23,33 +23,33 @@ const MENDING: Duration = Duration::from_secs(30);
 
 /// By what a scanner goes, and since when as far as is known.
 #[derive(Clone, Debug)]
-pub(crate) struct Basis {
+pub(crate) struct SignatureState {
     pub(crate) signatures: Signatures,
     pub(crate) since_us: i64,
 }
 
 /// See the module.
-pub(crate) struct Trust {
+pub(crate) struct ScannerHealth {
     pub(crate) scanner: Scanner,
     clock: Arc<dyn Clock>,
     counters: Counters,
     /// None while nothing may be scanned.
-    basis: watch::Sender<Option<Basis>>,
+    basis: watch::Sender<Option<SignatureState>>,
     doubted: Notify,
 }
 
-impl Trust {
+impl ScannerHealth {
     pub(crate) fn new(scanner: Scanner, clock: Arc<dyn Clock>, counters: Counters) -> Self {
         Self { scanner, clock, counters, basis: watch::Sender::new(None), doubted: Notify::new() }
     }
 
     /// By what files are judged now; waits until they can be.
-    pub(crate) async fn basis(&self) -> Basis {
+    pub(crate) async fn basis(&self) -> SignatureState {
         self.other_than(None).await
     }
 
     /// The same, but of another version than this one.
-    pub(crate) async fn other_than(&self, version: Option<&str>) -> Basis {
+    pub(crate) async fn other_than(&self, version: Option<&str>) -> SignatureState {
         let mut basis = self.basis.subscribe();
         loop {
             if let Some(basis) = &*basis.borrow_and_update()
@@ -113,11 +113,11 @@ impl Trust {
         *proved = Some(Instant::now());
         let since_us = signatures.date_s.map(|seconds| seconds.saturating_mul(1_000_000));
         let since_us = since_us.or(same.map(|same| same.since_us)).unwrap_or_else(|| self.clock.now_us());
-        self.set(Some(Basis { signatures, since_us }));
+        self.set(Some(SignatureState { signatures, since_us }));
         Ok(())
     }
 
-    fn set(&self, basis: Option<Basis>) {
+    fn set(&self, basis: Option<SignatureState>) {
         self.counters.scanner(basis.as_ref().map(|basis| basis.since_us), self.clock.now_us());
         self.basis.send_replace(basis);
     }

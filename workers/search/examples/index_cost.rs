@@ -9,7 +9,7 @@ use hansard_domain::{
     Body, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId, Sight,
 };
 use hansard_proto::cluster::v1::Search;
-use hansard_search::{Audience, Index, Wanted};
+use hansard_search::{Audience, Index, SearchQuery};
 
 const SHARDS: u64 = 12;
 const ROOMS: u64 = 2_000;
@@ -131,7 +131,7 @@ fn search(index: &Index, words: &[String]) {
     let mut measure = |what: &str, audience: &Audience, best_first: bool, phrases: &dyn Fn(usize) -> Vec<String>| {
         let mut each: Vec<f64> = (0..20)
             .map(|turn| {
-                let wanted = Wanted::read(&Search { phrases: phrases(turn), best_first, ..Search::default() })
+                let wanted = SearchQuery::read(&Search { phrases: phrases(turn), best_first, ..Search::default() })
                     .expect("a search");
                 let begun = Instant::now();
                 index.find(&wanted, audience, 30).expect("places");

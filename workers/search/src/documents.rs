@@ -69,7 +69,7 @@ pub(crate) fn gone(entry: &RecordEntry) -> Vec<u64> {
 }
 
 /// A text that was said, or that an edit put in its place.
-pub(crate) struct Said {
+pub(crate) struct TextVersion {
     pub(crate) room: RoomId,
     /// The message.
     pub(crate) seq: u64,
@@ -81,7 +81,7 @@ pub(crate) struct Said {
     content: Content,
 }
 
-impl Said {
+impl TextVersion {
     /// What there is to find of an entry.
     pub(crate) fn of(entry: &RecordEntry) -> Option<Self> {
         let header = &entry.header;

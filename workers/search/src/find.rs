@@ -15,16 +15,16 @@ use tantivy::{DocId, Score, Searcher, SegmentReader, Term};
 use crate::documents::{EDIT, ROOM, SEQ, TIME};
 use crate::error::SearchError;
 use crate::index::Index;
-use crate::query::Wanted;
+use crate::query::SearchQuery;
 
 /// Rooms whose lists of messages are read before the words', bounded: of many rooms a look at each message found is cheaper.
 const FEW_ROOMS: usize = 200;
 
 /// What counts for how well a text fits is the text alone. How rare a word is in all rooms would tell, by the order and by pages' places,
 /// whether it is said where the asker may not read.
-struct Alike;
+struct UniformStatistics;
 
-impl Bm25StatisticsProvider for Alike {
+impl Bm25StatisticsProvider for UniformStatistics {
     /// Texts have some 16 words.
     fn total_num_tokens(&self, _: Field) -> tantivy::Result<u64> {
         Ok(16_000_000)
@@ -59,7 +59,7 @@ impl Audience {
 /// A place in the order of what was found. It means the same in every state of the index, so that a page goes on where the one before
 /// ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Place {
+pub struct SortKey {
     /// How well it fits, as bits that are in order for numbers from 0 on; 0 where that does not matter.
     score: u32,
     time_us: i64,
@@ -69,14 +69,14 @@ pub struct Place {
     text: u64,
 }
 
-impl Place {
+impl SortKey {
     /// Its bytes.
     pub fn write(&self) -> Vec<u8> {
         let Self { score, time_us, room, text } = self;
         [&score.to_be_bytes()[..], &time_us.to_be_bytes(), &room.to_be_bytes(), &text.to_be_bytes()].concat()
     }
 
-    /// Reads what [`Place::write`] wrote.
+    /// Reads what [`SortKey::write`] wrote.
     pub fn read(bytes: &[u8]) -> Option<Self> {
         let (score, rest) = bytes.split_first_chunk()?;
         let (time, rest) = rest.split_first_chunk()?;
@@ -89,9 +89,9 @@ impl Place {
 
 /// A text that has what was looked for. Whether it still is the message's, and may be seen, the record says.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct Found {
+pub struct Hit {
     /// Where it stands among others.
-    pub place: Place,
+    pub place: SortKey,
     /// The room.
     pub room: RoomId,
     /// The message.
@@ -105,7 +105,7 @@ impl Index {
     ///
     /// # Errors
     /// The index can't be read.
-    pub fn find(&self, wanted: &Wanted, audience: &Audience, limit: usize) -> Result<Vec<Found>, SearchError> {
+    pub fn find(&self, wanted: &SearchQuery, audience: &Audience, limit: usize) -> Result<Vec<Hit>, SearchError> {
         let searcher = self.reader.searcher();
         let mut query = wanted.query(&self.fields);
         if let Audience::Rooms(rooms) = audience
@@ -115,7 +115,7 @@ impl Index {
             let in_rooms: Box<dyn Query> = Box::new(ConstScoreQuery::new(Box::new(TermSetQuery::new(ids)), 0.0));
             query = Box::new(BooleanQuery::new(vec![(Occur::Must, in_rooms), (Occur::Must, query)]));
         }
-        let pick = Pick {
+        let pick = HitCollector {
             rooms: self.rooms.of(&searcher)?,
             audience: audience.clone(),
             from_us: wanted.from_us,
@@ -124,13 +124,13 @@ impl Index {
             after: wanted.after,
             limit,
         };
-        Ok(searcher.search_with_statistics_provider(&*query, &pick, &Alike)?)
+        Ok(searcher.search_with_statistics_provider(&*query, &pick, &UniformStatistics)?)
     }
 
     /// When a message was said, if it can be found.
     pub(crate) fn said_at(&self, room: RoomId, seq: u64) -> Result<Option<i64>, SearchError> {
         let searcher = self.reader.searcher();
-        let pick = Pick {
+        let pick = HitCollector {
             rooms: self.rooms.of(&searcher)?,
             audience: Audience::Everything,
             from_us: 0,
@@ -147,13 +147,13 @@ impl Index {
 #[derive(Default)]
 pub(crate) struct Rooms(Mutex<HashMap<SegmentId, Arc<Vec<RoomId>>>>);
 
-type Numbered = HashMap<SegmentId, Arc<Vec<RoomId>>>;
+type RoomsBySegment = HashMap<SegmentId, Arc<Vec<RoomId>>>;
 
 impl Rooms {
     /// Those of a searcher's files; others are forgotten.
-    fn of(&self, searcher: &Searcher) -> tantivy::Result<Numbered> {
+    fn of(&self, searcher: &Searcher) -> tantivy::Result<RoomsBySegment> {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut now = Numbered::new();
+        let mut now = RoomsBySegment::new();
         for segment in searcher.segment_readers() {
             let id = segment.segment_id();
             let rooms = match known.get(&id) {
@@ -180,18 +180,18 @@ fn rooms_of(segment: &SegmentReader) -> tantivy::Result<Vec<RoomId>> {
 }
 
 /// Collects the first places of what is in sight.
-struct Pick {
-    rooms: Numbered,
+struct HitCollector {
+    rooms: RoomsBySegment,
     audience: Audience,
     from_us: i64,
     until_us: i64,
     best_first: bool,
-    after: Option<Place>,
+    after: Option<SortKey>,
     limit: usize,
 }
 
 /// The same in one file.
-struct PickIn {
+struct SegmentHitCollector {
     rooms: Arc<Vec<RoomId>>,
     /// For each room of the file, the audience's number of it; none if nothing of it may be read.
     seen: Option<Vec<Option<u32>>>,
@@ -203,17 +203,17 @@ struct PickIn {
     from_us: i64,
     until_us: i64,
     best_first: bool,
-    after: Option<Place>,
+    after: Option<SortKey>,
     limit: usize,
     /// The lowest of those that are kept comes first.
-    first: BinaryHeap<Reverse<Found>>,
+    first: BinaryHeap<Reverse<Hit>>,
 }
 
-impl Collector for Pick {
-    type Fruit = Vec<Found>;
-    type Child = PickIn;
+impl Collector for HitCollector {
+    type Fruit = Vec<Hit>;
+    type Child = SegmentHitCollector;
 
-    fn for_segment(&self, _number: u32, segment: &SegmentReader) -> tantivy::Result<PickIn> {
+    fn for_segment(&self, _number: u32, segment: &SegmentReader) -> tantivy::Result<SegmentHitCollector> {
         let columns = segment.fast_fields();
         let rooms = self.rooms.get(&segment.segment_id()).cloned().unwrap_or_default();
         let room = match columns.bytes(ROOM)? {
@@ -224,7 +224,7 @@ impl Collector for Pick {
             Audience::Everything => None,
             Audience::Rooms(seen) => Some(numbers(&rooms, seen)),
         };
-        Ok(PickIn {
+        Ok(SegmentHitCollector {
             rooms,
             seen,
             audience: self.audience.clone(),
@@ -245,8 +245,8 @@ impl Collector for Pick {
         self.best_first
     }
 
-    fn merge_fruits(&self, files: Vec<Vec<Found>>) -> tantivy::Result<Vec<Found>> {
-        let mut all: Vec<Found> = files.into_iter().flatten().collect();
+    fn merge_fruits(&self, files: Vec<Vec<Hit>>) -> tantivy::Result<Vec<Hit>> {
+        let mut all: Vec<Hit> = files.into_iter().flatten().collect();
         all.sort_unstable_by(|a, b| b.cmp(a));
         all.truncate(self.limit);
         Ok(all)
@@ -265,7 +265,7 @@ fn numbers(rooms: &[RoomId], seen: &[(RoomId, Sight)]) -> Vec<Option<u32>> {
     rooms.iter().map(number).collect()
 }
 
-impl PickIn {
+impl SegmentHitCollector {
     /// An edit's text is for those who may see both the edit and its message.
     fn in_sight(&self, room: usize, seq: u64, edit: impl FnOnce() -> u64) -> bool {
         let (Audience::Rooms(rooms), Some(seen)) = (&self.audience, &self.seen) else { return true };
@@ -274,8 +274,8 @@ impl PickIn {
     }
 }
 
-impl SegmentCollector for PickIn {
-    type Fruit = Vec<Found>;
+impl SegmentCollector for SegmentHitCollector {
+    type Fruit = Vec<Hit>;
 
     fn collect(&mut self, doc: DocId, score: Score) {
         let Some(time_us) = self.time.first(doc).filter(|time| (self.from_us..self.until_us).contains(time)) else {
@@ -299,17 +299,17 @@ impl SegmentCollector for PickIn {
         let Some(room) = self.rooms.get(number).copied() else { return };
         let edit = edit();
         let half = room.as_bytes().first_chunk().expect("an id has 16 bytes");
-        let place = Place { score, time_us, room: u64::from_be_bytes(*half), text: seq.max(edit) };
+        let place = SortKey { score, time_us, room: u64::from_be_bytes(*half), text: seq.max(edit) };
         if self.after.is_some_and(|after| place >= after) {
             return;
         }
-        self.first.push(Reverse(Found { place, room, seq, edit }));
+        self.first.push(Reverse(Hit { place, room, seq, edit }));
         if self.first.len() > self.limit {
             self.first.pop();
         }
     }
 
-    fn harvest(self) -> Vec<Found> {
+    fn harvest(self) -> Vec<Hit> {
         self.first.into_iter().map(|Reverse(found)| found).collect()
     }
 }

@@ -10,7 +10,7 @@ use tantivy::directory::MmapDirectory;
 
 use crate::documents::{CUTTER, Fields};
 use crate::error::SearchError;
-use crate::tokenizer::{Cutter, VERSION};
+use crate::tokenizer::{VERSION, WordTokenizer};
 
 /// Held while a process uses the folder.
 const LOCK: &str = "LOCK";
@@ -19,15 +19,15 @@ const LOCK: &str = "LOCK";
 const INDEX: &str = "index";
 
 /// The next entry of each shard's record that the index lacks.
-pub(crate) type Next = BTreeMap<ShardId, u64>;
+pub(crate) type NextIndexes = BTreeMap<ShardId, u64>;
 
 /// What stands in an index with its commits, so that both are written at once.
-pub(crate) fn payload(cluster: &str, next: &Next) -> String {
+pub(crate) fn payload(cluster: &str, next: &NextIndexes) -> String {
     let shards = next.iter().map(|(shard, next)| format!("\n{shard} {next}"));
     format!("{VERSION} {cluster}{}", shards.collect::<String>())
 }
 
-fn read_payload(payload: &str, cluster: &str) -> Result<Next, String> {
+fn read_payload(payload: &str, cluster: &str) -> Result<NextIndexes, String> {
     let (head, shards) = payload.split_once('\n').unwrap_or((payload, ""));
     let (version, of) = head.split_once(' ').unwrap_or_default();
     if version != VERSION.to_string() {
@@ -44,7 +44,7 @@ fn read_payload(payload: &str, cluster: &str) -> Result<Next, String> {
 }
 
 /// An index that is whole, and up to where it goes. The lock is to be held as long as it is used.
-pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next, File), SearchError> {
+pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes, File), SearchError> {
     let failed = |source| SearchError::Folder { folder: folder.to_owned(), source };
     fs::create_dir_all(folder).map_err(failed)?;
     let lock = File::create(folder.join(LOCK)).map_err(failed)?;
@@ -68,11 +68,11 @@ pub(crate) fn open(folder: &Path, cluster: &str) -> Result<(tantivy::Index, Next
     }
     fs::create_dir(&path).map_err(failed)?;
     let index = tantivy::Index::create_in_dir(&path, Fields::schema().0)?;
-    Ok((with_words(index), Next::new(), lock))
+    Ok((with_words(index), NextIndexes::new(), lock))
 }
 
 /// Opens what is there. Every file is read once: what is damaged would end the process later.
-fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, Next), String> {
+fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, NextIndexes), String> {
     let say = |error: tantivy::TantivyError| error.to_string();
     let directory = MmapDirectory::open(path).map_err(|error| error.to_string())?;
     let index = tantivy::Index::open(directory).map_err(say)?;
@@ -90,7 +90,7 @@ fn whole(path: &Path, cluster: &str) -> Result<(tantivy::Index, Next), String> {
 }
 
 fn with_words(index: tantivy::Index) -> tantivy::Index {
-    index.tokenizers().register(CUTTER, Cutter::default());
+    index.tokenizers().register(CUTTER, WordTokenizer::default());
     index
 }
 
@@ -100,7 +100,7 @@ mod tests {
 
     #[test]
     fn what_is_not_of_this_cluster_and_these_rules_is_made_anew() {
-        let next = Next::from([(ShardId::META, 7), (ShardId::from_bytes([9; 16]), 0)]);
+        let next = NextIndexes::from([(ShardId::META, 7), (ShardId::from_bytes([9; 16]), 0)]);
         let text = payload("c1", &next);
         assert_eq!(read_payload(&text, "c1"), Ok(next));
         for (text, cluster) in [(&*text, "c2"), ("0 c1", "c1"), ("", "c1"), (&format!("{text}\nx"), "c1")] {

@@ -13,10 +13,10 @@ use tantivy::query::{BooleanQuery, Occur, Query, TermQuery, TermSetQuery};
 use tantivy::schema::IndexRecordOption;
 use tantivy::{IndexReader, IndexWriter, ReloadPolicy, TantivyError, Term};
 
-use crate::documents::{Fields, Said, gone};
+use crate::documents::{Fields, TextVersion, gone};
 use crate::error::SearchError;
 use crate::find::Rooms;
-use crate::folder::{self, Next};
+use crate::folder::{self, NextIndexes};
 use crate::low_priority::gently;
 
 /// Memory for words that are not written yet, bytes. Merging takes some more.
@@ -70,7 +70,7 @@ struct Progress {
 
 struct State {
     writer: IndexWriter,
-    next: Next,
+    next: NextIndexes,
     /// When messages were said that can't be looked up yet.
     said_us: HashMap<(RoomId, u64), i64>,
     waiting_bytes: usize,
@@ -137,7 +137,7 @@ impl Index {
     pub fn take(&self, shard: ShardId, entries: &[RecordEntry]) -> Result<(), SearchError> {
         let mut state = self.lock();
         for entry in entries {
-            if let Some(said) = Said::of(entry) {
+            if let Some(said) = TextVersion::of(entry) {
                 let time_us = self.time_of(&state, &said)?;
                 if said.edit.is_none() {
                     state.said_us.insert((said.room, said.seq), time_us);
@@ -169,7 +169,7 @@ impl Index {
     }
 
     /// When a message was said: an edit stands where its message does.
-    fn time_of(&self, state: &State, said: &Said) -> Result<i64, SearchError> {
+    fn time_of(&self, state: &State, said: &TextVersion) -> Result<i64, SearchError> {
         if said.edit.is_none() {
             return Ok(said.time_us);
         }

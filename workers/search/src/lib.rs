@@ -16,7 +16,7 @@ mod service;
 mod tokenizer;
 
 pub use error::SearchError;
-pub use find::{Audience, Found, Place};
+pub use find::{Audience, Hit, SortKey};
 pub use index::Index;
-pub use query::Wanted;
+pub use query::SearchQuery;
 pub use run::run;

@@ -17,7 +17,7 @@ use tantivy::schema::{Field, IndexRecordOption};
 use tonic::Code;
 
 use crate::documents::Fields;
-use crate::find::Place;
+use crate::find::SortKey;
 use crate::tokenizer::{Part, parts};
 
 /// Words of the index that the beginning of a phrase's last word may stand for, in one file.
@@ -28,7 +28,7 @@ const BEGUN: usize = 8;
 
 /// See the module. All that is said must be so.
 #[derive(Clone, Debug, Default)]
-pub struct Wanted {
+pub struct SearchQuery {
     pub(crate) phrases: Vec<Vec<Part>>,
     pub(crate) senders: Vec<PersonId>,
     pub(crate) mentions: Vec<PersonId>,
@@ -39,10 +39,10 @@ pub struct Wanted {
     pub(crate) best_first: bool,
     pub(crate) limit: usize,
     /// Where the page before ended.
-    pub(crate) after: Option<Place>,
+    pub(crate) after: Option<SortKey>,
 }
 
-impl Wanted {
+impl SearchQuery {
     /// Reads what a router asks.
     ///
     /// # Errors
@@ -51,7 +51,7 @@ impl Wanted {
         let people = |ids: &[bytes::Bytes]| ids.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>();
         let after = match &*search.after {
             [] => None,
-            place => Some(Place::read(place).ok_or_else(|| {
+            place => Some(SortKey::read(place).ok_or_else(|| {
                 let why = "`page_token` is none that a page before gave";
                 status::with_metadata(
                     Code::InvalidArgument,

@@ -15,7 +15,7 @@ use tokio::time::interval;
 
 use crate::error::SearchError;
 use crate::index::Index;
-use crate::service::Answers;
+use crate::service::SearchService;
 
 /// How often it is looked whether something waits long enough.
 const LOOKING: Duration = Duration::from_millis(100);
@@ -61,7 +61,7 @@ async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>
     let cluster = record.cluster().await?;
     let index = Arc::new(block_in_place(|| Index::open(folder, &cluster))?);
     let indexer = Indexer { name: name.to_owned(), index: index.clone(), clock: clock.clone() };
-    let answers = Arc::new(Answers::new(record.clone(), index.clone()));
+    let answers = Arc::new(SearchService::new(record.clone(), index.clone()));
     let committing = async {
         let (mut look, mut forget) = (interval(LOOKING), interval(FORGETTING));
         loop {

@@ -10,15 +10,15 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::rpc::Status;
 use hansard_proto::{reason, status};
-use hansard_record::{Answerer, Record};
+use hansard_record::{Record, SearchHandler};
 use tokio::sync::{Notify, Semaphore};
 use tokio::task::block_in_place;
 use tonic::Code;
 
 use crate::excerpt::excerpt;
-use crate::find::{Audience, Found};
+use crate::find::{Audience, Hit};
 use crate::index::Index;
-use crate::query::Wanted;
+use crate::query::SearchQuery;
 use crate::tokenizer::places;
 
 /// Places that are looked at beyond those that are wanted: some are not shown any more.
@@ -31,7 +31,7 @@ const ROUNDS: usize = 10;
 const AT_ONCE: usize = 2;
 
 /// See the module.
-pub(crate) struct Answers {
+pub(crate) struct SearchService {
     pub(crate) record: Record,
     pub(crate) index: Arc<Index>,
     turns: Arc<Semaphore>,
@@ -39,12 +39,12 @@ pub(crate) struct Answers {
     pub(crate) fails: Notify,
 }
 
-impl Answers {
+impl SearchService {
     pub(crate) fn new(record: Record, index: Arc<Index>) -> Self {
         Self { record, index, turns: Arc::new(Semaphore::new(AT_ONCE)), fails: Notify::new() }
     }
 
-    async fn find(&self, wanted: &Arc<Wanted>, audience: &Audience, limit: usize) -> Result<Vec<Found>, Status> {
+    async fn find(&self, wanted: &Arc<SearchQuery>, audience: &Audience, limit: usize) -> Result<Vec<Hit>, Status> {
         let turn = self.turns.clone().acquire_owned().await.expect("it is never closed");
         let (index, wanted, audience) = (self.index.clone(), wanted.clone(), audience.clone());
         let search = move || {
@@ -61,7 +61,7 @@ impl Answers {
         &self,
         person: PersonId,
         shards: &HashMap<RoomId, ShardId>,
-        found: &[Found],
+        found: &[Hit],
         looking: Option<&wire::Looking>,
     ) -> Result<HashMap<(RoomId, u64), (wire::Entry, u32)>, Status> {
         let mut by_shard: BTreeMap<ShardId, Vec<(RoomId, u64)>> = BTreeMap::new();
@@ -80,7 +80,7 @@ impl Answers {
     }
 }
 
-impl Answerer for Answers {
+impl SearchHandler for SearchService {
     fn searched_us(&self) -> i64 {
         self.index.searched_us()
     }
@@ -90,9 +90,9 @@ impl Answerer for Answers {
         person: PersonId,
         search: wire::Search,
         looking: Option<wire::Looking>,
-    ) -> Result<wire::Found, Status> {
+    ) -> Result<wire::Hit, Status> {
         let looking = looking.as_ref();
-        let mut wanted = Wanted::read(&search)?;
+        let mut wanted = SearchQuery::read(&search)?;
         let rooms: Vec<RoomId> =
             search.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
         // Before the index is asked: what came in between is there as well, and more is not promised.
@@ -130,16 +130,16 @@ impl Answerer for Answers {
 }
 
 /// The seq by which a found text is asked for: the message's, or for an auditor that of the entry which has it.
-fn place(found: &Found, looking: Option<&wire::Looking>) -> u64 {
+fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
     if looking.is_some() && found.edit > 0 { found.edit } else { found.seq }
 }
 
-fn page(messages: Vec<wire::FoundMessage>, wanted: &Wanted, searched_us: i64, in_scope: bool) -> wire::Found {
+fn page(messages: Vec<wire::FoundMessage>, wanted: &SearchQuery, searched_us: i64, in_scope: bool) -> wire::Hit {
     let next = wanted.after.map(|place| place.write().into()).unwrap_or_default();
-    wire::Found { messages, next, searched_us, in_scope }
+    wire::Hit { messages, next, searched_us, in_scope }
 }
 
-fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &Wanted) -> wire::FoundMessage {
+fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) -> wire::FoundMessage {
     let text = Content::decode(&entry.content).ok().and_then(|content| content.text).unwrap_or_default();
     let excerpt = excerpt(&text, &places(&text, &wanted.phrases));
     wire::FoundMessage { room: bytes(room), entry: Some(entry.clone()), excerpt, state }

@@ -35,20 +35,20 @@ enum Class {
 }
 
 /// The words of a text, one after the other.
-pub(crate) struct Words<'a> {
+pub(crate) struct WordIter<'a> {
     text: &'a str,
     at: usize,
-    held: Option<Held>,
+    held: Option<PendingLetter>,
 }
 
 /// A letter without spaces around it, which waits for the next one.
-struct Held {
+struct PendingLetter {
     letter: String,
     bytes: Range<usize>,
     is_first: bool,
 }
 
-impl<'a> Words<'a> {
+impl<'a> WordIter<'a> {
     pub(crate) fn of(text: &'a str) -> Self {
         Self { text, at: 0, held: None }
     }
@@ -78,7 +78,7 @@ impl<'a> Words<'a> {
                         word.push_str(&folded);
                     }
                     let to = letter.end;
-                    self.held = Some(Held { letter: folded, bytes: letter, is_first });
+                    self.held = Some(PendingLetter { letter: folded, bytes: letter, is_first });
                     if let Some(before) = before {
                         return Some((Form::Pair, before.bytes.start..to));
                     }
@@ -208,7 +208,7 @@ impl Part {
 
 /// Reads a phrase; nothing comes of one without any letter. A `*` at its end stands for the rest of a word.
 pub(crate) fn parts(phrase: &str) -> Vec<Part> {
-    let (mut words, mut word, mut parts, mut offset) = (Words::of(phrase), String::new(), Vec::new(), 0);
+    let (mut words, mut word, mut parts, mut offset) = (WordIter::of(phrase), String::new(), Vec::new(), 0);
     while let Some((form, _)) = words.next(&mut word) {
         // In the text that is searched, others may follow on the last letter.
         if form != Form::Last {
@@ -225,7 +225,7 @@ pub(crate) fn parts(phrase: &str) -> Vec<Part> {
 
 /// Where a text has what was looked for: ranges of bytes, ascending, apart from each other.
 pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
-    let (mut words, mut word, mut all) = (Words::of(text), String::new(), Vec::new());
+    let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());
     while let Some((_, bytes)) = words.next(&mut word) {
         all.push((word.clone(), bytes));
     }
@@ -252,26 +252,26 @@ pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
 
 /// The same for the index.
 #[derive(Clone, Default)]
-pub(crate) struct Cutter {
+pub(crate) struct WordTokenizer {
     token: Token,
 }
 
-/// See [`Cutter`].
-pub(crate) struct Cut<'a> {
-    words: Words<'a>,
+/// See [`WordTokenizer`].
+pub(crate) struct WordStream<'a> {
+    words: WordIter<'a>,
     token: &'a mut Token,
 }
 
-impl Tokenizer for Cutter {
-    type TokenStream<'a> = Cut<'a>;
+impl Tokenizer for WordTokenizer {
+    type TokenStream<'a> = WordStream<'a>;
 
-    fn token_stream<'a>(&'a mut self, text: &'a str) -> Cut<'a> {
+    fn token_stream<'a>(&'a mut self, text: &'a str) -> WordStream<'a> {
         self.token.reset();
-        Cut { words: Words::of(text), token: &mut self.token }
+        WordStream { words: WordIter::of(text), token: &mut self.token }
     }
 }
 
-impl TokenStream for Cut<'_> {
+impl TokenStream for WordStream<'_> {
     fn advance(&mut self) -> bool {
         let Some((_, bytes)) = self.words.next(&mut self.token.text) else { return false };
         self.token.position = self.token.position.wrapping_add(1);
@@ -293,7 +293,7 @@ mod tests {
     use super::*;
 
     fn words(text: &str) -> String {
-        let (mut words, mut word, mut all) = (Words::of(text), String::new(), Vec::new());
+        let (mut words, mut word, mut all) = (WordIter::of(text), String::new(), Vec::new());
         while let Some((_, bytes)) = words.next(&mut word) {
             assert!(text.get(bytes).is_some_and(|found| !found.is_empty()), "{text:?}");
             all.push(word.clone());

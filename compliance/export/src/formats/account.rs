@@ -11,7 +11,7 @@ use crate::folder::Folder;
 use crate::lines_of;
 
 /// An entry of it.
-pub(super) struct Said {
+pub(super) struct AccountEvent {
     pub(super) time: String,
     pub(super) actor: String,
     pub(super) what: String,
@@ -27,7 +27,7 @@ struct Line {
 }
 
 /// What an export has of it.
-pub(super) fn read(folder: Folder<'_>) -> Result<Vec<Said>> {
+pub(super) fn read(folder: Folder<'_>) -> Result<Vec<AccountEvent>> {
     let mut found = Vec::new();
     for line in folder.lines(&lines_of(ShardId::META))? {
         let Ok(Line { time, kind, kind_number, actor, content_hex }) = serde_json::from_str(&line?) else { continue };
@@ -35,7 +35,7 @@ pub(super) fn read(folder: Folder<'_>) -> Result<Vec<Said>> {
         let action = Kind::from_number(kind_number).and_then(|kind| MetaAction::of_entry(kind, &content).ok());
         let details = action.map(|action| details(&action)).unwrap_or_default();
         let colon = if details.is_empty() { "" } else { ": " };
-        found.push(Said { time, actor, what: format!("{}{colon}{details}", kind.replace('_', " ")) });
+        found.push(AccountEvent { time, actor, what: format!("{}{colon}{details}", kind.replace('_', " ")) });
     }
     Ok(found)
 }

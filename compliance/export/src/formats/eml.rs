@@ -3,9 +3,9 @@
 use std::io::Write;
 
 use super::describe::written;
-use super::mail::{Encoded, TEXT, address, attachment, date, head, text_body};
+use super::mail::{Base64Body, TEXT, address, attachment, date, head, text_body};
 use super::parts::Parts;
-use super::{Entry, Place, Room, Writer};
+use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
 /// Between parts: each is in base64, which has no such line.
@@ -15,14 +15,14 @@ const BOUNDARY: &str = "hansard-eml";
 const MOST_RECIPIENTS: usize = 500;
 
 /// See the module.
-pub(super) struct Mails<'a>(pub(super) Place<'a>);
+pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
-impl Writer for Mails<'_> {
+impl Writer for EmlWriter<'_> {
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
         if !matches!(entry.kind.as_str(), "message" | "edit" | "redaction") {
             return Ok(());
         }
-        let Place { people, manifest, export, most, .. } = self.0;
+        let OutputContext { people, manifest, export, most, .. } = self.0;
         let Entry { room: id, seq, actor, leaf, time, .. } = entry;
         let host = format!("{}.hansard.invalid", manifest.cluster);
         let person = |person: &str| {
@@ -67,7 +67,7 @@ impl Writer for Mails<'_> {
         write!(out, "Content-Type: multipart/mixed; boundary=\"{BOUNDARY}\"\r\n\r\n--{BOUNDARY}\r\n{TEXT}{text}")?;
         for part in &parts.inside {
             write!(out, "--{BOUNDARY}\r\n{}", attachment(&part.file.media_type, &part.name()))?;
-            let mut encoded = Encoded::new(&mut out);
+            let mut encoded = Base64Body::new(&mut out);
             part.read(export, |piece| encoded.write_all(piece))?;
             encoded.finish()?;
         }

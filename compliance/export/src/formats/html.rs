@@ -6,7 +6,7 @@ use std::io::Write as _;
 
 use super::describe::utc;
 use super::index::Index;
-use super::{Entry, Place, Room, Writer};
+use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 
 /// Bytes of pages that wait to be written, of all rooms.
@@ -20,15 +20,15 @@ table{width:100%;margin-bottom:2em;border-collapse:collapse;font-size:.875em}th,
 caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
 
 /// See the module.
-pub(super) struct Book<'a> {
-    place: Place<'a>,
+pub(super) struct HtmlWriter<'a> {
+    place: OutputContext<'a>,
     waiting: BTreeMap<String, String>,
     bytes: usize,
     index: Index,
 }
 
-impl<'a> Book<'a> {
-    pub(super) fn new(place: Place<'a>) -> Self {
+impl<'a> HtmlWriter<'a> {
+    pub(super) fn new(place: OutputContext<'a>) -> Self {
         Self { place, waiting: BTreeMap::new(), bytes: 0, index: Index::default() }
     }
 
@@ -60,7 +60,7 @@ pub(super) fn escaped(text: &str) -> String {
 }
 
 /// Who could read a room when: whoever came and went has a line for each time.
-fn write_members(page: &mut String, place: &Place<'_>, room: &str) -> std::fmt::Result {
+fn write_members(page: &mut String, place: &OutputContext<'_>, room: &str) -> std::fmt::Result {
     let members = place.members(room);
     if members.is_empty() {
         return Ok(());
@@ -87,7 +87,7 @@ fn write_members(page: &mut String, place: &Place<'_>, room: &str) -> std::fmt::
     writeln!(page, "</table>")
 }
 
-impl Writer for Book<'_> {
+impl Writer for HtmlWriter<'_> {
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
         let page = self.waiting.entry(entry.room.clone()).or_default();
         let before = page.len();

@@ -6,9 +6,9 @@ use std::io::Write as _;
 
 use super::describe::utc;
 use super::html::{HEAD, escaped};
-use super::{Entry, Place, Room, account};
+use super::{Entry, OutputContext, Room, account};
 use crate::error::Result;
-use crate::unsaid::{self, Unsaid};
+use crate::unsaid::{self, HeldMessage};
 
 /// Letters of a text that it shows.
 const LETTERS: usize = 100;
@@ -16,7 +16,7 @@ const LETTERS: usize = 100;
 /// See the module.
 #[derive(Default)]
 pub(super) struct Index {
-    rooms: BTreeMap<String, Listed>,
+    rooms: BTreeMap<String, RoomSummary>,
     /// The table of messages.
     messages: Rows,
     /// That of what is kept back of them.
@@ -26,7 +26,7 @@ pub(super) struct Index {
 /// Rows of a table by the length and the text of their entries' numbers, which is their order; without numbers, as they come.
 type Rows = BTreeMap<(usize, String), String>;
 
-struct Listed {
+struct RoomSummary {
     name: String,
     entries: u64,
     from: String,
@@ -35,7 +35,7 @@ struct Listed {
 
 impl Index {
     /// Takes in the next entry; whether it is the first of its room.
-    pub(super) fn take(&mut self, place: &Place<'_>, room: &Room, entry: &Entry) -> Result<bool> {
+    pub(super) fn take(&mut self, place: &OutputContext<'_>, room: &Room, entry: &Entry) -> Result<bool> {
         if place.manifest.collection.is_some() {
             let number = place.numbered.of(&entry.room, entry.seq).unwrap_or_default();
             let key = || (number.len(), number.to_owned());
@@ -47,11 +47,11 @@ impl Index {
             return Ok(false);
         }
         let (name, from, until) = (room.name.clone(), entry.time.clone(), entry.time.clone());
-        self.rooms.insert(entry.room.clone(), Listed { name, entries: 1, from, until });
+        self.rooms.insert(entry.room.clone(), RoomSummary { name, entries: 1, from, until });
         Ok(true)
     }
 
-    pub(super) fn write(self, place: &Place<'_>) -> Result<()> {
+    pub(super) fn write(self, place: &OutputContext<'_>) -> Result<()> {
         let title = match &place.manifest.collection {
             Some(collection) => escaped(collection),
             None => match &place.manifest.person {
@@ -61,9 +61,9 @@ impl Index {
         };
         let mut page = format!("{HEAD}<title>{title}</title>\n<h1 dir=\"auto\">{title}</h1>\n");
         writeln!(page, "<table><caption>Rooms</caption><tr><th>name<th>entries<th>from<th>until")?;
-        let mut rooms: Vec<(String, Listed)> = self.rooms.into_iter().collect();
+        let mut rooms: Vec<(String, RoomSummary)> = self.rooms.into_iter().collect();
         rooms.sort_by_cached_key(|(room, listed)| (listed.name.to_lowercase(), room.clone()));
-        for (room, Listed { name, entries, from, until }) in rooms {
+        for (room, RoomSummary { name, entries, from, until }) in rooms {
             let (name, from, until) = (escaped(&name), escaped(&utc(&from)), escaped(&utc(&until)));
             writeln!(page, "<tr><td><a href=\"{room}.html\"><bdi>{name}</bdi></a><td>{entries}<td>{from}<td>{until}")?;
         }
@@ -88,9 +88,9 @@ impl Index {
 }
 
 /// What is kept of whoever the export is about, beside what was said in rooms.
-fn write_account(page: &mut String, place: &Place<'_>) -> Result<()> {
+fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     writeln!(page, "<table><caption>The account</caption><tr><th>time<th>by<th>what")?;
-    for account::Said { time, actor, what } in account::read(place.export)? {
+    for account::AccountEvent { time, actor, what } in account::read(place.export)? {
         let (who, what) = (escaped(&place.people.name(&actor, &time)), escaped(&what));
         writeln!(page, "<tr><td>{}<td><bdi>{who}</bdi><td dir=\"auto\">{what}", escaped(&utc(&time)))?;
     }
@@ -98,13 +98,13 @@ fn write_account(page: &mut String, place: &Place<'_>) -> Result<()> {
 }
 
 /// What they wrote that was held, and that nobody else has seen but reviewers.
-fn write_unsaid(page: &mut String, place: &Place<'_>) -> Result<()> {
+fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
     let unsaid = unsaid::read(place.export)?;
     if unsaid.is_empty() {
         return Ok(());
     }
     writeln!(page, "<table><caption>Held for review, and never said</caption><tr><th>time<th>state<th>what")?;
-    for Unsaid { written, state, content, .. } in unsaid {
+    for HeldMessage { written, state, content, .. } in unsaid {
         let typed = ["text", "name", "topic", "reason", "reaction"].iter().filter_map(|name| content.get(*name));
         let what = typed.map(|text| escaped(text)).collect::<Vec<_>>().join("<br>");
         writeln!(page, "<tr><td>{}<td>{}<td dir=\"auto\">{what}", escaped(&utc(&written)), escaped(&state))?;
@@ -113,7 +113,7 @@ fn write_unsaid(page: &mut String, place: &Place<'_>) -> Result<()> {
 }
 
 /// What is kept back, with what others need to object to it.
-fn write_blackened(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::Result {
+fn write_blackened(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
     if entry.blackened.is_empty() {
         return Ok(());
     }
@@ -129,7 +129,7 @@ fn write_blackened(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::
     )
 }
 
-fn write_message(rows: &mut String, place: &Place<'_>, entry: &Entry) -> fmt::Result {
+fn write_message(rows: &mut String, place: &OutputContext<'_>, entry: &Entry) -> fmt::Result {
     let Entry { room, seq, time, .. } = entry;
     let said = super::describe::in_words(entry, place.people, place.changes);
     let (mut short, line) = (String::new(), said.lines().next().unwrap_or_default());

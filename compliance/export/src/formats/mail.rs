@@ -85,13 +85,13 @@ fn body(bytes: &[u8]) -> String {
 }
 
 /// A body in base64 that comes piece by piece.
-pub(super) struct Encoded<W> {
+pub(super) struct Base64Body<W> {
     out: W,
     /// What is not encoded yet: less than a piece.
     waiting: Vec<u8>,
 }
 
-impl<W: Write> Encoded<W> {
+impl<W: Write> Base64Body<W> {
     pub(super) fn new(out: W) -> Self {
         Self { out, waiting: Vec::new() }
     }
@@ -108,7 +108,7 @@ impl<W: Write> Encoded<W> {
     }
 }
 
-impl<W: Write> Write for Encoded<W> {
+impl<W: Write> Write for Base64Body<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let taken = bytes.len().min(PIECE - self.waiting.len());
         self.waiting.extend(&bytes[..taken]);

@@ -20,13 +20,13 @@ use serde::Deserialize;
 use tokio::task::yield_now;
 
 use self::describe::Changes;
-use self::out::{Compared, Out};
+use self::out::{Comparison, OutputFile};
 use crate::attached::Present;
 use crate::error::Result;
 use crate::folder::Folder;
 use crate::members::Spell;
 use crate::people::People;
-use crate::production::{Numbered, Remark};
+use crate::production::{EntryNumbers, Remark};
 use crate::{Manifest, lines_of};
 
 /// A format besides JSON Lines.
@@ -113,7 +113,7 @@ trait Writer {
 }
 
 /// Where and for whom files are written.
-struct Place<'a> {
+struct OutputContext<'a> {
     /// The format's folder in the export's.
     folder: &'static str,
     /// The folder of the export, where the files of messages lie.
@@ -123,9 +123,9 @@ struct Place<'a> {
     people: &'a People,
     manifest: &'a Manifest,
     changes: &'a Changes,
-    numbered: &'a Numbered,
+    numbered: &'a EntryNumbers,
     /// What is there is compared, and nothing is written.
-    compared: Option<&'a Compared>,
+    compared: Option<&'a Comparison>,
 }
 
 /// Writes the formats that were asked for beside the lines. What an earlier run left of them is written anew. `files`: those of messages that are
@@ -151,7 +151,7 @@ pub fn compare(
 ) -> Result<Vec<String>> {
     let is_there = |format: &Format| format.folder().is_some_and(|name| folder.join(name).is_dir());
     let formats: Vec<Format> = Format::ALL.into_iter().filter(is_there).collect();
-    let compared = Compared::default();
+    let compared = Comparison::default();
     {
         let mut work = pin!(write_to(folder.into(), manifest, &formats, people, files, Some(&compared)));
         // It waits for nothing, and only lets others have their turn.
@@ -167,7 +167,7 @@ async fn write_to(
     formats: &[Format],
     people: &People,
     files: &BTreeMap<ShardId, Present>,
-    compared: Option<&Compared>,
+    compared: Option<&Comparison>,
 ) -> Result<()> {
     let mut shards = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<Vec<ShardId>, _>>()?;
     shards.retain(|shard| *shard != ShardId::META);
@@ -183,12 +183,12 @@ async fn write_to(
         yield_now().await;
     }
     let numbered = match &manifest.numbers {
-        Some(numbers) => Numbered::read(folder, &shards, numbers)?,
-        None => Numbered::default(),
+        Some(numbers) => EntryNumbers::read(folder, &shards, numbers)?,
+        None => EntryNumbers::default(),
     };
     let mut writers: Vec<Box<dyn Writer + '_>> = Vec::new();
     for format in formats {
-        let place = Place {
+        let place = OutputContext {
             folder: format.folder().unwrap_or_default(),
             export: folder,
             most: parts::MOST_BYTES,
@@ -199,9 +199,9 @@ async fn write_to(
             compared,
         };
         writers.push(match format {
-            Format::Eml => Box::new(eml::Mails(place)),
-            Format::Html => Box::new(html::Book::new(place)),
-            _ => Box::new(rsmf::Days::new(place)),
+            Format::Eml => Box::new(eml::EmlWriter(place)),
+            Format::Html => Box::new(html::HtmlWriter::new(place)),
+            _ => Box::new(rsmf::RsmfWriter::new(place)),
         });
     }
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
@@ -254,14 +254,14 @@ impl Room {
     }
 }
 
-impl Place<'_> {
+impl OutputContext<'_> {
     /// Begins a file below the folder, or goes on with it.
-    fn open(&self, name: &str, begins: bool) -> Result<Out<'_>> {
+    fn open(&self, name: &str, begins: bool) -> Result<OutputFile<'_>> {
         let name = format!("{}/{name}", self.folder);
         Ok(match (self.compared, self.export) {
-            (Some(compared), Folder::Disk(export)) => Out::compare(export.join(name), compared)?,
-            _ if begins => Out::File(self.export.create(&name)?),
-            _ => Out::File(self.export.append(&name)?),
+            (Some(compared), Folder::Disk(export)) => OutputFile::compare(export.join(name), compared)?,
+            _ if begins => OutputFile::File(self.export.create(&name)?),
+            _ => OutputFile::File(self.export.append(&name)?),
         })
     }
 

@@ -12,7 +12,7 @@ use crate::sums;
 
 /// Files that are there, as far as they were compared.
 #[derive(Default)]
-pub(super) struct Compared(Mutex<Files>);
+pub(super) struct Comparison(Mutex<Files>);
 
 #[derive(Default)]
 struct Files {
@@ -21,7 +21,7 @@ struct Files {
     differ: BTreeSet<PathBuf>,
 }
 
-impl Compared {
+impl Comparison {
     /// Which files below these folders are not what they were to be.
     pub(super) fn wrong(self, folder: &Path, folders: impl Iterator<Item = &'static str>) -> Result<Vec<String>> {
         let Files { bytes, mut differ } = self.0.into_inner().unwrap_or_else(PoisonError::into_inner);
@@ -50,15 +50,15 @@ impl Compared {
 }
 
 /// See the module.
-pub(super) enum Out<'a> {
+pub(super) enum OutputFile<'a> {
     File(Writer<'a>),
     /// The file is none if there is no such one.
-    There(PathBuf, &'a Compared, Option<BufReader<File>>),
+    There(PathBuf, &'a Comparison, Option<BufReader<File>>),
 }
 
-impl<'a> Out<'a> {
+impl<'a> OutputFile<'a> {
     /// Goes on comparing where an earlier one has ended.
-    pub(super) fn compare(path: PathBuf, compared: &'a Compared) -> io::Result<Self> {
+    pub(super) fn compare(path: PathBuf, compared: &'a Comparison) -> io::Result<Self> {
         let mut files = compared.0.lock().unwrap_or_else(PoisonError::into_inner);
         let from = *files.bytes.entry(path.clone()).or_default();
         let mut file = File::open(&path).ok();
@@ -69,7 +69,7 @@ impl<'a> Out<'a> {
     }
 }
 
-impl Write for Out<'_> {
+impl Write for OutputFile<'_> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         match self {
             Self::File(file) => file.write(bytes),

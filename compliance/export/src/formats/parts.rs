@@ -7,7 +7,7 @@ use hansard_domain::FileState;
 
 use super::{Attached, Entry};
 use crate::attached::place_of;
-use crate::error::{Doing, ExportError, Result};
+use crate::error::{ErrorContext, ExportError, Result};
 use crate::folder::Folder;
 
 /// Bytes of all files in one mail. Base64 makes them a good third longer, and few programs open a mail of more than 100 MB.

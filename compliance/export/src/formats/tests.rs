@@ -252,7 +252,7 @@ async fn the_first_page_lists_a_production_by_its_numbers() {
 #[test]
 fn what_would_make_a_mail_too_large_lies_beside_it() {
     let (folder, people, manifest) = (tempfile::tempdir().unwrap(), people(&[]), manifest(&[]));
-    let (changes, numbered) = (Changes::default(), Numbered::default());
+    let (changes, numbered) = (Changes::default(), EntryNumbers::default());
     let export = folder.path();
     let entry = |seq: u64, held: &[&[u8]]| {
         let files = held.iter().zip(1..).map(|(held, place)| lay(export, seq, place, "plan.pdf", held));
@@ -261,7 +261,7 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
         Entry { time: "2026-03-02T10:00:00.000001Z".into(), present: first(held.len()), ..entry }
     };
     let entries = [entry(2, &[b"1234567", b"1234", b"123"]), entry(3, &[b"12"])];
-    let place = |folder: &'static str| Place {
+    let place = |folder: &'static str| OutputContext {
         folder,
         export: export.into(),
         most: 10,
@@ -272,7 +272,7 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
         compared: None,
     };
     let writers: [Box<dyn Writer + '_>; 2] =
-        [Box::new(eml::Mails(place("eml"))), Box::new(rsmf::Days::new(place("rsmf")))];
+        [Box::new(eml::EmlWriter(place("eml"))), Box::new(rsmf::RsmfWriter::new(place("rsmf")))];
     for mut writer in writers {
         entries
             .iter()

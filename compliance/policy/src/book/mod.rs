@@ -7,5 +7,5 @@ mod screen;
 mod text;
 
 pub use evictions::{Present, finds_public, who_leaves};
-pub use screen::{Found, Screen};
+pub use screen::{Screen, ScreenMatch};
 pub use text::{Draft, TextError, write};

@@ -16,7 +16,7 @@ pub struct Screen {
 
 /// What the book says of a text in which something was found.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Found {
+pub struct ScreenMatch {
     /// What is to happen.
     pub answer: Answer,
     /// What the writer is told; may be empty.
@@ -92,7 +92,7 @@ impl Screen {
     }
 
     /// What is to happen with what `writer` writes to `readers`, of which these rules have found something.
-    pub fn judge(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<Found> {
+    pub fn judge(&self, found: &[usize], writer: Segments, readers: Segments) -> Option<ScreenMatch> {
         let mut concerned: Vec<&ContentRule> = found.iter().map(|place| &self.rules[*place]).collect();
         concerned.retain(|rule| rule.is_between(writer, readers));
         // The first of the strongest speaks to the writer.
@@ -104,7 +104,7 @@ impl Screen {
                 rules += &rule.name;
             }
         }
-        Some(Found { answer: first.answer, note: first.note.clone(), rules })
+        Some(ScreenMatch { answer: first.answer, note: first.note.clone(), rules })
     }
 
     /// Whether reviewers are to see some of what people write, whatever it says.

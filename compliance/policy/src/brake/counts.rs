@@ -25,12 +25,12 @@ pub struct Enough {
 /// See the module. Bounded: what was counted longest ago is forgotten first.
 #[derive(Debug, Default)]
 pub struct Counts {
-    people: HashMap<PersonId, Vec<Thing>>,
+    people: HashMap<PersonId, Vec<ContentCount>>,
     talks: usize,
 }
 
 #[derive(Debug)]
-struct Thing {
+struct ContentCount {
     what: u64,
     rooms: HashSet<RoomId>,
     last_s: u32,
@@ -63,7 +63,7 @@ impl Counts {
                 {
                     self.talks -= things.swap_remove(at).rooms.len();
                 }
-                things.push(Thing { what, rooms: HashSet::new(), last_s: now_s, told: false });
+                things.push(ContentCount { what, rooms: HashSet::new(), last_s: now_s, told: false });
                 things.len() - 1
             }
         };
@@ -109,7 +109,7 @@ impl Counts {
     }
 }
 
-fn is_over(thing: &Thing, now_s: u32) -> bool {
+fn is_over(thing: &ContentCount, now_s: u32) -> bool {
     now_s.saturating_sub(thing.last_s) > PAUSE_S
 }
 

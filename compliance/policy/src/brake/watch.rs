@@ -29,11 +29,11 @@ struct Speaker {
     room: RoomId,
     last_s: u32,
     /// Since they have spoken in a second talk.
-    said: Option<Vec<Thing>>,
+    said: Option<Vec<RecentContent>>,
 }
 
 #[derive(Debug)]
-struct Thing {
+struct RecentContent {
     what: u64,
     /// Where it has passed.
     rooms: Vec<RoomId>,
@@ -108,7 +108,7 @@ impl Watch {
     }
 }
 
-fn look_at(said: &mut Vec<Thing>, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> Look {
+fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> Look {
     let mut carried = carried(content);
     if let Some(link) = carried.iter().find(|carried| carried.is_link()).cloned() {
         carried.push(Carried { what: Carried::ANY_LINK, ..link });
@@ -126,7 +126,7 @@ fn look_at(said: &mut Vec<Thing>, room: RoomId, content: &[u8], slowed: bool, no
                 {
                     said.swap_remove(at);
                 }
-                said.push(Thing { what: carried.what, rooms: Vec::new(), refused: None });
+                said.push(RecentContent { what: carried.what, rooms: Vec::new(), refused: None });
                 said.len() - 1
             }
         };
@@ -145,7 +145,7 @@ fn look_at(said: &mut Vec<Thing>, room: RoomId, content: &[u8], slowed: bool, no
     if asks.is_empty() { Look::Pass } else { Look::Ask(asks) }
 }
 
-impl Thing {
+impl RecentContent {
     fn passed(&mut self, room: RoomId) {
         if !self.rooms.contains(&room) {
             if self.rooms.len() >= TALKS {

@@ -2,7 +2,7 @@
 
 use bzip2::{Decompress, Status};
 
-use super::part::{Input, Step, Then, Unpacker};
+use super::part::{Input, NextStep, Step, Unpacker};
 use crate::packing::Packing;
 
 /// Bytes of memory for the largest blocks.
@@ -26,11 +26,11 @@ impl Unpacker for Bzip2 {
     fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
         let Some(stream) = &mut self.stream else {
             let then = match input.head {
-                _ if input.bytes.is_empty() => Then::More,
-                [b'B', b'Z', b'h', b'1'..=b'9', ..] => Then::File,
-                _ => Then::End,
+                _ if input.bytes.is_empty() => NextStep::More,
+                [b'B', b'Z', b'h', b'1'..=b'9', ..] => NextStep::File,
+                _ => NextStep::End,
             };
-            self.stream = (then == Then::File).then(|| Decompress::new(false));
+            self.stream = (then == NextStep::File).then(|| Decompress::new(false));
             return Some(Step { then, ..Step::default() });
         };
         let (read, written) = (stream.total_in(), stream.total_out());
@@ -42,7 +42,7 @@ impl Unpacker for Bzip2 {
             self.stream = None;
             self.ended_streams += 1;
         }
-        Some(Step { taken, given, then: Then::More })
+        Some(Step { taken, given, then: NextStep::More })
     }
 
     /// The signature is made of letters, and texts about the format quote it. Nothing comes of those.

@@ -3,7 +3,7 @@
 
 use flate2::{Decompress, FlushDecompress};
 
-use super::part::{Folder, Input, Method, Step, Then, Unpacker};
+use super::part::{Folder, Input, Method, NextStep, Step, Unpacker};
 
 /// Bytes of the header without what is optional.
 const HEADER_BYTES: usize = 36;
@@ -137,7 +137,7 @@ impl Cabinet {
 impl Unpacker for Cabinet {
     fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
         if self.missing == 0 && self.blocks.count == 0 {
-            return Some(Step { then: Then::End, ..Step::default() });
+            return Some(Step { then: NextStep::End, ..Step::default() });
         }
         if input.bytes.is_empty() {
             return Some(Step::default());
@@ -145,7 +145,7 @@ impl Unpacker for Cabinet {
         if self.missing == 0 {
             (self.missing, self.bytes) = (number::<2>(input.head, 4)?, number::<2>(input.head, 6)?);
             self.blocks.count -= 1;
-            return Some(Step { taken: 8 + self.blocks.reserved, given: 0, then: Then::Block });
+            return Some(Step { taken: 8 + self.blocks.reserved, given: 0, then: NextStep::Block });
         }
         let own = &input.bytes[..self.missing.min(input.bytes.len()).min(piece.len())];
         self.missing -= own.len();
@@ -156,6 +156,6 @@ impl Unpacker for Cabinet {
             piece[..own.len()].copy_from_slice(own);
             own.len()
         };
-        Some(Step { taken: own.len(), given, then: Then::More })
+        Some(Step { taken: own.len(), given, then: NextStep::More })
     }
 }

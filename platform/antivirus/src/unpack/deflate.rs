@@ -2,7 +2,7 @@
 
 use flate2::{Decompress, FlushDecompress, Status};
 
-use super::part::{Input, Step, Then, Unpacker};
+use super::part::{Input, NextStep, Step, Unpacker};
 
 const GZIP: &[u8] = b"\x1f\x8b\x08";
 /// Bytes behind a member of gzip: its checksum and length.
@@ -57,12 +57,12 @@ impl Unpacker for Deflate {
                 return Some(Step::default());
             }
             if !input.head.starts_with(GZIP) {
-                return Some(Step { then: Then::End, ..Step::default() });
+                return Some(Step { then: NextStep::End, ..Step::default() });
             }
             let header = gzip_header_bytes(input.head);
             (self.is_between, self.has_unread_member) = (false, header.is_none());
             self.inflater.reset(false);
-            return Some(Step { taken: header?, given: 0, then: Then::File });
+            return Some(Step { taken: header?, given: 0, then: NextStep::File });
         }
         let (read, written) = (self.inflater.total_in(), self.inflater.total_out());
         let status = self.inflater.decompress(input.bytes, piece, FlushDecompress::None);
@@ -71,10 +71,10 @@ impl Unpacker for Deflate {
         Some(match status {
             Ok(Status::StreamEnd) if self.is_gzip => {
                 self.is_between = true;
-                Step { taken: taken + GZIP_TRAILER, given, then: Then::More }
+                Step { taken: taken + GZIP_TRAILER, given, then: NextStep::More }
             }
-            Ok(Status::StreamEnd) | Err(_) => Step { taken, given, then: Then::End },
-            Ok(_) => Step { taken, given, then: Then::More },
+            Ok(Status::StreamEnd) | Err(_) => Step { taken, given, then: NextStep::End },
+            Ok(_) => Step { taken, given, then: NextStep::More },
         })
     }
 

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use lzma_rust2::filter::bcj2::Bcj2Reader;
 use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Reader, Lzma2Stream, LzmaReader, LzmaStream};
 
-use super::part::{Input, Step, Then, Unpacker};
+use super::part::{Input, NextStep, Step, Unpacker};
 
 /// Bytes of what was unpacked that are kept at most, as `xz -9` needs them. What refers further back counts as damaged.
 pub(super) const LARGEST_WINDOW: u32 = 64 << 20;
@@ -28,14 +28,14 @@ pub(super) enum Compression {
 
 /// One packed stream.
 #[derive(Clone, Copy)]
-pub(super) struct Coded {
+pub(super) struct PackedStream {
     pub(super) compression: Compression,
     pub(super) filter: Option<FilterType>,
     pub(super) packed_bytes: u64,
     pub(super) bytes: u64,
 }
 
-impl Coded {
+impl PackedStream {
     fn window(&self) -> u32 {
         match self.compression {
             Compression::None => 0,
@@ -59,7 +59,7 @@ impl Coded {
 }
 
 /// A folder of one packed stream.
-pub(super) struct Single {
+pub(super) struct SingleStreamFolder {
     decoder: Decoder,
     window: u32,
     /// Bytes that are still to be taken, and to be given.
@@ -73,8 +73,8 @@ enum Decoder {
     Lzma2(Box<Lzma2Stream>),
 }
 
-impl Single {
-    pub(super) fn new(coded: Coded) -> Option<Self> {
+impl SingleStreamFolder {
+    pub(super) fn new(coded: PackedStream) -> Option<Self> {
         let (filter, window) =
             (coded.filter.map(|filter_type| FilterConfig { filter_type, property: 0 }), coded.window());
         let decoder = match coded.compression {
@@ -94,7 +94,7 @@ impl Single {
     }
 }
 
-impl Unpacker for Single {
+impl Unpacker for SingleStreamFolder {
     fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
         let own = &input.bytes[..self.packed_bytes.min(input.bytes.len() as u64) as usize];
         let action = if own.len() as u64 == self.packed_bytes { Action::Finish } else { Action::Run };
@@ -110,7 +110,7 @@ impl Unpacker for Single {
         };
         self.packed_bytes -= taken as u64;
         self.bytes = self.bytes.checked_sub(given as u64)?;
-        Some(Step { taken, given, then: if self.bytes == 0 { Then::End } else { Then::More } })
+        Some(Step { taken, given, then: if self.bytes == 0 { NextStep::End } else { NextStep::More } })
     }
 
     fn memory(&self) -> u64 {
@@ -122,30 +122,30 @@ impl Unpacker for Single {
 #[derive(Clone)]
 pub(super) struct Bcj2 {
     /// As they follow each other in the archive: the rest, which addresses were taken out, calls, and jumps.
-    pub(super) streams: [Coded; 4],
+    pub(super) streams: [PackedStream; 4],
     pub(super) bytes: u64,
 }
 
 /// A folder by BCJ2. Its streams are needed side by side, so they wait in memory until all have come.
-pub(super) struct Joined {
+pub(super) struct Bcj2Folder {
     folder: Bcj2,
     packed_bytes: u64,
     packed: Vec<u8>,
     reader: Option<Bcj2Reader<Box<dyn Read + Send>>>,
 }
 
-impl Joined {
+impl Bcj2Folder {
     pub(super) fn new(folder: Bcj2) -> Self {
         let packed_bytes = folder.streams.iter().map(|coded| coded.packed_bytes).fold(0, u64::saturating_add);
         Self { folder, packed_bytes, packed: Vec::new(), reader: None }
     }
 }
 
-impl Unpacker for Joined {
+impl Unpacker for Bcj2Folder {
     fn step(&mut self, input: Input<'_>, piece: &mut [u8]) -> Option<Step> {
         if let Some(reader) = &mut self.reader {
             let given = reader.read(piece).ok()?;
-            return Some(Step { taken: 0, given, then: if given == 0 { Then::End } else { Then::More } });
+            return Some(Step { taken: 0, given, then: if given == 0 { NextStep::End } else { NextStep::More } });
         }
         // Its memory has been counted, so it is not much.
         let missing = self.packed_bytes as usize - self.packed.len();
@@ -158,7 +158,7 @@ impl Unpacker for Joined {
                 self.folder.streams.map(|coded| coded.reader(packed.split_to(coded.packed_bytes as usize)));
             self.reader = Some(Bcj2Reader::new(vec![rest?, calls?, jumps?, choices?], self.folder.bytes));
         }
-        Some(Step { taken, given: 0, then: Then::More })
+        Some(Step { taken, given: 0, then: NextStep::More })
     }
 
     fn memory(&self) -> u64 {

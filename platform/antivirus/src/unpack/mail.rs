@@ -3,7 +3,7 @@
 //! Only that header is looked for, so it does not matter how parts, e-mails and mailboxes lie within each other. The
 //! decoders get the line that has announced them, too, from its first byte or from the end of the line before.
 
-use super::part::{Input, Step, Then, Unpacker};
+use super::part::{Input, NextStep, Step, Unpacker};
 
 const HEADER: &[u8] = b"content-transfer-encoding";
 
@@ -106,7 +106,7 @@ impl Unpacker for Body {
             match (self.line_ends, letter) {
                 // This is no text any more, and an archive in it would come out damaged.
                 (_, 0) if matches!(self.encoding, Encoding::Quoted(_)) => {
-                    return Some(Step { then: Then::End, ..step });
+                    return Some(Step { then: NextStep::End, ..step });
                 }
                 (2, _) => {
                     if let Some(byte) = self.decode(letter) {
@@ -146,7 +146,7 @@ impl Unpacker for Uuencoded {
                 (_, b'\r') | (Some(0), _) => {}
                 (None, _) if !self.has_begun => (self.has_begun, self.left) = (true, Some(0)),
                 (None, b'!'..=b'_') => self.left = Some(letter - b' '),
-                (None, _) => return Some(Step { then: Then::End, ..step }),
+                (None, _) => return Some(Step { then: NextStep::End, ..step }),
                 (Some(left), _) => {
                     if let Some(byte) = self.sextets.add(letter.wrapping_sub(b' ') & 0x3f) {
                         piece[step.given] = byte;

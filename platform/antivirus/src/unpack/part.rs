@@ -1,7 +1,7 @@
 //! A compressed or encoded part of a stream, while it is unpacked.
 
 use super::stream::Stream;
-use super::{Found, PIECE, Place, cabinet, lzma};
+use super::{FileState, PIECE, StreamPath, cabinet, lzma};
 use crate::packing::Packing;
 
 /// Bytes of memory that each part takes, whatever its format.
@@ -42,11 +42,11 @@ pub(super) struct Step {
     /// More than it was given, if it passes over what is still to come.
     pub(super) taken: usize,
     pub(super) given: usize,
-    pub(super) then: Then,
+    pub(super) then: NextStep,
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(super) enum Then {
+pub(super) enum NextStep {
     #[default]
     More,
     /// A block begins, which costs work however short it is.
@@ -69,7 +69,7 @@ pub(super) struct Folder {
 #[derive(Clone)]
 pub(super) enum Method {
     Cabinet(cabinet::Blocks),
-    SevenZip(lzma::Coded),
+    SevenZip(lzma::PackedStream),
     Bcj2(Box<lzma::Bcj2>),
 }
 
@@ -84,8 +84,8 @@ impl Method {
     pub(super) fn unpacker(self) -> Option<Box<dyn Unpacker>> {
         Some(match self {
             Self::Cabinet(blocks) => Box::new(cabinet::Cabinet::new(blocks)),
-            Self::SevenZip(coded) => Box::new(lzma::Single::new(coded)?),
-            Self::Bcj2(streams) => Box::new(lzma::Joined::new(*streams)),
+            Self::SevenZip(coded) => Box::new(lzma::SingleStreamFolder::new(coded)?),
+            Self::Bcj2(streams) => Box::new(lzma::Bcj2Folder::new(*streams)),
         })
     }
 }
@@ -99,13 +99,13 @@ pub(super) struct Part {
     held_bytes: u64,
     /// The member that is unpacked at present, where it is, and how many of its bytes are to come.
     member: Stream,
-    place: Place,
+    place: StreamPath,
     left: u64,
     sizes: std::vec::IntoIter<u64>,
 }
 
 impl Part {
-    pub(super) fn new(unpacker: Box<dyn Unpacker>, place: Place, sizes: Vec<u64>) -> Box<Self> {
+    pub(super) fn new(unpacker: Box<dyn Unpacker>, place: StreamPath, sizes: Vec<u64>) -> Box<Self> {
         let (member, mut sizes) = (Stream::new(place.clone()), sizes.into_iter());
         let left = sizes.next().unwrap_or(u64::MAX);
         Box::new(Self { unpacker, piece: vec![0; PIECE], owed: 0, held_bytes: 0, member, place, left, sizes })
@@ -113,7 +113,7 @@ impl Part {
 
     /// Takes up to `most` of the bytes. Returns how many were its own, and whether more of them may come: not once it
     /// has ended, is damaged, or has grown too large.
-    pub(super) fn take(&mut self, bytes: &[u8], most: usize, found: &mut Found) -> (usize, bool) {
+    pub(super) fn take(&mut self, bytes: &[u8], most: usize, found: &mut FileState) -> (usize, bool) {
         let mut at = 0;
         loop {
             let passed = self.owed.min(most - at);
@@ -128,22 +128,22 @@ impl Part {
             self.held_bytes += more;
             let input = Input { bytes: &bytes[at..most], head: &bytes[at..] };
             let step = match self.unpacker.step(input, &mut self.piece) {
-                Some(Step { taken: 0, given: 0, then: Then::More }) if at == most => return (at, true),
-                Some(Step { taken: 0, given: 0, then: Then::More }) | None => {
+                Some(Step { taken: 0, given: 0, then: NextStep::More }) if at == most => return (at, true),
+                Some(Step { taken: 0, given: 0, then: NextStep::More }) | None => {
                     self.break_off(found);
                     break;
                 }
                 Some(step) => step,
             };
             self.give(step.given, found);
-            let beginning = if matches!(step.then, Then::Block | Then::File) { PIECE } else { 0 };
+            let beginning = if matches!(step.then, NextStep::Block | NextStep::File) { PIECE } else { 0 };
             if !found.spend((step.given + beginning) as u64) {
                 break;
             }
             match step.then {
-                Then::End => return ((at + step.taken).min(most), false),
-                Then::File => self.member.expect_file(),
-                Then::More | Then::Block => {}
+                NextStep::End => return ((at + step.taken).min(most), false),
+                NextStep::File => self.member.expect_file(),
+                NextStep::More | NextStep::Block => {}
             }
             self.owed = step.taken;
         }
@@ -152,20 +152,20 @@ impl Part {
     }
 
     /// It is damaged, or the stream that has it ends.
-    pub(super) fn break_off(&self, found: &mut Found) {
+    pub(super) fn break_off(&self, found: &mut FileState) {
         if !self.unpacker.may_end() {
             found.packings.add(Packing::Damaged);
         }
     }
 
-    pub(super) fn finish(self, found: &mut Found) {
+    pub(super) fn finish(self, found: &mut FileState) {
         self.unpacker.packing().into_iter().for_each(|packing| found.packings.add(packing));
         self.member.finish(found);
         found.release(self.held_bytes);
     }
 
     /// Hands the first bytes of the piece to the members whose they are.
-    fn give(&mut self, given: usize, found: &mut Found) {
+    fn give(&mut self, given: usize, found: &mut FileState) {
         let mut rest = &self.piece[..given];
         while !rest.is_empty() {
             if self.left == 0 {

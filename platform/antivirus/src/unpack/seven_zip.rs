@@ -5,7 +5,7 @@ use std::io::Read;
 use bytes::Bytes;
 use lzma_rust2::FilterType;
 
-use super::lzma::{Bcj2, Coded, Compression, lzma2_dictionary};
+use super::lzma::{Bcj2, Compression, PackedStream, lzma2_dictionary};
 use super::part::{Folder, Method};
 use crate::zip::crc32;
 
@@ -96,7 +96,8 @@ impl Tail {
 
     fn unpack_header(&self, mut reader: Reader<'_>) -> Option<Vec<u8>> {
         let folders = reader.folders()?;
-        let [Folder { offset, method: Method::SevenZip(coded @ Coded { filter: None, .. }), .. }] = &folders[..] else {
+        let [Folder { offset, method: Method::SevenZip(coded @ PackedStream { filter: None, .. }), .. }] = &folders[..]
+        else {
             return None;
         };
         let packed = self.kept.get(usize::try_from(offset.checked_sub(self.kept_from)?).ok()?..)?;
@@ -140,7 +141,7 @@ impl Steps<'_> {
     fn method(&self, packed_sizes: &[u64], sizes: &[u64]) -> Option<Method> {
         let coded = |coder: usize, packed: usize, filter: Option<FilterType>| {
             let compression = self.coders[coder].compression()?;
-            Some(Coded { compression, filter, packed_bytes: packed_sizes[packed], bytes: sizes[coder] })
+            Some(PackedStream { compression, filter, packed_bytes: packed_sizes[packed], bytes: sizes[coder] })
         };
         match (&self.coders[..], &self.wiring[..], packed_sizes) {
             ([_], [], [_]) => coded(0, 0, None).map(Method::SevenZip),
@@ -153,7 +154,7 @@ impl Steps<'_> {
                 coded(0, 0, Some(filter)).map(Method::SevenZip)
             }
             ([_, _, _, Coder { method: BCJ2, .. }], [5, 0, 4, 1, 3, 2, 2, 6, 1, 0], &[_, bytes, _, _]) => {
-                let choices = Coded { compression: Compression::None, filter: None, packed_bytes: bytes, bytes };
+                let choices = PackedStream { compression: Compression::None, filter: None, packed_bytes: bytes, bytes };
                 let streams = [coded(2, 0, None)?, choices, coded(1, 2, None)?, coded(0, 3, None)?];
                 Some(Method::Bcj2(Box::new(Bcj2 { streams, bytes: sizes[3] })))
             }

@@ -14,7 +14,7 @@ use super::part::{Folder, Part, Unpacker};
 use super::seven_zip::{self, Tail};
 use super::signatures::{self, COMPOUND_FILE};
 use super::xz::{self, Xz};
-use super::{DEEPEST, Found, PIECE, Place};
+use super::{DEEPEST, FileState, PIECE, StreamPath};
 use crate::packing::Packing;
 
 /// Bytes by which what begins at a place is known; gzip's header has the name of the file.
@@ -32,7 +32,7 @@ enum Start {
 }
 
 /// Who has the bytes that come, instead of the search for signatures. Tables know where their archive begins.
-enum Within {
+enum Consumer {
     Part(Box<Part>),
     SevenZip(u64, Tail),
     Cabinet(u64, Table),
@@ -40,7 +40,7 @@ enum Within {
 
 /// See the module.
 pub(super) struct Stream {
-    place: Place,
+    place: StreamPath,
     /// Bytes that wait for those behind them, and where the first of them is.
     pending: Vec<u8>,
     offset: u64,
@@ -50,14 +50,14 @@ pub(super) struct Stream {
     folders: VecDeque<Folder>,
     archive: u64,
     is_office: bool,
-    within: Option<Within>,
+    within: Option<Consumer>,
     /// Text that is decoded beside the search, as it may be no e-mail at all: by MIME, and by uuencode.
     mime: Option<Box<Part>>,
     uuencoded: Option<Box<Part>>,
 }
 
 impl Stream {
-    pub(super) fn new(place: Place) -> Self {
+    pub(super) fn new(place: StreamPath) -> Self {
         Self {
             place,
             pending: Vec::new(),
@@ -72,7 +72,7 @@ impl Stream {
         }
     }
 
-    pub(super) fn take(&mut self, bytes: &[u8], found: &mut Found) {
+    pub(super) fn take(&mut self, bytes: &[u8], found: &mut FileState) {
         self.pending.extend_from_slice(bytes);
         self.look(LOOKAHEAD, found);
     }
@@ -82,16 +82,16 @@ impl Stream {
         self.announce(self.pending.len() as u64, Start::File);
     }
 
-    pub(super) fn finish(mut self, found: &mut Found) {
+    pub(super) fn finish(mut self, found: &mut FileState) {
         self.look(0, found);
         // What has not ended by now is cut, or one volume of several.
         match self.within {
-            Some(Within::Part(part)) => {
+            Some(Consumer::Part(part)) => {
                 part.break_off(found);
                 part.finish(found);
             }
-            Some(Within::SevenZip(..)) => found.packings.add(Packing::SevenZip),
-            Some(Within::Cabinet(..)) => found.packings.add(Packing::Damaged),
+            Some(Consumer::SevenZip(..)) => found.packings.add(Packing::SevenZip),
+            Some(Consumer::Cabinet(..)) => found.packings.add(Packing::Damaged),
             None => {}
         }
         if !self.folders.is_empty() {
@@ -101,7 +101,7 @@ impl Stream {
     }
 
     /// Goes through what is pending, but for its last `spared` bytes.
-    fn look(&mut self, spared: usize, found: &mut Found) {
+    fn look(&mut self, spared: usize, found: &mut FileState) {
         let mut pending = std::mem::take(&mut self.pending);
         let (mut at, end) = (0, pending.len().saturating_sub(spared));
         while at < end {
@@ -123,28 +123,28 @@ impl Stream {
     }
 
     /// Returns how many of the bytes belong to what has begun before, `most` at most.
-    fn go_on(&mut self, within: Within, bytes: &[u8], most: usize, found: &mut Found) -> usize {
+    fn go_on(&mut self, within: Consumer, bytes: &[u8], most: usize, found: &mut FileState) -> usize {
         let taken = match within {
-            Within::Part(mut part) => {
+            Consumer::Part(mut part) => {
                 let (taken, goes_on) = part.take(bytes, most, found);
                 if goes_on {
-                    self.within = Some(Within::Part(part));
+                    self.within = Some(Consumer::Part(part));
                 } else {
                     part.finish(found);
                 }
                 taken
             }
-            Within::SevenZip(archive, mut tail) => {
+            Consumer::SevenZip(archive, mut tail) => {
                 let taken = tail.take(&bytes[..most]);
                 if tail.is_whole() {
                     found.release(TABLE_BYTES);
                     self.learn(archive, &tail, found);
                 } else {
-                    self.within = Some(Within::SevenZip(archive, tail));
+                    self.within = Some(Consumer::SevenZip(archive, tail));
                 }
                 taken
             }
-            Within::Cabinet(archive, mut table) => {
+            Consumer::Cabinet(archive, mut table) => {
                 let taken = table.take(&bytes[..most]);
                 if table.is_whole() {
                     found.release(TABLE_BYTES);
@@ -153,7 +153,7 @@ impl Stream {
                         None => found.packings.add(Packing::Cabinet),
                     }
                 } else {
-                    self.within = Some(Within::Cabinet(archive, table));
+                    self.within = Some(Consumer::Cabinet(archive, table));
                 }
                 taken
             }
@@ -166,7 +166,7 @@ impl Stream {
     }
 
     /// Notes for the next reading what the header of a 7z archive says.
-    fn learn(&self, archive: u64, tail: &Tail, found: &mut Found) {
+    fn learn(&self, archive: u64, tail: &Tail, found: &mut FileState) {
         if !found.spend(seven_zip::HEADER_BYTES) {
             return;
         }
@@ -177,7 +177,7 @@ impl Stream {
         }
     }
 
-    fn expect_folders(&mut self, archive: u64, folders: Vec<Folder>, found: &mut Found) {
+    fn expect_folders(&mut self, archive: u64, folders: Vec<Folder>, found: &mut FileState) {
         if !self.folders.is_empty() {
             // This archive lies between the folders of another one.
             found.packings.add(Packing::Damaged);
@@ -186,7 +186,7 @@ impl Stream {
     }
 
     /// Looks at what begins here; returns how many bytes it is to the next place of interest, `most` at most.
-    fn step(&mut self, bytes: &[u8], most: usize, found: &mut Found) -> usize {
+    fn step(&mut self, bytes: &[u8], most: usize, found: &mut FileState) -> usize {
         let head = &bytes[..bytes.len().min(LOOKAHEAD)];
         self.begin_folder(found);
         while let Some(first) = self.starts.first_entry().filter(|first| *first.key() <= self.offset) {
@@ -212,7 +212,7 @@ impl Stream {
         (1..most).find(|at| signatures::may_begin(&bytes[*at..])).unwrap_or(most)
     }
 
-    fn begin_folder(&mut self, found: &mut Found) {
+    fn begin_folder(&mut self, found: &mut FileState) {
         let here = self.offset - self.archive;
         let Some(folder) = self.folders.pop_front_if(|folder| folder.offset <= here) else { return };
         match folder.method.unpacker() {
@@ -221,12 +221,12 @@ impl Stream {
         }
     }
 
-    fn begin(&mut self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut Found) {
-        self.within = self.part(unpacker, sizes, found).map(Within::Part);
+    fn begin(&mut self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut FileState) {
+        self.within = self.part(unpacker, sizes, found).map(Consumer::Part);
     }
 
     /// A part that begins here, if one more may be looked into.
-    fn part(&self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut Found) -> Option<Box<Part>> {
+    fn part(&self, unpacker: Box<dyn Unpacker>, sizes: Vec<u64>, found: &mut FileState) -> Option<Box<Part>> {
         let is_allowed = found.spend(PIECE as u64) && found.allow(self.place.len() < DEEPEST);
         is_allowed.then(|| Part::new(unpacker, [&self.place[..], &[(self.offset, 0)]].concat(), sizes))
     }
@@ -238,7 +238,7 @@ impl Stream {
         }
     }
 
-    fn look_for_signature(&mut self, head: &[u8], found: &mut Found) {
+    fn look_for_signature(&mut self, head: &[u8], found: &mut FileState) {
         match head {
             [b'u', b's', b't', b'a', b'r', 0 | b' ', ..] => self.announce(REST_OF_TAR_HEADER, Start::File),
             [b'P', b'K', 3, 4, ..] if head.len() >= 30 => self.look_at_zip_member(head, found),
@@ -249,7 +249,7 @@ impl Stream {
             _ if bzip2::begins(head) => self.begin(Box::new(Bzip2::default()), Vec::new(), found),
             _ if xz::begins(head) => self.begin(Box::new(Xz::default()), Vec::new(), found),
             _ if cabinet::begins(head) => {
-                self.within = found.hold(TABLE_BYTES).then(|| Within::Cabinet(self.offset, Table::new(head)));
+                self.within = found.hold(TABLE_BYTES).then(|| Consumer::Cabinet(self.offset, Table::new(head)));
             }
             _ if head.starts_with(seven_zip::SIGNATURE) => self.look_at_seven_zip(head, found),
             _ if head.starts_with(COMPOUND_FILE) => self.is_office = true,
@@ -257,15 +257,15 @@ impl Stream {
         }
     }
 
-    fn look_at_seven_zip(&mut self, head: &[u8], found: &mut Found) {
+    fn look_at_seven_zip(&mut self, head: &[u8], found: &mut FileState) {
         let Some(tail) = Tail::of(head) else { return };
         match found.seven_zips.get(&(self.place.clone(), self.offset)).cloned() {
             Some(folders) => self.expect_folders(self.offset, folders, found),
-            None => self.within = found.hold(TABLE_BYTES).then_some(Within::SevenZip(self.offset, tail)),
+            None => self.within = found.hold(TABLE_BYTES).then_some(Consumer::SevenZip(self.offset, tail)),
         }
     }
 
-    fn look_at_zip_member(&mut self, header: &[u8], found: &mut Found) {
+    fn look_at_zip_member(&mut self, header: &[u8], found: &mut FileState) {
         let number = |at: usize| u64::from(u16::from_le_bytes([header[at], header[at + 1]]));
         let (is_encrypted, to_content) = (number(6) & 1 == 1, 30 + number(26) + number(28));
         match number(8) {
@@ -291,7 +291,7 @@ impl Stream {
     }
 
     /// Encoded text lasts until the next begins: what it decodes to behind its true end does no harm.
-    fn look_at_line(&mut self, line: &[u8], found: &mut Found) {
+    fn look_at_line(&mut self, line: &[u8], found: &mut FileState) {
         let ended = if let Some(body) = mail::body_behind(line) {
             let part = self.part(Box::new(body), Vec::new(), found);
             std::mem::replace(&mut self.mime, part)

@@ -17,10 +17,10 @@ macro_rules! by_7zip {
 }
 
 fn found_in_pieces(file: &[u8], size: usize) -> Vec<Packing> {
-    let (mut packings, mut next) = (Packings::default(), Some(Inside::new()));
-    while let Some(mut inside) = next {
-        file.chunks(size).for_each(|piece| inside.take(piece));
-        (packings, next) = inside.finish();
+    let (mut packings, mut next) = (Packings::default(), Some(PackingDetector::new()));
+    while let Some(mut detector) = next {
+        file.chunks(size).for_each(|piece| detector.take(piece));
+        (packings, next) = detector.finish();
     }
     Packing::ALL.into_iter().filter(|packing| packings.has(*packing)).collect()
 }
@@ -141,10 +141,10 @@ fn what_is_too_deep_or_too_large_to_be_looked_into_is_told() {
     let nested = |depth: usize| (0..depth).fold(b"text".to_vec(), |inner, _| deflated(&inner));
     assert_eq!(found(&nested(DEEPEST)), []);
     assert_eq!(found(&nested(DEEPEST + 1)), [Packing::TooMuch]);
-    let mut inside = Inside::new();
-    inside.found.unpacked_bytes = MOST_UNPACKED - 2 * PIECE as u64;
-    inside.take(&deflated(&vec![0; 2 * PIECE]));
-    assert!(inside.finish().0.has(Packing::TooMuch));
+    let mut detector = PackingDetector::new();
+    detector.found.unpacked_bytes = MOST_UNPACKED - 2 * PIECE as u64;
+    detector.take(&deflated(&vec![0; 2 * PIECE]));
+    assert!(detector.finish().0.has(Packing::TooMuch));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Stream, Status};
 
 use super::lzma::{LARGEST_WINDOW, lzma2_dictionary};
-use super::part::{Input, Step, Then, Unpacker};
+use super::part::{Input, NextStep, Step, Unpacker};
 use crate::zip::crc32;
 
 const SIGNATURE: &[u8] = b"\xfd7zXZ\0";
@@ -51,27 +51,27 @@ impl Unpacker for Xz {
                 index.record_bytes += number_bytes(bytes + index.check_bytes) + number_bytes(block.decoder.total_out());
                 self.block = None;
             }
-            return Some(Step { taken, given: done.bytes_produced, then: Then::More });
+            return Some(Step { taken, given: done.bytes_produced, then: NextStep::More });
         }
         let (taken, then) = match (&self.index, input.bytes) {
-            (_, []) => (0, Then::More),
-            (None, [0, ..]) => (input.bytes.iter().take_while(|padding| **padding == 0).count(), Then::More),
+            (_, []) => (0, NextStep::More),
+            (None, [0, ..]) => (input.bytes.iter().take_while(|padding| **padding == 0).count(), NextStep::More),
             (None, _) if begins(input.head) => {
                 let check = input.head[7] & 0xf;
                 let check_bytes = if check == 0 { 0 } else { 4 << ((check - 1) / 3) };
                 self.index = Some(Index { check_bytes, blocks: 0, record_bytes: 0 });
-                (HEADER_BYTES, Then::File)
+                (HEADER_BYTES, NextStep::File)
             }
-            (None, _) => (0, Then::End),
+            (None, _) => (0, NextStep::End),
             (Some(index), [0, ..]) => {
                 let with_checksum = (1 + number_bytes(index.blocks) + index.record_bytes).next_multiple_of(4) + 4;
                 self.index = None;
-                (with_checksum as usize + HEADER_BYTES, Then::More)
+                (with_checksum as usize + HEADER_BYTES, NextStep::More)
             }
             (Some(_), [words, ..]) => {
                 let header = input.head.get(..(usize::from(*words) + 1) * 4)?;
                 self.block = Some(Block::of(header)?);
-                (header.len(), Then::Block)
+                (header.len(), NextStep::Block)
             }
         };
         Some(Step { taken, given: 0, then })

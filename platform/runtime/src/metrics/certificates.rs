@@ -13,30 +13,30 @@ use crate::net::Tls;
 
 /// The identities that are shown, each with the name of its use. Clones are the same ones.
 #[derive(Clone, Default)]
-pub(super) struct Shown(Arc<Mutex<Vec<Identity>>>);
+pub(super) struct CertificateExpiries(Arc<Mutex<Vec<Identity>>>);
 
 /// The name of its use, and the identity.
 type Identity = (&'static str, Arc<Tls>);
 
-pub(super) fn register(registry: &mut Registry) -> Shown {
-    let shown = Shown::default();
+pub(super) fn register(registry: &mut Registry) -> CertificateExpiries {
+    let shown = CertificateExpiries::default();
     registry.register_collector(Box::new(shown.clone()));
     shown
 }
 
-impl Shown {
+impl CertificateExpiries {
     pub(super) fn add(&self, of: &'static str, tls: Arc<Tls>) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).push((of, tls));
     }
 }
 
-impl fmt::Debug for Shown {
+impl fmt::Debug for CertificateExpiries {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("Shown")
     }
 }
 
-impl Collector for Shown {
+impl Collector for CertificateExpiries {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let now_s = SystemTime::now().duration_since(UNIX_EPOCH).map_or(0.0, |since| since.as_secs_f64());
         let kind = ConstGauge::new(0.0).metric_type();

@@ -22,7 +22,7 @@ const PREFIX: &str = "hansard";
 #[derive(Clone)]
 pub struct Metrics {
     registry: Arc<Mutex<Registry>>,
-    certificates: certificates::Shown,
+    certificates: certificates::CertificateExpiries,
 }
 
 impl Metrics {

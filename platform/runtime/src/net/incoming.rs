@@ -13,7 +13,7 @@ use tokio_stream::Stream;
 use tonic::transport::server::Connected;
 
 use super::handshakes::{Handshakes, host_of};
-use super::unadmitted::{Patience, Strangers};
+use super::unadmitted::{AdmissionDeadline, UnadmittedConnections};
 use super::{Admittance, BoxIo, Listener, Role, Tls};
 
 /// The longest a handshake may take.
@@ -54,7 +54,7 @@ pub struct PeerIo {
     io: BoxIo,
     info: PeerInfo,
     /// While it is a stranger's.
-    patience: Option<Patience>,
+    patience: Option<AdmissionDeadline>,
 }
 
 impl PeerIo {
@@ -107,10 +107,10 @@ pub fn incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming 
 /// The same for a listener that is open to everybody: connections on which nobody is admitted are bounded by their
 /// address, and in time.
 pub fn public_incoming(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>) -> Incoming {
-    accept(listener, tls, Some(Strangers::default()))
+    accept(listener, tls, Some(UnadmittedConnections::default()))
 }
 
-fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, strangers: Option<Strangers>) -> Incoming {
+fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, strangers: Option<UnadmittedConnections>) -> Incoming {
     let (sender, ready) = mpsc::channel(READY);
     let refused = Counter::default();
     let local = listener.local_addr();
@@ -121,7 +121,7 @@ fn accept(listener: Box<dyn Listener>, tls: Option<Arc<Tls>>, strangers: Option<
 async fn accept_all(
     mut listener: Box<dyn Listener>,
     tls: Option<Arc<Tls>>,
-    strangers: Option<Strangers>,
+    strangers: Option<UnadmittedConnections>,
     ready: mpsc::Sender<PeerIo>,
     refused: Counter,
 ) {
@@ -154,7 +154,7 @@ async fn accept_all(
             continue;
         };
         let info = PeerInfo { role: None, encrypted: true, address, admittance };
-        let greeting = Greeting { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
+        let greeting = PendingHandshake { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
         if let Some(share) = handshakes.share_of(&greeting.info.address) {
             // However many come from one address, they never fill the slots: only several together can make others wait here.
             let slot = tokio::select! {
@@ -185,16 +185,16 @@ async fn accept_all(
 }
 
 /// A connection that has not done its handshake.
-struct Greeting {
+struct PendingHandshake {
     tls: Arc<Tls>,
     io: BoxIo,
     info: PeerInfo,
-    patience: Option<Patience>,
+    patience: Option<AdmissionDeadline>,
     ready: mpsc::Sender<PeerIo>,
     refused: Counter,
 }
 
-impl Greeting {
+impl PendingHandshake {
     async fn go_on(self) {
         let Self { tls, io, mut info, patience, ready, refused } = self;
         match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(io)).await {

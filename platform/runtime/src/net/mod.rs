@@ -22,7 +22,7 @@ pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};
 pub use incoming::{HANDSHAKE_TIMEOUT, Incoming, PeerInfo, PeerIo, incoming, public_incoming};
 pub use tcp::TcpTransport;
-pub use tls::{Ends, Http, Tls, TlsError};
+pub use tls::{Expiry, Http, Tls, TlsError};
 pub use tls_files::TlsPaths;
 use tokio::io::{AsyncRead, AsyncWrite};
 pub use unadmitted::{Admittance, MAX_STRANGERS_PER_ADDRESS, STRANGER_TIMEOUT};

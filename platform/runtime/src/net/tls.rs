@@ -103,7 +103,7 @@ struct State {
 
 /// When an identity's certificates end, Unix time; none where that can't be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Ends {
+pub struct Expiry {
     /// The certificate that this process shows.
     pub own_s: Option<u64>,
     /// The last to end of the authorities that it believes: others may be there for a change of authorities.
@@ -139,7 +139,7 @@ impl Tls {
     }
 
     /// When the certificates in use end.
-    pub fn ends(&self) -> Ends {
+    pub fn ends(&self) -> Expiry {
         self.current();
         self.lock().files.ends()
     }

@@ -10,7 +10,7 @@ use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use serde::{Deserialize, Serialize};
 
 use super::TlsError;
-use super::tls::Ends;
+use super::tls::Expiry;
 use super::tls_check::end_of;
 use crate::text;
 
@@ -63,9 +63,9 @@ impl TlsFiles {
         self.cert.certificates()
     }
 
-    pub(super) fn ends(&self) -> Ends {
+    pub(super) fn ends(&self) -> Expiry {
         let last = |file: &PemFile| file.certificates().ok()?.iter().filter_map(end_of).max();
-        Ends {
+        Expiry {
             own_s: self.chain().ok().and_then(|chain| end_of(&chain[0])),
             authority_s: self.ca.as_ref().and_then(last),
         }

@@ -21,14 +21,14 @@ pub const STRANGER_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// The strangers of one listener.
 #[derive(Debug)]
-pub(super) struct Strangers(Shares<String>);
+pub(super) struct UnadmittedConnections(Shares<String>);
 
 /// Whether somebody was admitted on a connection. Clones speak of the same one.
 #[derive(Debug, Clone, Default)]
-pub struct Admittance(Arc<Admitted>);
+pub struct Admittance(Arc<AdmittanceState>);
 
 #[derive(Debug, Default)]
-struct Admitted {
+struct AdmittanceState {
     is: AtomicBool,
     /// It may stay, though nobody was admitted.
     stays: AtomicBool,
@@ -36,22 +36,22 @@ struct Admitted {
 }
 
 /// The time that a stranger has.
-pub(super) struct Patience {
+pub(super) struct AdmissionDeadline {
     admittance: Admittance,
     timer: Pin<Box<Sleep>>,
 }
 
-impl Default for Strangers {
+impl Default for UnadmittedConnections {
     fn default() -> Self {
         Self(Shares::new(MAX_STRANGERS_PER_ADDRESS))
     }
 }
 
-impl Strangers {
+impl UnadmittedConnections {
     /// Takes a connection in; `None` if the address has as many strangers as may be.
     pub(super) fn take(&self, address: &str) -> Option<Admittance> {
         let share = Mutex::new(Some(self.0.take(host_of(address))?));
-        Some(Admittance(Arc::new(Admitted { share, ..Admitted::default() })))
+        Some(Admittance(Arc::new(AdmittanceState { share, ..AdmittanceState::default() })))
     }
 }
 
@@ -68,12 +68,12 @@ impl Admittance {
         self.0.stays.store(true, Ordering::Relaxed);
     }
 
-    pub(super) fn patience(&self) -> Patience {
-        Patience { admittance: self.clone(), timer: Box::pin(sleep(STRANGER_TIMEOUT)) }
+    pub(super) fn patience(&self) -> AdmissionDeadline {
+        AdmissionDeadline { admittance: self.clone(), timer: Box::pin(sleep(STRANGER_TIMEOUT)) }
     }
 }
 
-impl Patience {
+impl AdmissionDeadline {
     /// Ready once there is nothing more to wait for. True: it was in vain.
     pub(super) fn poll(&mut self, cx: &mut Context<'_>) -> Poll<bool> {
         let admitted = &self.admittance.0;

@@ -22,7 +22,7 @@ pub(super) struct Collector {
 
 /// What the settings come to.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Found {
+pub(super) struct CollectorChoice {
     /// None: nothing is sent.
     pub(super) collector: Option<Collector>,
     /// What somebody asked for that is not done.
@@ -34,7 +34,7 @@ const HTTP_PORT: &str = "4318";
 const HTTP_PATH: &str = "v1/traces";
 
 /// Finds the collector. `own` is our own setting; an empty one means none. `variable` reads the environment.
-pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>) -> Found {
+pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>) -> CollectorChoice {
     let mut warnings = Vec::new();
     let given = |name: &str| variable(name).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty());
     // A variable for traces goes before the one for all kinds of telemetry.
@@ -43,12 +43,12 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
         names.into_iter().find_map(|name| given(&name).map(|value| (name, value)))
     };
     if given("OTEL_SDK_DISABLED").is_some_and(|disabled| disabled.eq_ignore_ascii_case("true")) {
-        return Found::default();
+        return CollectorChoice::default();
     }
     if let Some(exporters) = given("OTEL_TRACES_EXPORTER") {
         let mut named = exporters.split(',').map(str::trim);
         if exporters == "none" {
-            return Found::default();
+            return CollectorChoice::default();
         }
         if !named.any(|exporter| exporter == "otlp") {
             warnings.push(format!("OTEL_TRACES_EXPORTER is {exporters:?}: traces go by otlp, or none"));
@@ -75,7 +75,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
         },
     };
     if endpoint.is_empty() {
-        return Found { collector: None, warnings };
+        return CollectorChoice { collector: None, warnings };
     }
     if let Some((name, compression)) = of_traces("COMPRESSION").filter(|(_, compression)| compression != "none") {
         warnings.push(format!("{name} is {compression:?}: traces are sent as they are"));
@@ -83,7 +83,7 @@ pub(super) fn find(own: Option<&str>, variable: impl Fn(&str) -> Option<String>)
     let protocol = protocol.unwrap_or_else(|| usual(&endpoint));
     let endpoint = if protocol == Protocol::Http && !has_path(&endpoint) { below(&endpoint) } else { endpoint };
     let roots = of_traces("CERTIFICATE").map(|(_, path)| path.into());
-    Found { collector: Some(Collector { endpoint, protocol, roots }), warnings }
+    CollectorChoice { collector: Some(Collector { endpoint, protocol, roots }), warnings }
 }
 
 /// What a collector speaks that nobody says it of: gRPC, unless its URL is one of OTLP over HTTP.
@@ -112,12 +112,12 @@ fn below(endpoint: &str) -> String {
 mod tests {
     use super::*;
 
-    fn found(own: Option<&str>, variables: &[(&str, &str)]) -> Found {
+    fn found(own: Option<&str>, variables: &[(&str, &str)]) -> CollectorChoice {
         find(own, |name| variables.iter().find(|(known, _)| *known == name).map(|(_, value)| (*value).to_owned()))
     }
 
     fn told(own: Option<&str>, variables: &[(&str, &str)]) -> Option<(Protocol, String)> {
-        let Found { collector, warnings } = found(own, variables);
+        let CollectorChoice { collector, warnings } = found(own, variables);
         assert_eq!(warnings, Vec::<String>::new());
         collector.map(|collector| (collector.protocol, collector.endpoint))
     }
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn what_is_not_done_is_a_warning() {
         let odd = [(ALL, "http://c"), (PROTOCOL, "http/json"), ("OTEL_EXPORTER_OTLP_COMPRESSION", "gzip")];
-        let Found { collector, warnings } = found(None, &odd);
+        let CollectorChoice { collector, warnings } = found(None, &odd);
         assert_eq!(collector.unwrap().endpoint, "http://c/v1/traces");
         assert_eq!(warnings.len(), 2, "{warnings:?}");
         assert!(warnings[0].contains("http/json") && warnings[1].contains("gzip"));

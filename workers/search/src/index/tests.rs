@@ -10,8 +10,8 @@ use hansard_proto::convert::bytes;
 use tantivy::Term;
 
 use super::Index;
-use crate::find::{Audience, Found};
-use crate::query::Wanted;
+use crate::find::{Audience, Hit};
+use crate::query::SearchQuery;
 
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 const OPS: RoomId = RoomId::from_bytes([0x10; 16]);
@@ -51,7 +51,7 @@ fn search(phrases: &[&str]) -> Search {
 
 /// Rooms by their first byte, with seqs.
 fn find(index: &Index, audience: &Audience, search: &Search) -> Vec<(u8, u64)> {
-    let wanted = Wanted::read(search).unwrap();
+    let wanted = SearchQuery::read(search).unwrap();
     let found = index.find(&wanted, audience, 100).unwrap();
     found.iter().map(|found| (found.room.as_bytes()[0], found.seq)).collect()
 }
@@ -110,8 +110,8 @@ fn pages_follow_each_other_without_a_hole_whatever_is_merged_between_them() {
         index.commit().unwrap();
     }
     for best_first in [false, true] {
-        let mut wanted = Wanted::read(&Search { best_first, ..search(&["word1"]) }).unwrap();
-        let mut all: Vec<Found> = Vec::new();
+        let mut wanted = SearchQuery::read(&Search { best_first, ..search(&["word1"]) }).unwrap();
+        let mut all: Vec<Hit> = Vec::new();
         loop {
             let page = index.find(&wanted, &whole(), 7).unwrap();
             wanted.after = page.last().map(|last| last.place);
@@ -138,7 +138,7 @@ fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
     index.commit().unwrap();
     index.take(SHARD, &record.entries[2..]).unwrap();
     index.commit().unwrap();
-    let found = index.find(&Wanted::read(&search(&["marimba"])).unwrap(), &whole(), 9).unwrap();
+    let found = index.find(&SearchQuery::read(&search(&["marimba"])).unwrap(), &whole(), 9).unwrap();
     assert_eq!(found.iter().map(|found| (found.seq, found.edit)).collect::<Vec<_>>(), [(1, 3)]);
     assert_eq!(find(&index, &whole(), &Search { from_us: 1_000, ..search(&["marimba"]) }), [], "it was said before");
     let left = Audience::of(vec![(OPS, Sight::new(vec![Interval { from: 1, to: Some(2) }]))]);

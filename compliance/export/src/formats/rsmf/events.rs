@@ -8,13 +8,13 @@ use serde_json::{Value, json};
 use super::Day;
 use crate::formats::describe::written;
 use crate::formats::parts::Part;
-use crate::formats::{Entry, Place};
+use crate::formats::{Entry, OutputContext};
 
 /// Letters of a reaction, at most: so the format has it.
 const LETTERS: usize = 30;
 
 /// See the module.
-pub(super) fn events(place: &Place<'_>, day: &Day) -> Vec<Value> {
+pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
     let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();
     let mut done: BTreeMap<u64, Vec<&Entry>> = BTreeMap::new();
@@ -48,7 +48,7 @@ pub(super) fn events(place: &Place<'_>, day: &Day) -> Vec<Value> {
 }
 
 /// An event without what was done to it.
-fn event(place: &Place<'_>, entry: &Entry) -> Value {
+fn event(place: &OutputContext<'_>, entry: &Entry) -> Value {
     let came = |person: &str| {
         place.members(&entry.room).iter().any(|spell| spell.person == person && spell.from_seq == entry.seq)
     };
@@ -81,7 +81,7 @@ fn event(place: &Place<'_>, entry: &Entry) -> Value {
 }
 
 /// Adds what was done to a message, in its order.
-fn belonging(place: &Place<'_>, message: &Entry, done: &[&Entry], event: &mut Value) {
+fn belonging(place: &OutputContext<'_>, message: &Entry, done: &[&Entry], event: &mut Value) {
     let (mut text, mut edits, mut custom) = (message.text("text"), Vec::new(), Vec::new());
     let mut reactions: BTreeMap<String, Vec<&str>> = BTreeMap::new();
     for entry in done {

@@ -8,9 +8,9 @@ use std::io::Write;
 use serde_json::{Value, json};
 
 use self::events::events;
-use super::mail::{Encoded, TEXT, date, head, text_body};
+use super::mail::{Base64Body, TEXT, date, head, text_body};
 use super::parts::Parts;
-use super::{Entry, Place, Room, Writer};
+use super::{Entry, OutputContext, Room, Writer};
 use crate::error::Result;
 use crate::zip::{self, crc32};
 
@@ -19,8 +19,8 @@ const MOST: usize = 10_000;
 const BOUNDARY: &str = "hansard-rsmf";
 
 /// See the module.
-pub(super) struct Days<'a> {
-    place: Place<'a>,
+pub(super) struct RsmfWriter<'a> {
+    place: OutputContext<'a>,
     /// Of each room the day that is not written yet.
     rooms: BTreeMap<String, Day>,
 }
@@ -32,14 +32,14 @@ struct Day {
     files: (usize, u64),
 }
 
-impl<'a> Days<'a> {
-    pub(super) fn new(place: Place<'a>) -> Self {
+impl<'a> RsmfWriter<'a> {
+    pub(super) fn new(place: OutputContext<'a>) -> Self {
         Self { place, rooms: BTreeMap::new() }
     }
 
     fn write(&self, room: &str, day: &Day) -> Result<()> {
         let (Some((first, _)), Some((last, _))) = (day.entries.first(), day.entries.last()) else { return Ok(()) };
-        let Place { people, manifest, export, .. } = self.place;
+        let OutputContext { people, manifest, export, .. } = self.place;
         let events = events(&self.place, day);
         let there = self.there(room, day, first);
         let mut named: BTreeSet<&str> = there.iter().copied().collect();
@@ -96,7 +96,7 @@ impl<'a> Days<'a> {
             end = last.time,
             text = text_body(&text),
         )?;
-        let mut archive = zip::Archive::new(Encoded::new(&mut out));
+        let mut archive = zip::Archive::new(Base64Body::new(&mut out));
         archive.add("rsmf_manifest.json", archived.len() as u64, crc32(0, &archived))?.write_all(&archived)?;
         for part in day.entries.iter().flat_map(|(_, parts)| &parts.inside) {
             // The checksum comes before what it is of.
@@ -127,7 +127,7 @@ impl<'a> Days<'a> {
     }
 }
 
-impl Writer for Days<'_> {
+impl Writer for RsmfWriter<'_> {
     fn take(&mut self, room: &Room, entry: &Entry) -> Result<()> {
         let parts = Parts::of(entry, self.place.most);
         let (count, bytes) = (parts.inside.len(), parts.bytes());

@@ -72,14 +72,14 @@ fn half_of_an_archive_is_not_taken_for_all() {
 fn memory_is_counted_and_given_back() {
     let files = made("ordinary");
     for name in ["tar.xz", "tar.bz2", "mszip.cab", "base64.eml", "pdf"] {
-        let (mut stream, mut found) = (Stream::new(Place::new()), Found::default());
+        let (mut stream, mut found) = (Stream::new(StreamPath::new()), FileState::default());
         stream.take(&files[name], &mut found);
         stream.finish(&mut found);
         assert_eq!(found.held_bytes, 0, "{name}");
-        let mut inside = Inside::new();
-        inside.found.held_bytes = MOST_HELD - 1_000;
-        inside.take(&files[name]);
-        assert!(inside.finish().0.has(Packing::TooMuch), "{name}");
+        let mut detector = PackingDetector::new();
+        detector.found.held_bytes = MOST_HELD - 1_000;
+        detector.take(&files[name]);
+        assert!(detector.finish().0.has(Packing::TooMuch), "{name}");
     }
 }
 
