@@ -1,4 +1,4 @@
-//! What the load tests take.
+//! The command-line arguments of the load tests.
 
 use std::path::PathBuf;
 

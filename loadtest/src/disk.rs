@@ -1,4 +1,4 @@
-//! Which kind of file system a directory is on.
+//! Detects which kind of file system a directory is on.
 
 use std::path::Path;
 

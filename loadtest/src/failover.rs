@@ -1,4 +1,4 @@
-//! `load failover`: nodes are killed one after the other while people talk, and how long each room is silent.
+//! `load failover`: kills nodes one after the other while messages are sent, and measures how long each room is silent.
 
 use std::{
     collections::{BTreeMap, BTreeSet},

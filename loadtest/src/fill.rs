@@ -1,4 +1,4 @@
-//! Rooms, and messages in them, before a test begins.
+//! Creates rooms and fills them with messages before a test begins.
 
 use std::sync::{
     Arc,

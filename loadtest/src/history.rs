@@ -1,4 +1,4 @@
-//! `load history`: rooms full of messages, and pages of them, forwards and backwards from anywhere.
+//! `load history`: reads pages from full rooms, forwards and backwards from any position.
 
 use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},

@@ -1,4 +1,4 @@
-//! Latencies in a histogram of three digits, a microsecond to two minutes.
+//! A latency histogram with three significant digits, from a microsecond to two minutes.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What was sent and acked, compared with what is there.
+//! Compares what was sent and acked with what is read back.
 
 use serde::Serialize;
 

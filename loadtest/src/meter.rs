@@ -1,4 +1,4 @@
-//! What a span of time cost the servers and the client.
+//! Measures the resources that the servers and the client use over an interval.
 
 use std::{
     collections::BTreeMap,

@@ -1,4 +1,4 @@
-//! What is sent: random text that says who sent it, as which of how many, and when it should have been sent.
+//! Generates message texts: random text, stamped with its publisher, its number and its intended send time.
 
 /// Bytes of the part that is read back.
 pub(crate) const HEADER: usize = 32;

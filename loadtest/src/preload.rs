@@ -1,4 +1,5 @@
-//! `load append --preload-rooms` and `--preload-messages`: what is stored before, and must cost nothing while it is measured.
+//! `load append --preload-rooms` and `--preload-messages`: data that is stored before the measurement, and must not add
+//! to its cost.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What processes cost, from `/proc`.
+//! Reads the resource usage of processes from `/proc`.
 
 use std::{
     collections::{BTreeSet, HashMap},

@@ -1,4 +1,4 @@
-//! `load append --readers`: people beside those who send, who see each message as it comes, and mark it as read, as the web client does.
+//! `load append --readers`: additional members who follow a room and mark each message as read, as the web client does.
 
 use std::{
     sync::{

@@ -1,4 +1,4 @@
-//! `load recovery`: a node loses its disk while people talk, and a new one takes its place, as an operator has it done.
+//! `load recovery`: a node loses its disk under load, and is replaced by a new one the way an operator would do it.
 
 use std::{
     collections::BTreeMap,

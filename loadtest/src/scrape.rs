@@ -1,4 +1,4 @@
-//! Counters of the servers, from their metrics listeners.
+//! Scrapes counters from the servers' metrics listeners.
 
 use std::{collections::BTreeMap, time::Duration};
 

@@ -1,4 +1,5 @@
-//! `load search`: rooms full of words as people use them, a few of them nearly everywhere, and searches for them.
+//! `load search`: fills rooms with words of realistic frequencies, a few of them in nearly every message, and searches
+//! for them.
 
 use std::{
     sync::{

@@ -1,4 +1,4 @@
-//! The cluster under load: one of our own, or one that runs already.
+//! The cluster under load: either started by the test, or already running.
 
 use std::{
     collections::BTreeMap,

@@ -1,5 +1,5 @@
-//! A room whose every text follows from a seed, the room and the message's number: whatever is read of it can be checked, in any
-//! order and as often as one likes.
+//! The expected content of a room. Every text is derived from a seed, the room and the message's number, so anything
+//! read back can be checked, in any order and any number of times.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -79,7 +79,7 @@ pub(crate) struct Readback<'a> {
     doubled: u64,
 }
 
-/// What was found.
+/// The messages that a readback found lost, doubled or wrong.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadbackErrors {
     /// Acked, and not there.

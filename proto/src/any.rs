@@ -1,4 +1,4 @@
-//! Messages in `google.protobuf.Any`, told apart by their type's name.
+//! Packs and unpacks `google.protobuf.Any`, in which messages are told apart by their type name.
 
 use prost::{Message, Name};
 use prost_types::Any;

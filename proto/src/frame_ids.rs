@@ -1,4 +1,4 @@
-//! What a client's frame that cannot be read is about, as far as that can be made out: by it the answer finds whoever waits for it.
+//! Recovers what ids it can from a malformed client frame, so that the client can match the error to its request.
 
 use std::fmt;
 

@@ -1,4 +1,4 @@
-//! The descriptors of all our messages, for what works on any of them.
+//! The descriptors of all our messages, for code that handles any of them by reflection.
 
 use std::sync::LazyLock;
 

@@ -1,4 +1,5 @@
-//! The `.proto` files that a client is generated from, as texts: those of `hansard.v1` and all that they import.
+//! The source text of the `.proto` files from which clients are generated: those of `hansard.v1`, and all their
+//! imports.
 
 macro_rules! sources {
     ($($folder:literal / $path:literal),* $(,)?) => {

@@ -1,4 +1,5 @@
-//! What the answers of nodes weigh: nodes bound them on each link, and routers for each person.
+//! Estimates the largest size of a node's answer to each call. Nodes limit the total on each link, and routers for each
+//! person.
 
 use hansard_domain::limits::{MAX_FOUND_BYTES, MAX_NOTES_BYTES, MAX_PAGE_BYTES};
 

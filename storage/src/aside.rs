@@ -1,4 +1,4 @@
-//! A data directory that is given up, and kept.
+//! Moves a node's data aside without deleting it, and moves prepared data into an empty directory.
 
 use std::fs::{self, File};
 use std::io;

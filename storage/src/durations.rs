@@ -1,4 +1,4 @@
-//! How long something took, counted by steps. Plain atomics, which a metrics registry reads.
+//! A histogram of durations, made of plain atomics that a metrics registry reads.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;

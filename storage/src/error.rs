@@ -1,4 +1,4 @@
-//! Errors that say what to do.
+//! The errors of the store. Their messages say what to do.
 
 use std::io;
 use std::path::PathBuf;

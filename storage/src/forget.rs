@@ -1,4 +1,4 @@
-//! What the disk is to forget, and with which keys it is sealed.
+//! The store's interface for removing erased data from the disk, and for asking which keys its data is sealed with.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -10,7 +10,7 @@ use crate::shard::Durable;
 use crate::state::pending_erasures;
 use crate::store::Store;
 
-/// What the disk is to forget: see [`Store::begin_forgetting`].
+/// A removal of erased data from the disk that is in progress: see [`Store::begin_forgetting`].
 #[derive(Debug)]
 pub struct Forgetting {
     noted: pending_erasures::PendingErasures,

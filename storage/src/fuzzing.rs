@@ -1,5 +1,6 @@
-//! For `tests/fuzz` and `tests/instructions`, not part of the library's interface: the readers of what lies on disks, which are private to the
-//! crate, each followed by its writer. Bytes that a reader takes must be what the writer makes of them.
+//! Exposes the private decoders of the on-disk formats, each followed by its encoder, to `tests/fuzz` and
+//! `tests/instructions`. Bytes that a decoder accepts must encode to the same bytes again. It is not part of the
+//! library's interface.
 
 use bytes::Bytes;
 

@@ -1,4 +1,4 @@
-//! Golden files: formats that are on disks somewhere don't change by accident.
+//! Compares encodings with golden files, so that on-disk formats do not change by accident.
 
 use std::fmt::Write;
 

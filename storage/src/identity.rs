@@ -1,4 +1,4 @@
-//! Who a data directory belongs to.
+//! The ids of the store, node and cluster that a data directory belongs to.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

@@ -1,6 +1,7 @@
-//! The lives of a node, each a start of its process, and what it has noted of other nodes' lives.
+//! The lives (incarnations) of a node, one for each start of its process, and what it has noted of other nodes' lives.
 //!
-//! A directory can't tell that it was put back to an older copy of itself: all of it is whole. Other nodes can, if they have noted more.
+//! A node cannot tell that its directory was replaced by an older copy, since that copy is intact. Other nodes can, if
+//! they have noted more than the copy knows.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +36,7 @@ pub struct Noted {
     pub address: String,
 }
 
-/// See the module.
+/// This node's own lives, and those that it has noted of other nodes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Lives {
     /// This node's own: the last one that enough others are known to have noted, and all since then.

@@ -1,4 +1,4 @@
-//! Small values that name places in a shard's log.
+//! Small value types that describe a shard's log: positions, bounds, the vote and the applied mark.
 
 use bytes::Bytes;
 

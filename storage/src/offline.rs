@@ -1,4 +1,4 @@
-//! A data directory on which no node runs, to look at: nothing in it is changed.
+//! Read-only access to the data directory of a node that is not running.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -15,7 +15,7 @@ use crate::identity::Identity;
 use crate::seal::{Keyring, Sealer, opened};
 use crate::state::directory::{self, Keyspace, PREFIX, row_key};
 
-/// See the module. No node can start on the directory as long as this is held.
+/// A data directory that is opened read-only. No node can start on it while this is held.
 pub struct Still {
     identity: Identity,
     shards: BTreeMap<ShardId, StillRows>,

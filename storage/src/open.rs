@@ -1,4 +1,4 @@
-//! Opening a data directory: whose it is, whether it is whole, and what a crash left half done.
+//! Opens a data directory: checks its identity and integrity, and repairs what a crash left half done.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

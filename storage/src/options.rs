@@ -1,4 +1,4 @@
-//! What can be configured, with the defaults of production.
+//! The store's options, with the defaults for production.
 
 use std::path::PathBuf;
 use std::sync::Arc;

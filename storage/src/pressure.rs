@@ -1,9 +1,9 @@
-//! How full the disk is, and what follows from it.
+//! Monitors free disk space, and restricts writing as it runs out.
 //!
-//! The less room, the less is written: below the first bound no proposals are taken, and no snapshots; compactions wait while they would
-//! take what is left (`engine::RocksEngine`). What other nodes replicate is written all the same, at last from the room that the ballast
-//! leaves. Below the last bound the node ends, before the state's own books (RocksDB's manifest) can meet a full disk: tried again there,
-//! it can be lost, and with it the node's copy.
+//! Below the first threshold the node accepts no proposals and no snapshots, and compactions wait while they would use
+//! up the remaining space (`engine::RocksEngine`). Entries that other nodes replicate are still written, in the end
+//! into the space freed by giving up the ballast file. Below the last threshold the node exits, before a write of
+//! RocksDB's manifest can meet a full disk: retrying that write can lose the manifest, and with it the node's copy.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,4 +1,4 @@
-//! What a data directory says of itself before it is opened.
+//! Reads a data directory's identity and lives without opening it.
 
 use crate::disk::Disk;
 use crate::error::OpenError;
@@ -6,7 +6,7 @@ use crate::identity::Identity;
 use crate::lives::Lives;
 use crate::log;
 
-/// See the module. Nothing in the directory is changed for it.
+/// What can be read of a data directory without opening or changing it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Preview {
     /// Whose it is.

@@ -1,4 +1,4 @@
-//! What a node signs with: random bytes that never leave its data directory.
+//! The seeds of a node's signing keys: random bytes that never leave its data directory.
 
 use crate::codec::{CodecError, Cursor};
 use crate::disk::Disk;

@@ -1,4 +1,4 @@
-//! The store of a node.
+//! The store of a node: the handle to its open data directory.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;

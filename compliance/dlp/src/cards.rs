@@ -1,4 +1,4 @@
-//! Numbers of payment cards.
+//! Detects payment card numbers.
 
 use crate::numbers::{begins, ends, run};
 

@@ -1,4 +1,4 @@
-//! All that rules look for, made ready once and found together.
+//! Compiles the criteria of all rules once, and matches them together against a text.
 
 use aho_corasick::{AhoCorasick, MatchKind};
 use regex::bytes::{Regex, RegexBuilder, RegexSet, RegexSetBuilder};
@@ -34,7 +34,7 @@ pub struct Sought {
 #[error("{0}")]
 pub struct SoughtError(String);
 
-/// See the module.
+/// The criteria of all rules, compiled for matching.
 #[derive(Debug)]
 pub struct Finder {
     rules: Vec<Rule>,

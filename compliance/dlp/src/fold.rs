@@ -1,4 +1,4 @@
-//! A text as rules see it, so that nobody passes by writing it in another way.
+//! Normalises a text before matching, so that writing the same thing in another way does not evade a rule.
 
 use std::borrow::Cow;
 

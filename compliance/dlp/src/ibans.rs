@@ -1,4 +1,4 @@
-//! International bank account numbers.
+//! Detects international bank account numbers (IBANs).
 
 use crate::numbers::begins;
 

@@ -1,6 +1,7 @@
-//! Finds what may not pass in a text: numbers of cards, accounts and people, words, and patterns that administrators write.
+//! Data loss prevention: finds card, account and social security numbers in a text, and the words and patterns that
+//! administrators list.
 //!
-//! A text is folded once, and all rules look at it together, in time that grows with its length and with nothing else.
+//! A text is normalised once and matched against all rules together, in a time that depends only on its length.
 
 mod cards;
 mod finder;

@@ -1,4 +1,4 @@
-//! Kinds of numbers that are known by their form and their check digits.
+//! The kinds of numbers that are recognised by their format and check digits.
 
 use crate::cards::cards;
 use crate::ibans::ibans;

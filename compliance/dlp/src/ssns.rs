@@ -1,4 +1,5 @@
-//! Social security numbers of the USA: nine digits without a check digit, so they count only as people write them.
+//! Detects US social security numbers. Their nine digits include no check digit, so only the usual ways of writing them
+//! count.
 
 use crate::numbers::{begins, ends, run};
 

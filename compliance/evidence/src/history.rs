@@ -1,5 +1,5 @@
-//! What somebody outside remembers of a cluster: the newest checkpoint of each record, and the keys that signed them. With it nobody can be
-//! shown another history than before.
+//! What an outside verifier remembers of a cluster: the newest checkpoint of each record, and the keys that signed
+//! them. With it the verifier detects a history that differs from the one it saw before.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::key::Verifier;
 use crate::note::{Note, NoteError};
 use crate::proof::is_consistent;
 
-/// See the module. It is kept as JSON.
+/// The newest accepted checkpoint of each record, and the keys that signed them. It is stored as JSON.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct History {
     /// The newest checkpoint of each record, by `CLUSTER/SHARD`.

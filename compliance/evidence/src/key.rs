@@ -1,4 +1,4 @@
-//! Keys of notes: Ed25519, under the names of nodes.
+//! The Ed25519 keys that sign and verify notes, each under the name of a node.
 
 use std::fmt;
 use std::str::FromStr;

@@ -1,4 +1,5 @@
-//! What the record of `meta` says of nodes: what they sign with, and who votes on which shard. By it a checkpoint's signatures count.
+//! The nodes' signing keys and each shard's voters, as the record of `meta` has them. They decide which signatures on a
+//! checkpoint count.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use crate::checkpoint::Checkpoint;
 use crate::key::{Verifier, node_name, succession};
 use crate::note::Note;
 
-/// See the module.
+/// The signing keys of a cluster's nodes, and the voters of its shards.
 #[derive(Clone, Debug, Default)]
 pub struct Ledger {
     cluster: Option<ClusterId>,

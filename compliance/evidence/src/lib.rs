@@ -1,5 +1,6 @@
-//! Proof that the record is whole, without trust in a cluster: how nodes sign the state of a record, what proofs are made of, and how all of
-//! it is checked. Formats are the public ones of C2SP: signed notes, tlog-checkpoint, tlog-tiles, tlog-proof.
+//! Proves that the record is complete and unchanged, without trusting the cluster: signed checkpoints, proofs, and the
+//! verification of both. The formats are the public ones of C2SP: signed notes, tlog-checkpoint, tlog-tiles and
+//! tlog-proof.
 //!
 //! Pure: bytes come in, hashes and verdicts go out.
 

@@ -1,5 +1,5 @@
-//! Inclusion and consistency proofs: RFC 9162, sections 2.1.3 and 2.1.4. What a proof consists of is said first, as ranges of entries, so that
-//! whoever has the hashes of complete subtrees can make it, wherever they are.
+//! Inclusion and consistency proofs: RFC 9162, sections 2.1.3 and 2.1.4. A proof is first described as ranges of
+//! entries, so that it can be built from the hashes of complete subtrees, wherever those are stored.
 
 use std::ops::Range;
 

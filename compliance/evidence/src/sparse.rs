@@ -1,5 +1,5 @@
-//! The tree over a record of which only some entries are there, as in an export of chosen rooms: the hashes of complete subtrees stand for
-//! what lies between them.
+//! The Merkle tree of a record of which only some entries are present, as in an export of selected rooms. Hashes of
+//! complete subtrees fill the gaps.
 
 use hansard_domain::tree::{Frontier, Hash};
 
@@ -16,7 +16,7 @@ pub fn gaps(there: impl IntoIterator<Item = u64>, size: u64) -> Vec<Subtree> {
     found
 }
 
-/// See the module. `fill` has the hashes of [`gaps`], in their order.
+/// The Merkle tree of a record with missing entries. `fill` has the hashes of [`gaps`], in their order.
 pub struct SparseTree<I> {
     tree: Frontier,
     fill: I,

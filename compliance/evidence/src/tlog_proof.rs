@@ -1,4 +1,4 @@
-//! The proof of a single entry, as a text of its own: <https://c2sp.org/tlog-proof>.
+//! The self-contained text format for the proof of a single entry: <https://c2sp.org/tlog-proof>.
 
 use std::fmt::{self, Write as _};
 
@@ -13,7 +13,7 @@ const TITLE: &str = "c2sp.org/tlog-proof@v1\n";
 /// Hashes of a proof: a tree with more levels has more entries than there can be.
 const MAX_HASHES: usize = 64;
 
-/// See the module.
+/// The proof that one entry is included in a signed checkpoint.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TlogProof {
     /// What whoever made it adds for whoever checks it; nothing of it is proved by being there.

@@ -1,4 +1,5 @@
-//! The files of an export's messages, in `files/ROOM/SEQ-N`: N is a file's place in its message.
+//! The attachments of an export's messages, stored as `files/ROOM/SEQ-N`, where N is the file's position in its
+//! message.
 
 use std::collections::BTreeMap;
 use std::path::Path;

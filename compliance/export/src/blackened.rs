@@ -1,5 +1,5 @@
-//! Passages that are kept back where a collection is handed over, each with its ground in its place. Its lines do not have them, and all other
-//! formats are made of the lines. The record keeps them.
+//! Blacks out passages when a collection is handed over, and puts the ground for withholding each in its place. The
+//! export's lines omit them, and all other formats are derived from the lines. The record itself keeps them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -16,7 +16,7 @@ const LONGEST: usize = 80;
 /// Places that are named where a passage stands elsewhere, too.
 const NAMED: usize = 10;
 
-/// What is kept back of a message.
+/// How much of a message is blacked out.
 enum Extent {
     All,
     Text(String),
@@ -29,7 +29,7 @@ struct Passage {
     ground: String,
 }
 
-/// What is kept back, by room and message.
+/// The passages to black out, by room and message.
 pub struct Blackened(BTreeMap<(RoomId, u64), Vec<Passage>>);
 
 /// What is left of an entry.

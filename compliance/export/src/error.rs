@@ -1,4 +1,4 @@
-//! Why an export was not written, or can't be read.
+//! Errors in writing or reading an export.
 
 use std::error::Error;
 use std::{fmt, io};
@@ -7,7 +7,7 @@ use hansard_domain::IdError;
 
 pub(crate) type Result<T, E = ExportError> = std::result::Result<T, E>;
 
-/// See the module.
+/// Why an export was not written, or cannot be read.
 #[derive(Debug, thiserror::Error)]
 pub enum ExportError {
     /// It can't be done as it was asked for: why, and what to do.

@@ -1,5 +1,5 @@
-//! Where an export is written: on a disk, or in the memory of a router, which keeps no texts on any. Files go by their names in it, with
-//! slashes between folders.
+//! The destination of an export: a directory on disk, or the memory of a router, since routers never write message
+//! texts to disk. Files are addressed by relative names, with slashes between folders.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -16,7 +16,7 @@ const PIECE: usize = 64 << 10;
 /// Files that an archive has room for.
 const MOST_FILES: usize = u16::MAX as usize;
 
-/// See the module.
+/// Where the files of an export are: on disk or in memory.
 #[derive(Clone, Copy)]
 pub enum Folder<'a> {
     /// This folder of a disk.

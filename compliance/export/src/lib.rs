@@ -1,13 +1,14 @@
-//! What an export's folder holds, and how it is written: lines, proofs, names, files, e-mails, pages and RSMF. Commands write it to a disk,
-//! and routers into an archive for the web client, so that no format is written twice. `docs/evidence.md` describes the formats.
+//! Writes exports: lines, proofs, names, files, e-mails, pages and RSMF. Commands write an export to disk, and routers
+//! write it into an archive for the web client; both use this crate, so that no format is implemented twice.
+//! `docs/evidence.md` describes the formats.
 //!
 //! | module | writes |
 //! |---|---|
-//! | [`line`](mod@line) | an entry as a line of JSON; all other formats are made of these |
-//! | [`proofs`], [`sums`], [`Manifest`] | what proves and counts the lines |
-//! | [`people`], [`members`] | whose the ids are, and who could read what |
+//! | [`line`](mod@line) | an entry as a line of JSON; all other formats are derived from these |
+//! | [`proofs`], [`sums`], [`Manifest`] | the proofs, checksums and counts of the lines |
+//! | [`people`], [`members`] | the names behind the ids, and who could read what |
 //! | [`formats`] | e-mails, pages and RSMF |
-//! | [`collection`] | all of it for an auditor, by the calls that every client has |
+//! | [`collection`] | all of the above for an auditor, using the ordinary client calls |
 
 pub mod attached;
 pub mod blackened;

@@ -1,4 +1,4 @@
-//! An entry as a line of JSON.
+//! Encodes an entry as a line of JSON.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What an export holds, counted from its files: whoever gets it can count again.
+//! The manifest of an export. It is counted from the export's files, so that a recipient can repeat the count.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -22,7 +22,7 @@ pub const RELEASE: &str = env!("CARGO_PKG_VERSION");
 /// In most lines, and in none that says who is in a room.
 const SAYS_SOMETHING: &str = "\"kind\":\"message\"";
 
-/// See the module.
+/// What an export contains, as counted from its files.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Manifest {
     /// The cluster.

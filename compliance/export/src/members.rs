@@ -1,11 +1,11 @@
-//! Who was in a room when, as its entries say.
+//! Derives from a room's entries who was a member, and when.
 
 use std::collections::BTreeMap;
 
 use hansard_domain::level::OWN_WISH;
 use serde::{Deserialize, Serialize};
 
-/// A person's time in a room.
+/// One period of a person's membership in a room.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Spell {
     /// The person.

@@ -1,4 +1,5 @@
-//! Who the ids of an export are: `people.json` says it, with the names of then. The cluster's own record knows them, entry by entry.
+//! Writes `people.json`, which maps the ids in an export to the names that people had at the time. The names come from
+//! the entries of `meta`'s record.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;

@@ -1,4 +1,5 @@
-//! What makes a collection fit to be handed over: numbers by which all speak of the same entry, and what was noted of its messages.
+//! Prepares a collection for handing over: reference numbers by which all parties cite an entry, and the notes and tags
+//! of its messages.
 
 use std::collections::{BTreeMap, HashMap};
 

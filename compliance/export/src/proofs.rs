@@ -1,4 +1,4 @@
-//! What proves an export: each record's checkpoint, and the hashes that stand for what is not in it.
+//! The proofs of an export: each record's checkpoint, and the hashes that stand in for the entries left out.
 
 use std::path::{Path, PathBuf};
 

@@ -1,4 +1,5 @@
-//! `SHA256SUMS`: what each file of an export's folder holds, as `sha256sum --check` reads it. Its own hash is in `manifest.json`.
+//! `SHA256SUMS`: the hash of each file in an export, in the format of `sha256sum --check`. Its own hash is in
+//! `manifest.json`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -1,4 +1,5 @@
-//! `unsaid.jsonl`: what somebody wrote that was held and never said. It stands in no room, so no entry of the record has it.
+//! `unsaid.jsonl`: messages that were held for review and are still waiting, or were rejected. They never reached a
+//! room, so no entry of the record contains them.
 
 use std::collections::BTreeMap;
 
@@ -12,7 +13,7 @@ use crate::line::time;
 /// Its name in the export's folder.
 const NAME: &str = "unsaid.jsonl";
 
-/// A line of it.
+/// A line of `unsaid.jsonl`.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct HeldMessage {
     pub(crate) written: String,

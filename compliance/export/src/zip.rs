@@ -1,5 +1,5 @@
-//! A ZIP archive of files as they are, written from its first byte to its last: what RSMF wants around its manifest, and browsers
-//! around a folder.
+//! Writes an uncompressed ZIP archive front to back, without seeking. RSMF needs one around its manifest, and browsers
+//! need one to download a folder.
 
 use std::io::{self, Write};
 
@@ -24,7 +24,7 @@ pub(crate) fn crc32(so_far: u32, bytes: &[u8]) -> u32 {
     !bytes.iter().fold(!so_far, |crc: u32, byte| crc >> 8 ^ TABLE[usize::from(crc as u8 ^ byte)])
 }
 
-/// See the module. Its files are of 1980: then two exports of the same are the same.
+/// A ZIP archive that is being written. All files are dated 1980, so that equal exports are equal byte for byte.
 pub(crate) struct Archive<W> {
     out: W,
     /// Bytes that are written.

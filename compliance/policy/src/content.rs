@@ -1,4 +1,4 @@
-//! Which content an action takes: the table of actions says it.
+//! Checks that an action has the content that the table of actions allows for it.
 
 use hansard_domain::{Action, Content, Refusal};
 

@@ -1,7 +1,8 @@
-//! Who may do what, before anything is proposed.
+//! Authorisation: decides who may do what, before anything is proposed.
 //!
-//! Pure: actor, action and facts in; a [`Permit`] or a refusal out. Nobody but this crate makes a permit, and what is proposed without
-//! one is meant to be refused. Apply asks the same rules again, as facts may change between permit and commit.
+//! The crate is pure: it takes an actor, an action and facts, and returns a [`Permit`] or a refusal. Only this crate
+//! can make a permit, and a command that is proposed without one is meant to be refused. Apply checks the same rules
+//! again, since facts may change between permit and commit.
 
 use hansard_domain::level::FIRST;
 use hansard_domain::{Action, Content, Facts, PersonId, Refusal, RuleId, authorize};

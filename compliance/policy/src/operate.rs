@@ -1,4 +1,4 @@
-//! Who may change the cluster itself.
+//! Authorises the commands that change the cluster itself.
 
 use hansard_domain::meta::MetaAction;
 use hansard_domain::meta::accounts::audit::AuditAction;

@@ -1,10 +1,10 @@
-//! Where a scanner listens.
+//! The address of a virus scanner.
 
 use std::fmt;
 use std::path::PathBuf;
 use std::str::FromStr;
 
-/// See the module. Written as it is read.
+/// The address of a scanner. It is displayed in the form in which it is parsed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Address {
     /// clamd's socket on this machine: `/run/clamav/clamd.ctl`.

@@ -1,4 +1,4 @@
-//! clamd's own protocol: a command for each connection, which ends with a zero byte, as its answer does.
+//! The client for clamd's own protocol: one command per connection. Command and reply both end with a zero byte.
 
 use crate::address::Address;
 use crate::content::Content;

@@ -1,4 +1,4 @@
-//! What a file holds, on its way to a scanner.
+//! The content of a file, as it is streamed to a scanner.
 
 use std::io;
 

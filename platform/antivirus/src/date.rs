@@ -1,4 +1,4 @@
-//! The date of clamd's signatures.
+//! Parses the date of clamd's signature database.
 
 const MONTHS: [&str; 12] = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 

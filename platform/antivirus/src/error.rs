@@ -1,4 +1,4 @@
-//! Why there is no verdict.
+//! Errors that keep a scan from reaching a verdict, or a scanner from passing its self-test.
 
 use std::io;
 

@@ -1,4 +1,4 @@
-//! Lends the reader of containers, which is private, to `tests/fuzz`.
+//! Exposes the private container parser to `tests/fuzz`.
 
 use crate::packing::Packings;
 use crate::unpack::PackingDetector;

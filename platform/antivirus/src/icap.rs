@@ -1,4 +1,5 @@
-//! ICAP (RFC 3507): a file goes to the scanner as if it were a page on its way to a browser, which the scanner lets pass, or not.
+//! The ICAP client (RFC 3507). A file is presented as an HTTP response on its way to a browser, which the scanner
+//! passes or blocks.
 
 use bytes::{Bytes, BytesMut};
 
@@ -9,7 +10,7 @@ use crate::wire::{self, Failure, Reader, Writer, garbage};
 /// Lines of an answer's head.
 const LINES: usize = 200;
 
-/// What a service says of itself.
+/// What an ICAP service reports about itself.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ServiceOptions {
     /// The program.
@@ -20,7 +21,7 @@ pub(crate) struct ServiceOptions {
     pub(crate) preview: Option<usize>,
 }
 
-/// Where a service is.
+/// The host and name of an ICAP service.
 #[derive(Clone, Copy)]
 pub(crate) struct ServiceAddress<'a> {
     pub(crate) host: &'a str,
@@ -165,7 +166,7 @@ async fn came_back(reader: &mut Reader, head: &ResponseHead, size: u64) -> Resul
     }
 }
 
-/// The head of an answer.
+/// The status line and header fields of a response.
 #[derive(Debug, Default)]
 struct ResponseHead {
     first: String,

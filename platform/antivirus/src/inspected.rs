@@ -1,4 +1,4 @@
-//! A file that is looked at on its way.
+//! Wraps a file's content so that its packing is detected while it is streamed to the scanner.
 
 use std::io;
 
@@ -9,7 +9,7 @@ use crate::content::Content;
 use crate::packing::{Packing, Packings};
 use crate::unpack::PackingDetector;
 
-/// See the module.
+/// A file's content, each piece of which also passes through a [`PackingDetector`].
 pub(crate) struct InspectedContent<C> {
     content: C,
     /// None once it has failed at the file.

@@ -1,4 +1,4 @@
-//! Scanners of files: clamd, and whatever speaks ICAP.
+//! Clients for virus scanners: clamd, and any scanner that speaks ICAP.
 //!
 //! ```text
 //! let scanner = Scanner::new("clamd://127.0.0.1:3310".parse()?, largest);

@@ -1,5 +1,5 @@
-//! Ways to pack a file into which a scanner may not look, though it says nothing of that: Debian's clamd has no unpacker of RAR archives, and no scanner
-//! has the password of an Office document.
+//! Ways of packing a file that a scanner may skip without reporting it: Debian's clamd cannot unpack RAR archives, and
+//! no scanner has the password of an Office document.
 
 use std::fmt;
 use std::io::Read;
@@ -10,7 +10,7 @@ use flate2::read::ZlibEncoder;
 use crate::self_test::harmless;
 use crate::zip;
 
-/// See the module.
+/// A way of packing a file that a scanner may skip without reporting it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Packing {
     /// A ZIP archive or a PDF document that is encrypted: scanners tell of these themselves.

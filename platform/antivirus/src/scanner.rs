@@ -1,4 +1,4 @@
-//! One scanner, whatever it speaks.
+//! One interface to a virus scanner, whichever protocol it speaks.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -78,7 +78,7 @@ pub struct Signatures {
     pub date_s: Option<i64>,
 }
 
-/// See the module.
+/// A client for one virus scanner, by clamd's protocol or by ICAP.
 #[derive(Debug)]
 pub struct Scanner {
     address: Address,
@@ -239,7 +239,7 @@ impl Scanner {
     }
 }
 
-/// A file that must have the size that was said: half of one may be clean where the whole is not.
+/// Content that must have its announced size: half of a file may be clean although the whole is not.
 struct ExactSizeContent<C> {
     content: C,
     left: u64,

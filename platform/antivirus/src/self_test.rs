@@ -1,7 +1,9 @@
-//! A scanner shows that nothing passes it unseen, by the harmless file that all scanners call a virus.
+//! A self-test that shows that a scanner passes nothing unexamined. It uses the harmless test file that all scanners
+//! report as a virus.
 //!
-//! Scanners have limits, and many call clean what is beyond them: clamd does for files above its `MaxFileSize`, for what is packed too deep, and
-//! for what it has no password of. So the file is hidden where a scanner with such a limit does not look.
+//! Scanners have limits, and many report whatever exceeds them as clean: clamd does so for files above its
+//! `MaxFileSize`, for archives nested too deeply, and for encrypted ones. So the test file is hidden where a scanner
+//! with such a limit does not look.
 
 use std::io;
 

@@ -1,4 +1,5 @@
-//! Finds out how a file is packed while it goes to a scanner, also within archives, e-mails and PDF documents.
+//! Detects how a file is packed while it is streamed to a scanner, including inside archives, e-mails and PDF
+//! documents.
 //!
 //! A [`Stream`] looks for signatures. What is compressed or encoded there is a [`Part`](part::Part), which is unpacked
 //! into further streams. Nothing is stored on the way. A 7z archive says only at its end how it is unpacked, so a file
@@ -33,7 +34,7 @@ const MOST_HELD: u64 = 80 << 20;
 /// Bytes that are unpacked at a time. Each part and block counts for so many more, as beginning one costs about as much.
 const PIECE: usize = 32 << 10;
 
-/// A file, as far as it has come.
+/// Finds the packings of one file, which it is fed piece by piece.
 pub(crate) struct PackingDetector {
     stream: Stream,
     found: FileState,
@@ -71,7 +72,7 @@ impl PackingDetector {
 /// members this is.
 type StreamPath = Vec<(u64, u64)>;
 
-/// What all streams of a file share.
+/// The findings and budgets that all streams of a file share.
 #[derive(Default)]
 struct FileState {
     packings: Packings,

@@ -1,4 +1,4 @@
-//! A connection to a scanner, on which both sides may speak at the same time.
+//! A full-duplex connection to a scanner, which may reply while the file is still being sent.
 
 use std::io;
 use std::pin::pin;
@@ -23,7 +23,7 @@ const ANSWER: u64 = 16 << 10;
 pub(crate) type Reader = Box<dyn AsyncBufRead + Send + Unpin>;
 pub(crate) type Writer = Box<dyn AsyncWrite + Send + Unpin>;
 
-/// What keeps a scanner from a verdict.
+/// Why a scan reached no verdict.
 #[derive(Debug)]
 pub(crate) enum Failure {
     /// The scanner's side, in words.

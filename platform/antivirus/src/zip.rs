@@ -1,4 +1,4 @@
-//! Archives of files as they are, for what a scanner is tried with.
+//! Writes uncompressed ZIP archives, with which a scanner is tested.
 
 /// What goes before a member's bytes in an archive, and what is after the last of them.
 pub(crate) struct Archive {

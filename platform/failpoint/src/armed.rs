@@ -1,4 +1,4 @@
-//! What happens at the points, in a build that has them.
+//! The implementation of fail points, in builds that have the feature `failpoints`.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;

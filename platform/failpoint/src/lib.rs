@@ -1,9 +1,9 @@
-//! Fail points: a place at every durable step and at every ack, where a test can crash the process, have the step fail, or hold
-//! the ack back.
+//! Fail points: hooks at every durable step and every ack, where a test can crash the process, make the step fail, or
+//! delay the ack.
 //!
-//! Without the feature `failpoints`, which only the build for tests asks for (`scripts/for_tests.sh`), [`pass`] and [`io`] are empty and nothing
-//! of the points is compiled. With it a process that a test names a file to reads there what is to happen where; see [`listen`]. [`Point`]
-//! lists them all, so that a test can prove that each was fired.
+//! Only the build for tests (`scripts/for_tests.sh`) enables the feature `failpoints`. Without it, [`pass`] and [`io`]
+//! are empty, and nothing of the points is compiled. With it, a process reads from a file named by the test what is to
+//! happen at which point; see [`listen`]. [`Point`] lists all points, so that a test can prove that each was fired.
 
 #[cfg(feature = "failpoints")]
 mod armed;

@@ -1,4 +1,4 @@
-//! All points.
+//! The list of all fail points.
 
 /// What can happen at a point, and what must follow.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

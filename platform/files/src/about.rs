@@ -1,4 +1,4 @@
-//! What is known of a file, beside it and sealed like it.
+//! The metadata of a file, which is stored beside it and sealed in the same way.
 
 use crate::ticket::{hex, unhex};
 

@@ -1,4 +1,4 @@
-//! Whose a file is: of one message, which keeps it as long as it is there itself, or of nobody.
+//! Ties a file to the one message that claims it. A claimed file is kept as long as its message is.
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
@@ -19,7 +19,7 @@ const AT_ONCE: usize = 16;
 /// In the place of a message: the file is being deleted.
 const NOBODY: &[u8] = b"nobody";
 
-/// Whose a file is since a message was to be sent with it.
+/// The outcome of claiming a file for a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Claimed {
     /// The message's, from now on.

@@ -1,10 +1,10 @@
-//! What can go wrong with files.
+//! The errors of the file store.
 
 use hansard_objects::ObjectsError;
 
 use crate::upload::UPLOADS;
 
-/// See the module. None of them holds a secret.
+/// Why an operation on a file failed.
 #[derive(Debug, thiserror::Error)]
 pub enum FilesError {
     /// There is none, or not by this key.

@@ -1,4 +1,5 @@
-//! Files that people send: sealed objects in a store, whose keys are elsewhere; their type by content, and safe previews of pictures.
+//! The store for attachments: sealed (encrypted) objects whose keys are kept elsewhere, detection of their type by
+//! content, and safe previews of pictures.
 //!
 //! | object | holds |
 //! |---|---|

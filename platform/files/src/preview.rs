@@ -1,4 +1,5 @@
-//! Small pictures of large ones. What is shown was made here: nothing of the file itself reaches a page, nor does what it says of places.
+//! Makes thumbnails of pictures. A thumbnail is encoded anew here, so neither the file's own bytes nor its location
+//! metadata reach a page.
 
 use std::io::Cursor;
 

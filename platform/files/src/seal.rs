@@ -1,5 +1,5 @@
-//! How objects are sealed: a salt, and then segments by AES-256-GCM, each with its number and whether it is the last one in its nonce. So any
-//! of them is read alone, and one that is changed, cut off, or in another's place is found.
+//! Encrypts objects: a salt, followed by AES-256-GCM segments. Each segment's nonce holds its number and whether it is
+//! the last. So any segment can be read by itself, and a changed, truncated or reordered one is detected.
 
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use aws_lc_rs::{hkdf, rand};

@@ -1,4 +1,4 @@
-//! A store in a folder, for the tests beside it.
+//! A file store in a local directory, for this crate's tests.
 
 use crate::Files;
 use crate::about::About;

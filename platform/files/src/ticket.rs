@@ -1,4 +1,4 @@
-//! Which file, and by what it is opened.
+//! A ticket: the id of a file, and the key that decrypts it.
 
 use std::fmt;
 use std::str::FromStr;

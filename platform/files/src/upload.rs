@@ -1,4 +1,5 @@
-//! Uploads. What has come is stored part by part, whatever breaks meanwhile; whoever goes on asks the store how far it is.
+//! Resumable uploads. Data is stored part by part as it arrives, so after any failure an upload resumes from the offset
+//! that the store has.
 
 use bytes::Bytes;
 use futures_util::TryStreamExt;

@@ -1,5 +1,5 @@
-//! As much of BER (X.690, as RFC 4511, 5.1 restricts it) as it takes to bound a message before ldap3 reads it. ldap3
-//! descends by recursion and waits for as many bytes as it is told: a stack that overflows ends the process.
+//! Just enough BER (X.690, as restricted by RFC 4511, 5.1) to check a message's size and depth before ldap3 parses it.
+//! ldap3 recurses, and waits for as many bytes as a message announces; a stack overflow would end the process.
 
 use std::io;
 

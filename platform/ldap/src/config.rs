@@ -1,4 +1,4 @@
-//! How a directory is reached, and what is read there.
+//! How to connect to a directory, and what to read from it.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -15,7 +15,7 @@ impl fmt::Debug for Secret {
     }
 }
 
-/// See the module.
+/// How to connect to a directory, and what to read from it.
 #[derive(Debug, Clone, Default)]
 pub struct Config {
     /// Its servers, in the order in which they are tried: `ldaps://HOST`, or `ldap://HOST`, where StartTLS encrypts.

@@ -1,4 +1,4 @@
-//! An entry as a server sends it.
+//! A directory entry, as a server returns it.
 
 use std::collections::HashMap;
 

@@ -1,4 +1,5 @@
-//! Groups, with all who are in them: also by way of another group, as is usual in Active Directory, whether that one is taken over or not.
+//! Reads groups with all their members. Membership through nested groups, which is usual in Active Directory, counts
+//! whether or not the nested group is imported itself.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::hash::{DefaultHasher, Hash, Hasher};

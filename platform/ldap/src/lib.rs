@@ -1,8 +1,8 @@
-//! People and groups of a directory that speaks LDAP, such as Active Directory and OpenLDAP, and the check of their passwords.
+//! Reads people and groups from an LDAP directory, such as Active Directory or OpenLDAP, and checks their passwords.
 //!
-//! [`Directory::find`] says who signs in by a name, and [`Claimant::check`] has the directory itself check the password, by a bind. [`Directory::look`] says who is there, and reads the entries that
-//! have changed since the look before; [`Directory::groups`] does the same for groups. What the servers send is read within bounds, and what
-//! ldap3 panics at ends a question, not the process.
+//! The directory itself checks a password, by a bind. To keep accounts in step, the directory is listed repeatedly, and
+//! only the entries that have changed since the previous listing are read in full. Everything that servers send is read
+//! within bounds, and a panic in ldap3 fails one request, not the process.
 
 mod ber;
 mod config;

@@ -1,4 +1,4 @@
-//! A connection to one of the servers.
+//! A connection to one of the directory's servers.
 
 use std::io::ErrorKind;
 use std::panic::AssertUnwindSafe;
@@ -29,7 +29,7 @@ const PAGE: i32 = 1_000;
 /// Where Debian keeps the authorities that the machine trusts.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
 
-/// See the module. It is closed when it is dropped.
+/// A connection to one server. It is closed when it is dropped.
 pub(crate) struct Link {
     url: String,
     ldap: Ldap,

@@ -1,4 +1,4 @@
-//! Who somebody is, by their entry: what the attributes are called depends on the kind of directory.
+//! Maps a directory entry to a person. The attributes' names depend on the kind of directory.
 
 use crate::config::{Config, DirectoryError};
 use crate::entry::Entry;

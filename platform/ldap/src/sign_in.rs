@@ -1,4 +1,4 @@
-//! The check of a password, by the directory itself. Nothing of it is kept here.
+//! Has the directory itself check a password. Nothing of the password is stored here.
 
 use ldap3::{Scope, ldap_escape};
 
@@ -13,7 +13,7 @@ const NOT_LET_IN: [u32; 4] = [49, 19, 53, 50];
 /// What Active Directory says of a password that is right, and can't be used: it has ended, or has to be changed at the next sign-in.
 const TO_CHANGE: [&str; 2] = ["data 532,", "data 773,"];
 
-/// What became of a try.
+/// The outcome of an attempt to sign in.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SignIn {
     /// It is them.
@@ -29,7 +29,7 @@ pub enum SignIn {
     Refused,
 }
 
-/// Somebody of the name that was given, whose password nobody has looked at yet.
+/// The person whom a user name belongs to, before the password is checked.
 pub struct Claimant {
     link: Link,
     dn: String,

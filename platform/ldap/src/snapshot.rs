@@ -1,4 +1,4 @@
-//! Who is there, and what has changed since the look before.
+//! Lists the people in the directory, and reads the entries that have changed since the previous listing.
 
 use std::collections::{HashMap, HashSet};
 
@@ -17,7 +17,7 @@ const ONE_BY_ONE: usize = 200;
 /// The marks of entries, by id, of each server: controllers of Active Directory have marks of their own for the same entries.
 pub type Marks = HashMap<String, HashMap<String, String>>;
 
-/// Somebody who is there.
+/// The identifying attributes of a person who is listed in the directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct There {
     /// What names the person for good.
@@ -36,7 +36,7 @@ pub struct There {
     pub mark: String,
 }
 
-/// What a look found.
+/// The result of listing the directory once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Look {
     /// Which server was asked.

@@ -1,5 +1,5 @@
-//! The line to a server. ldap3 does not hold it: it gets one end of a pair of sockets, and through that only messages
-//! that are [within bounds](crate::ber). So the line is encrypted here, too.
+//! Owns the socket to a server. ldap3 gets one end of a socket pair instead, and through it only messages that are
+//! [within bounds](crate::ber). That is why TLS is handled here, too.
 
 use std::convert::Infallible;
 use std::io::{self, ErrorKind};

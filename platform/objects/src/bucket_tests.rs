@@ -1,4 +1,4 @@
-//! Buckets that behave as real ones do on a bad day, or always.
+//! Tests against mock buckets that have the failures and quirks of real ones.
 
 use std::collections::{HashMap, VecDeque};
 use std::io::{BufRead, BufReader, Read, Write};

@@ -1,11 +1,12 @@
-//! Keys of a bucket: from the environment, or from a file in the format of the AWS tools. They are never part of a command line.
+//! The credentials for a bucket, from the environment or from a file in the format of the AWS tools. They are never
+//! part of a command line.
 
 use std::env;
 use std::path::{Path, PathBuf};
 
 use crate::error::ObjectsError;
 
-/// See the module.
+/// The access key for a bucket.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Credentials {
     pub(crate) id: String,

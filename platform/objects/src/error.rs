@@ -1,6 +1,6 @@
-//! What can go wrong with objects.
+//! The errors of the object store.
 
-/// See the module. None of them holds a secret.
+/// Why an operation on an object store failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ObjectsError {
     /// The place can't be used.

@@ -1,4 +1,4 @@
-//! Calls that fail or take long, counted, and told in the log while they still wait.
+//! Counts the calls that fail or are slow, and logs a slow call while it is still waiting.
 
 use std::pin::pin;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,7 +13,7 @@ const LONG: Duration = Duration::from_secs(15);
 /// Between two lines about the same store: many calls may wait.
 const QUIET: Duration = Duration::from_secs(60);
 
-/// See the module.
+/// Counts one store's failed and slow calls, and limits how often slow ones are logged.
 #[derive(Default)]
 pub(crate) struct FailureCounter {
     count: AtomicU64,

@@ -1,4 +1,4 @@
-//! HTTP for `object_store`, over the client that the rest of the program has.
+//! An HTTP connector for `object_store`, built on the client that the rest of the program uses.
 
 use std::fmt;
 use std::io;

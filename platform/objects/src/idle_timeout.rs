@@ -1,4 +1,4 @@
-//! A connection that breaks once nothing moves on it any more, however long it takes where something does.
+//! Fails a connection on which no bytes move any more. A transfer that makes progress may take any time.
 
 use std::io;
 use std::pin::Pin;
@@ -11,7 +11,7 @@ use tokio::time::{Instant, Sleep, sleep};
 /// How long a connection may move no byte, in either direction. There is no bound for a whole request: it takes as long as its line needs.
 const SILENCE: Duration = Duration::from_secs(30);
 
-/// See the module.
+/// A connection that fails once it has been idle for too long.
 pub(crate) struct IdleTimeout<T> {
     io: T,
     silence: Pin<Box<Sleep>>,

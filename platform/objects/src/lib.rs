@@ -44,7 +44,7 @@ const WRITES: usize = 4;
 /// Before it is written again.
 const PAUSE: Duration = Duration::from_secs(1);
 
-/// An object that is there.
+/// The name, size and time of writing of a stored object.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Found {
     /// Its name.
@@ -64,7 +64,7 @@ pub struct Size {
     pub recent_bytes: u64,
 }
 
-/// A place for objects. Clones share its connections.
+/// An object store. Clones share its connections.
 #[derive(Clone)]
 pub struct Objects {
     store: Arc<dyn ObjectStore>,

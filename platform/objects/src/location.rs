@@ -1,4 +1,5 @@
-//! Where objects are, as text: `/srv/backup`, `file:///srv/backup`, `s3://bucket/prefix?region=…&endpoint=…`.
+//! The location of an object store, as text: `/srv/backup`, `file:///srv/backup`,
+//! `s3://bucket/prefix?region=…&endpoint=…`.
 
 use std::fmt;
 use std::path::PathBuf;
@@ -8,7 +9,7 @@ use percent_encoding::percent_decode_str;
 
 use crate::error::ObjectsError;
 
-/// See the module.
+/// A directory, or a bucket that speaks S3.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Location {
     /// A directory of this machine.

@@ -1,7 +1,7 @@
 //! The machine's clocks as a seam. Only proposers stamp time; replicas never ask for it.
 //!
-//! Timers go by a third clock, tokio's, which stands still while the machine sleeps: it tells when to look again, and never how
-//! old something is that matters to others. That is for a [`Moment`].
+//! Timers use a third clock, tokio's, which stops while the machine is suspended. It may decide when to check something
+//! again, but never how old something is that other processes rely on: use a [`Moment`] for that.
 
 use std::sync::atomic::{AtomicI64, Ordering};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};

@@ -1,4 +1,4 @@
-//! Stopping: one signal, heard by every task, and the operating system's request for it.
+//! Graceful shutdown: one signal that every task observes, and the operating system's signals that request it.
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;

@@ -1,10 +1,11 @@
-//! A queue that many share and none can fill for the others: whoever has much waiting waits behind whoever has little,
-//! and when there is no room left, gives way.
+//! A shared queue that no single user can monopolise. A holder with many waiting items is served after holders with
+//! few, and gives up its space when the queue is full.
 
 use std::collections::{HashMap, VecDeque};
 use std::hash::Hash;
 
-/// See the module. Each holder's items keep their order. Bounded by weight, whatever that measures.
+/// A queue that serves its holders fairly, and keeps each holder's items in order. It is bounded by the items' weight,
+/// in any unit.
 #[derive(Debug)]
 pub struct FairQueue<K, T> {
     most: usize,

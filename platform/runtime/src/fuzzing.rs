@@ -1,4 +1,4 @@
-//! For `tests/fuzz`, not part of the library's interface: readers of text that are private to the crate.
+//! Exposes this crate's private text parsers to `tests/fuzz`. It is not part of the library's interface.
 
 use std::path::Path;
 

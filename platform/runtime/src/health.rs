@@ -1,5 +1,5 @@
-//! What this process says of itself, on a plaintext listener of its own: HTTP `/metrics`, `/livez`, `/readyz`,
-//! `/startupz`, and the standard gRPC health service, all on one port.
+//! The health and metrics endpoints of a process, on a plaintext listener of their own: HTTP `/metrics`, `/livez`,
+//! `/readyz`, `/startupz`, and the standard gRPC health service, all on one port.
 //!
 //! Startup: the log is replayed. Liveness: this process is not stuck; never a word about quorum, for restarting a
 //! process does not bring one back. Readiness: caught up and not draining; if not, the body of `/readyz` says why.

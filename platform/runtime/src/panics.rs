@@ -1,5 +1,5 @@
-//! A panic in any task or thread is a broken invariant. The process reports it and ends; the cluster is built to lose a
-//! process, not to live with one that lies.
+//! A panic in any task or thread is a broken invariant, so the process reports it and exits. The cluster is built to
+//! survive the loss of a process, but not one that goes on in a corrupt state.
 
 use std::backtrace::Backtrace;
 use std::panic;

@@ -1,4 +1,5 @@
-//! Parts of something bounded: whoever asks may hold only so many at a time, so that others always find some.
+//! Per-holder limits on a shared resource: each holder may have only so many shares at a time, so that some are always
+//! left for others.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -13,7 +14,7 @@ const REMEMBERED: usize = 4_096;
 /// One of a holder's parts, given back when dropped.
 pub type Share = OwnedSemaphorePermit;
 
-/// See the module.
+/// Limits how many shares each holder has at a time.
 #[derive(Debug)]
 pub struct Shares<K> {
     most: usize,

@@ -1,4 +1,5 @@
-//! Text files as people save them: on Windows, editors and shells write UTF-16, or a byte order mark before UTF-8.
+//! Decodes text files as people save them: on Windows, editors and shells write UTF-16, or a byte order mark before
+//! UTF-8.
 
 use std::path::Path;
 use std::{fs, io};

@@ -1,4 +1,4 @@
-//! The cluster's status, for those who operate it and for everybody else.
+//! Converts the cluster's status, in one form for operators and one for everyone else.
 
 use crate::cluster::v1::Status;
 

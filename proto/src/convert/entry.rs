@@ -1,4 +1,4 @@
-//! Entries: domain's, those between nodes and routers, and the events that clients see.
+//! Converts entries between domain's type, the form between nodes and routers, and the events that clients see.
 
 use bytes::Bytes;
 use hansard_domain::{

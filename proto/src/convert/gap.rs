@@ -1,4 +1,4 @@
-//! Gaps: the reasons' numbers are the same everywhere.
+//! Converts gaps. Their reasons have the same numbers in every representation.
 
 use hansard_domain::{Gap, GapReason, RoomId};
 

@@ -1,4 +1,4 @@
-//! Between wire types and `hansard-domain`'s.
+//! Conversions between wire types and those of `hansard-domain`.
 //!
 //! Clients see ids as text and times as timestamps; inside the cluster ids are bytes and times microseconds. What comes from
 //! the wire is checked here; [`ConvertError`] says which field is wrong, and becomes an `INVALID_ARGUMENT`.

@@ -1,4 +1,4 @@
-//! Outcomes of commands.
+//! Converts the outcomes of commands.
 
 use hansard_domain::Outcome;
 

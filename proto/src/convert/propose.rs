@@ -1,6 +1,6 @@
-//! Commands for rooms, between routers and nodes. Both ends know domain's encoded actions from [`ENCODED_ACTIONS`] on.
-//! The form before it has a field for each part of an action, and the actions of the first feature level alone; it goes
-//! when no release that speaks it can be linked any more.
+//! Converts room commands between routers and nodes. From [`ENCODED_ACTIONS`] on, both ends use domain's encoded
+//! actions. The older form has a field for each part of an action, and covers only the actions of the first feature
+//! level; it can be removed once no release that speaks it can be linked any more.
 
 use bytes::Bytes;
 use hansard_domain::{Action, Kind, PersonId, RequestId, Role, RoomId, command::MARK_READ, level::FIRST};

@@ -1,4 +1,4 @@
-//! Roles and visibilities: the numbers are the same everywhere, 0 stands for "not said".
+//! Converts roles and visibilities. They have the same numbers in every representation, and 0 means "unspecified".
 
 use hansard_domain::{Role, Visibility};
 

@@ -1,4 +1,5 @@
-//! Messages as bytes: frames are encoded once for many, and calls are dispatched by their path.
+//! gRPC codecs that pass raw bytes, so that a frame is encoded once for many receivers, and calls are dispatched by
+//! their path.
 
 use std::marker::PhantomData;
 

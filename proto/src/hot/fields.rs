@@ -1,4 +1,4 @@
-//! Protobuf's fields, in the order and form in which they are usually written.
+//! Reads and writes protobuf fields in their usual order and form.
 
 /// Wire types.
 const VARINT: u32 = 0;

@@ -1,4 +1,4 @@
-//! Proposals on their way to a node.
+//! The fast encoding of proposals from a router to a node.
 
 use bytes::BufMut;
 use hansard_domain::{Kind, PersonId, RequestId, RoomId, ShardId};

@@ -1,6 +1,6 @@
-//! The few messages of which there are a hundred thousand a second, read and written without the copies that the generated code
-//! makes. What is written here is byte for byte what the generated code writes; what is read here is read the same by it, and
-//! what has any other form than the plain one is left to it.
+//! Hand-written codecs for the few messages that occur a hundred thousand times a second, without the copies that the
+//! generated code makes. They write the same bytes and read the same values as the generated code, and leave any
+//! unusual encoding to it.
 
 mod codec;
 mod fields;

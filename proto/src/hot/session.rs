@@ -1,4 +1,4 @@
-//! Sends and their acks.
+//! The fast encoding of a session's sends and their acks.
 
 use hansard_domain::{RequestId, RoomId};
 use prost_types::Timestamp;

@@ -1,4 +1,4 @@
-//! The seam under the log: files of a fixed length, synced writes, names.
+//! The file system seam under the log: fixed-length files, synced writes, and file names.
 //!
 //! Names are relative to the store's directory, with `/` between parts.
 

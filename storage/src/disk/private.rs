@@ -1,4 +1,4 @@
-//! What is on disk is for the user that Hansard runs as, and for nobody else of the machine.
+//! Keeps what is on disk private to the user that Hansard runs as.
 //!
 //! The one exception is a folder that is shared with a group on purpose, which its set-group-ID bit says: so Kubernetes prepares a volume
 //! for `fsGroup`. There the group keeps what it may, and may read what is new. What is below a folder that others can't enter needs

@@ -1,4 +1,4 @@
-//! A disk in memory that loses, tears and damages as real ones do, by a seed.
+//! A simulated disk in memory that loses, tears and corrupts writes as real ones do, driven by a seed.
 
 use std::collections::BTreeMap;
 use std::io;

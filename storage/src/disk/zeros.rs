@@ -1,5 +1,5 @@
-//! Fills new files with zeros, past the kernel's cache: what nobody will read need not be copied there, and costs a quarter of
-//! the processor's time.
+//! Fills new files with zeros, bypassing the page cache: data that is never read need not be copied there, and that
+//! takes a quarter of the CPU time.
 
 use std::fs::File;
 use std::io;

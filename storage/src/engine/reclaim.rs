@@ -1,4 +1,4 @@
-//! What was dropped gives its space back, also where nothing is written any more.
+//! Reclaims the disk space of dropped key ranges, even when nothing is written any more.
 //!
 //! RocksDB compacts by what is written: a range that was deleted takes its space until enough new rows come along, and a value in a
 //! blob file counts as dead only once its key was compacted. So dropped ranges are compacted from here, one after the other. Blob

@@ -1,4 +1,4 @@
-//! An engine in memory that forgets in a crash what no flush covered, and fails and rots as it is told.
+//! A simulated engine in memory. It loses unflushed writes in a crash, and injects errors and corruption on request.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;

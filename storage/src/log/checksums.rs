@@ -1,12 +1,12 @@
-//! The checksum of any stretch of a segment, after one pass over all of it: bytes that only look like records, of which a
-//! sender of messages can write as many as fit, must not cost a pass each.
+//! Computes the checksum of any range of a segment after a single pass over it. A sender can fill messages with bytes
+//! that look like records, and checking those must not cost a pass each.
 
 use std::ops::Range;
 
 /// Bytes between two checksums that are kept.
 const STRIDE: usize = 256;
 
-/// See the module.
+/// Computes the checksum of any range of a segment.
 pub(super) struct Checksums<'a> {
     bytes: &'a [u8],
     /// Of the first 0, 256, 512, … bytes.

@@ -1,4 +1,5 @@
-//! A shard's log as its owner sees it: ahead of the disk, readable at once.
+//! The in-memory view of a shard's log. It includes what was submitted but is not on disk yet, so that it can be read
+//! at once.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -28,7 +29,7 @@ pub(super) struct FrontState {
     pub(super) removed: bool,
 }
 
-/// What is known of an index.
+/// Where the entry at an index is to be read from.
 pub(super) enum EntryLookup {
     /// The entry.
     Memory(Bytes),
@@ -38,7 +39,7 @@ pub(super) enum EntryLookup {
     Nothing,
 }
 
-/// One shard's front.
+/// The in-memory view of one shard's log.
 pub(crate) struct Front {
     pub(crate) number: u32,
     pub(crate) id: ShardId,

@@ -1,4 +1,4 @@
-//! What the log on disk holds: built by replay at start, kept by the writer after each sync.
+//! The index of the log on disk. It is built by replay at start, and updated by the writer after each sync.
 //!
 //! One function, [`Ledger::apply`], serves both, so that a restart sees exactly what the writer saw.
 

@@ -1,7 +1,8 @@
-//! How soon the writer syncs again: the more it has just written, the later.
+//! Paces the log writer: the more it has just written, the longer it waits before the next sync.
 //!
-//! A sync costs the same for one record as for a thousand, and on a fast disk a busy writer would sync for every few. What was written
-//! buys a time for more to come in: under little load each record is synced at once, and under much many are together.
+//! A sync costs the same for one record as for a thousand, and on a fast disk a busy writer would sync after every few.
+//! So each write earns a delay in which more records can arrive: under light load each record is synced at once, and
+//! under heavy load many are synced together.
 
 use std::time::{Duration, Instant};
 

@@ -1,4 +1,4 @@
-//! What waits for the writer: one bounded first-in-first-out queue for all shards.
+//! The queue of operations for the log writer: one bounded FIFO for all shards.
 
 use std::collections::VecDeque;
 use std::io;

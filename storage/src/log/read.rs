@@ -1,4 +1,4 @@
-//! What a shard does with the log: submit in order, read.
+//! A shard's access to the log: submitting operations in order, and reading entries.
 
 use std::io;
 use std::sync::Arc;

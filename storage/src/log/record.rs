@@ -1,4 +1,4 @@
-//! What a record says.
+//! The kinds of log records, and the encoding of their bodies.
 
 use bytes::Bytes;
 use hansard_domain::ShardId;

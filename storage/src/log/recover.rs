@@ -1,4 +1,4 @@
-//! Opening the log: what was acked is all there, or the log is refused.
+//! Recovers the log at start: either everything that was acked is there, or the log is refused.
 //!
 //! A last batch that was never acked may be torn; it is cut. It is told from damage by four witnesses: a record of a
 //! later batch (a batch is written only after the one before it was synced), the tail mark, the mark of the next

@@ -1,4 +1,4 @@
-//! Segment files: names, the next one made ready ahead of need, old ones used again.
+//! Manages segment files: names them, prepares the next one ahead of need, and recycles old ones.
 //!
 //! Overwriting zeroed blocks syncs thirty times faster than growing a file, so a segment is zeroed and synced before
 //! it is needed. A segment that is not needed any more becomes a spare: its blocks exist already, and the sequence

@@ -1,4 +1,4 @@
-//! Which segments there are, and whether they are all there must be.
+//! Lists the segment files at start, and checks that none is missing.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

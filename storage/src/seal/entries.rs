@@ -1,4 +1,4 @@
-//! Entries of the log: their payloads are sealed, term and index are not.
+//! Seals log entries: the payload is encrypted, while term and index are not.
 
 use bytes::Bytes;
 

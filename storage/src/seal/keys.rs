@@ -1,4 +1,4 @@
-//! The cluster's keys: what all keys of contents are wrapped with. Whoever has them and a disk reads everything.
+//! The cluster keys, which wrap all content keys. Anyone who has them and a disk can read everything on it.
 
 use std::fmt;
 use std::path::PathBuf;

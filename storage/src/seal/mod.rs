@@ -1,5 +1,5 @@
-//! Content at rest: what goes to the disk is sealed, and what comes from it is opened, so that whoever uses the tables and the log sees
-//! neither keys nor ciphers. Without a cluster key nothing of this happens.
+//! Encryption at rest. Data is sealed on its way to the disk and opened on its way back, so users of the tables and the
+//! log see neither keys nor ciphers. Without a cluster key nothing is encrypted.
 //!
 //! * **An entry's content** has a key of its own, made of its salt. The salts stand apart from the contents, wrapped by the cluster's key,
 //!   in rows that are always short ([`rows`]): a row that is short leaves the disk whole when its range is compacted. To erase a content is
@@ -45,7 +45,7 @@ const TAG: usize = 16;
 /// The feature level from which on anything is sealed: earlier programs could not read it.
 pub(crate) const LEVEL: u64 = 2;
 
-/// What is with which keys a directory is sealed.
+/// The keys that a directory's data is sealed with.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SealedWith {
     /// The key that seals.

@@ -1,5 +1,5 @@
-//! `SEALED`, a file of the data directory: with which keys anything in it may be sealed, so that a start without them says so before
-//! it reads anything.
+//! The file `SEALED` in the data directory. It lists the keys that any data there may be sealed with, so that a start
+//! without them fails before it reads anything.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +12,7 @@ const VERSION: &str = "hansard sealed 1";
 /// Something from before may still be in the clear.
 const CLEAR: &str = "clear";
 
-/// See the module.
+/// The content of the file `SEALED`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Note {
     pub(super) keys: BTreeSet<KeyId>,

@@ -1,5 +1,6 @@
-//! Rows that are in the clear, or sealed with a key before the newest, are sealed anew, beside everything else: after a first key came,
-//! and after each change of it. Once that is done the disk forgets what it had before, and the old key is needed no more.
+//! Re-encrypts, in the background, the rows that are in the clear or sealed with an older key. It runs after the first
+//! key is added and after each rotation. The previous data is then removed from the disk, and the old key is no longer
+//! needed.
 
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::thread::JoinHandle;
@@ -19,7 +20,7 @@ const REST: Duration = Duration::from_millis(50);
 /// Between two looks whether there is something to do.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// The thread that does it.
+/// The thread that re-encrypts rows.
 pub(crate) struct Resealer {
     stop: Arc<(Mutex<bool>, Condvar)>,
     thread: Option<JoinHandle<()>>,

@@ -1,4 +1,4 @@
-//! Rows: each entry of a block with a key of its own, all others with the cluster's.
+//! Seals rows: each entry in a block of entries with a key of its own, and all other rows with the cluster key.
 //!
 //! A block of entries at rest: [`EVENTS`], and the block, in each entry of which the content's ciphertext stands for salt and content.
 //! The salts: table `ContentKey`, by the block's key and a number u8, [`SALTS`] of them in a row; zeros for a content that was erased.

@@ -1,4 +1,5 @@
-//! The promises of sealing, on RocksDB and real files, as somebody checks them who has the disk, and maybe the keys.
+//! Tests the guarantees of sealing on RocksDB and real files, from the position of a person who has the disk, and
+//! possibly the keys.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};

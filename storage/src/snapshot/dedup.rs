@@ -1,5 +1,6 @@
-//! Chunks of a snapshot whose rows the receiver has already. Rows at one entry are equal on all replicas, and most of them still are many
-//! entries later: what has come from a leader that is gone, or of a time whose log is gone, need not come again.
+//! Avoids transferring snapshot chunks whose rows the receiver already has. Rows at one entry are equal on all
+//! replicas, and most are still equal many entries later. So data that came from a former leader, or from a time whose
+//! log was purged since, need not be sent again.
 
 use aws_lc_rs::digest::{SHA256, digest};
 use bytes::Bytes;
@@ -11,7 +12,7 @@ use crate::error::StoreError;
 use crate::shard::ShardStore;
 use crate::state::RowsView;
 
-/// By what a chunk is found among other rows.
+/// The fingerprint of a chunk, by which a receiver recognises it among its own rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ChunkPrint {
     /// Its number.

@@ -1,4 +1,4 @@
-//! Bytes of a snapshot chunk.
+//! The binary format of a snapshot chunk.
 //!
 //! `version ‖ number ‖ flags ‖ rows in the chunk ‖ body ‖ CRC32C`. The body of chunk 0 starts with the applied mark
 //! (length, bytes); then come rows: table, key length, key, value length, value. The last chunk ends with the count of

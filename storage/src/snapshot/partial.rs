@@ -1,5 +1,5 @@
-//! How far a snapshot has come that is taken in and not installed: a row of the directory, written in one batch with each
-//! chunk's rows, so that what a crash leaves of both is of the same chunk.
+//! The progress of a snapshot that is being received and is not installed yet. It is a row of the directory, written in
+//! one batch with each chunk's rows, so that both are at the same chunk after a crash.
 
 use std::sync::{Mutex, PoisonError};
 
@@ -35,7 +35,7 @@ pub struct Partial {
     pub taken: Taken,
 }
 
-/// Its row.
+/// The directory's row for a partly received snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct PartialRow {
     /// Where its rows are.

@@ -1,4 +1,4 @@
-//! Taking a snapshot in: rows beside the shard's rows, chunk by chunk, that take their place at the end.
+//! Receives a snapshot: its rows are written chunk by chunk beside the shard's rows, and replace them at the end.
 
 use std::sync::atomic::Ordering;
 

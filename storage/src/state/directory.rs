@@ -1,5 +1,5 @@
-//! Keyspace 0: which keyspace holds which shard, up to where each is applied, what has come of snapshots, and what replicas that were
-//! removed had promised.
+//! The directory in keyspace 0: which keyspace holds which shard, how far each shard is applied, the progress of
+//! incoming snapshots, and the promises of removed replicas.
 
 use std::collections::BTreeMap;
 

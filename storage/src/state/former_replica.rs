@@ -1,7 +1,8 @@
-//! What the replica of a shard had promised that was removed from this node.
+//! The Raft promises of a replica that was removed from this node.
 //!
-//! Consensus lets a node forget its vote and its log only if it never takes part again. A replica may come back to a node, so what is
-//! left of the former one is kept: the next one begins with its vote, and is behind it until its own log has come as far.
+//! Consensus lets a node forget its vote and its log only if it never takes part again. A shard may return to a node,
+//! so the former replica's vote and last log position are kept: the next replica begins with that vote, and counts as
+//! behind until its own log has reached that position.
 
 use crate::codec::{CodecError, Cursor};
 use crate::log::Front;
@@ -10,7 +11,7 @@ use crate::mark::{LogPosition, Vote};
 
 const VERSION: u8 = 1;
 
-/// Its row.
+/// The directory's row for a removed replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FormerReplica {
     /// The number that the log gave it, which tells it from the next one.

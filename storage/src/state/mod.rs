@@ -1,4 +1,4 @@
-//! Tables of bytes per shard.
+//! The state of the shards: tables of byte keys and values.
 
 pub(crate) mod directory;
 pub(crate) mod former_replica;

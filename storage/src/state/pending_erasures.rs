@@ -1,8 +1,9 @@
-//! What was erased, or went with rows that others replaced, and may still lie on the disk: in older files of the engine, and in
-//! the log. A row of the directory says so, written in one batch with the change, until both are rid of it.
+//! Tracks data that was erased, or whose rows were replaced, but that may still be on the disk: in older files of the
+//! engine, and in the log. A row of the directory, written in one batch with the change, notes it until it is gone from
+//! both.
 //!
-//! Rows of a replica that has left this node are no such thing: nothing was erased from them. But this node does not hear of what is erased
-//! from the shard later, so another row says since when they may be there.
+//! The rows of a replica that has left this node are a separate case, since nothing was erased from them. But this node
+//! does not learn what is erased from that shard later, so another row notes since when they may have been left there.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
@@ -21,7 +22,7 @@ const VERSION: u8 = 1;
 /// A keyspace and a table of it.
 type TablePrefix = [u8; PREFIX];
 
-/// See the module.
+/// The erased data that may still be on the disk.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct PendingErasures {
     /// Of each table the first and the last row that something was erased from.

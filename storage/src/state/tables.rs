@@ -1,4 +1,4 @@
-//! The tables of all shards on one engine: generations, marks, flushes.
+//! The tables of all shards on one engine, with their generations, applied marks and flushes.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -1,4 +1,5 @@
-//! Who has said something lately: whoever speaks is there, also if they mark nothing as read.
+//! Follows the record to learn when each person was last active. A person who writes is not away, even if they mark
+//! nothing as read. Requests for password resets are picked up here as well.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -16,7 +17,7 @@ const REMEMBERED: usize = 500_000;
 /// Entries of `meta`'s record that a new worker looks back at: what a large company does there in a day.
 const LOOKED_BACK: u64 = 10_000;
 
-/// See the module.
+/// The worker that remembers when each person was last active in a room.
 pub(crate) struct ActivityTracker {
     name: String,
     record: Record,

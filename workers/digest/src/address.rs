@@ -1,4 +1,5 @@
-//! Addresses as every mail server takes them: few know domains beyond ASCII, and all know their `xn--` form.
+//! Converts e-mail addresses to a form that every mail server accepts: few support non-ASCII domains, but all accept
+//! their `xn--` form.
 
 use lettre::Address;
 

@@ -1,10 +1,10 @@
-//! Somebody who may be written to, and what waits for them.
+//! A possible recipient of a digest, and a summary of their unread messages.
 
 use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::DigestWish;
 use hansard_proto::cluster::v1 as wire;
 
-/// Somebody with an e-mail address.
+/// A person with an e-mail address.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Addressee {
     pub(crate) person: PersonId,
@@ -37,7 +37,7 @@ impl Addressee {
     }
 }
 
-/// What waits for somebody, in all rooms.
+/// A person's unread messages, over all rooms.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnreadSummary {
     /// When the person last read anything, microseconds UTC; 0 if never.
@@ -47,7 +47,7 @@ pub(crate) struct UnreadSummary {
     pub(crate) rooms: Vec<UnreadRoom>,
 }
 
-/// A room where something waits.
+/// A room with unread messages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct UnreadRoom {
     /// Its name; of a direct one, the other person's.

@@ -1,4 +1,4 @@
-//! Whether somebody is to be written to now, and else when to look again.
+//! Decides whether a person is due a digest now, or else when to check again.
 
 use chrono::{DateTime, Timelike, Utc};
 use chrono_tz::Tz;
@@ -8,7 +8,7 @@ use crate::addressee::{Addressee, UnreadSummary};
 const MINUTE_US: i64 = 60_000_000;
 const HOUR_US: i64 = 60 * MINUTE_US;
 
-/// What to do.
+/// What to do next about a person.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum NextStep {
     /// Nothing before this time, microseconds UTC.

@@ -1,4 +1,4 @@
-//! How people are written to.
+//! The settings and errors of the digest worker.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -6,7 +6,7 @@ use std::time::Duration;
 use hansard_record::RecordError;
 use lettre::message::Mailbox;
 
-/// See the module.
+/// The settings of the digest worker.
 #[derive(Clone)]
 pub struct DigestConfig {
     /// The name under which the cluster keeps how far it is with the record.

@@ -1,4 +1,5 @@
-//! One letter. Names are others' words: they stay text in its head, its lines and its page.
+//! Composes one e-mail. Names are untrusted input: they stay plain text in the headers, the text part and the HTML
+//! part.
 
 use lettre::Message;
 use lettre::message::header::{Header, HeaderName, HeaderValue};

@@ -1,8 +1,9 @@
-//! E-mails to people who have been away: that there is something to read, and where, never what.
+//! Digests: e-mails that tell people who have been away that there are unread messages, and where, but never what the
+//! messages say.
 //!
-//! Somebody is away who has neither read nor said anything for as long as the company, or they themselves, have set. They are written to once, until
-//! they come back. That it was done is noted in `meta` before it is: so nobody is written to twice, whatever ends a process, and however many
-//! there are.
+//! A person is away if they have neither read nor written anything for a period that the company, or they themselves,
+//! have set. They get one digest, and no other until they come back. A digest is noted in `meta` before it is sent, so
+//! none is sent twice, even if a process crashes or several run at once.
 
 mod activity;
 mod address;

@@ -1,4 +1,4 @@
-//! The company's mail server.
+//! The SMTP client for the company's mail server.
 
 use std::time::Duration;
 
@@ -14,10 +14,10 @@ const ANSWER: Duration = Duration::from_secs(30);
 /// Where mail programs hand letters in: encrypted from the start, or by STARTTLS.
 const PORTS: (u16, u16) = (465, 587);
 
-/// See the module. Its connections are used again.
+/// The client for the mail server. It reuses its connections.
 pub(crate) struct Mailer(AsyncSmtpTransport<Tokio1Executor>);
 
-/// What became of a letter.
+/// The outcome of handing an e-mail to the server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum SendOutcome {
     /// The server has it.

@@ -1,4 +1,5 @@
-//! Links by which people choose another password, for whom an operator has asked: they go to the person's own address, and nobody else sees them.
+//! Sends the password reset links that operators request. A link goes to the person's own address, and no one else sees
+//! it.
 
 use std::convert::Infallible;
 use std::time::Duration;

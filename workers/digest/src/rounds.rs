@@ -1,4 +1,4 @@
-//! Looks again and again who is away, and writes to them.
+//! The main loop: periodically finds the people who are away, and sends their digests.
 
 use std::collections::{BTreeSet, HashMap};
 use std::convert::Infallible;
@@ -31,7 +31,7 @@ const AGAIN_US: i64 = 10 * 60 * 1_000_000;
 /// Links for other passwords that wait: more than operators can ask for in a while.
 const RESETS: usize = 1_000;
 
-/// What is counted.
+/// Counts the e-mails that were sent, and those that failed.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     pub(crate) sent: Counter,
@@ -48,7 +48,7 @@ impl Counters {
     }
 }
 
-/// See the crate.
+/// The worker that sends digests and password reset links.
 pub struct Digest {
     pub(crate) config: DigestConfig,
     pub(crate) from: Mailbox,
@@ -61,7 +61,7 @@ pub struct Digest {
     pub(crate) counters: Counters,
 }
 
-/// What is known of somebody from one look to the next.
+/// What is remembered about a person from one check to the next.
 #[derive(Clone, Copy, Debug, Default)]
 struct Plan {
     /// Nothing is to be done before, microseconds UTC.

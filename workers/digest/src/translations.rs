@@ -1,4 +1,4 @@
-//! What the letters say, in the languages of the web client.
+//! The texts of the e-mails, in the languages of the web client.
 
 /// A language.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

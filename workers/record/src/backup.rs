@@ -1,4 +1,4 @@
-//! What backups are made of: the rows of shards, their logs, and a moment at which all of them stood still.
+//! Fetches what a backup consists of: the shards' rows, their logs, and a consistent cut across all shards.
 
 use std::collections::BTreeMap;
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -26,7 +26,7 @@ const HOLD: Duration = Duration::from_secs(1);
 /// A stream that is silent for so long is read elsewhere.
 const SILENCE: Duration = Duration::from_secs(20);
 
-/// Where a shard stood.
+/// The position of a shard's log and record at a cut.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ShardPosition {
     /// Term of the newest entry of its log.

@@ -1,9 +1,9 @@
-//! What keeps a worker from going on.
+//! The errors that stop a worker.
 
 use hansard_domain::ShardId;
 use hansard_runtime::net::TlsError;
 
-/// See the module. Nodes that are out of reach are no error: they are waited for.
+/// Why a worker cannot go on.
 #[derive(Debug, thiserror::Error)]
 pub enum RecordError {
     /// The certificate can't be used.

@@ -1,4 +1,4 @@
-//! That the record is handed on is noted before it is read.
+//! Notes an export in the record, before the record is read for it.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Files of messages: which there are, and what scanners say of them.
+//! The calls about attachments: which files exist, and the scanners' verdicts on them.
 
 use bytes::Bytes;
 use hansard_domain::read::Attached;

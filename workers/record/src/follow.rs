@@ -1,4 +1,4 @@
-//! One shard's record, from an index on, whoever has a replica of it.
+//! Streams one shard's record from a given index, from any node that has a replica.
 
 use std::time::Duration;
 
@@ -13,7 +13,7 @@ use crate::link::{PAUSE, Record, is_for_now, refused};
 /// A feed says something every second. One that is silent for so long is followed elsewhere.
 const SILENCE: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// A subscription to one shard's record.
 pub struct Follow {
     record: Record,
     shard: ShardId,

@@ -1,4 +1,4 @@
-//! What people wrote that was held and never said: no record has it.
+//! Lists the messages that were held for review and never delivered. No record contains them.
 
 use std::collections::BTreeSet;
 

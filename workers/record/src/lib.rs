@@ -1,7 +1,7 @@
-//! The record as a feed, for workers: processes that read all that was said, such as exports, searches and scans.
+//! The client library for workers: processes that read the whole record, such as exports, search and virus scans.
 //!
-//! A worker implements [`Worker`], and [`run`] gives it every shard's entries in their order, each once, through changes of
-//! leaders, replicas and placement. How far it has come is kept by the cluster as its cursor.
+//! A worker implements [`Worker`], and [`run`] gives it every shard's entries in order, each once, across changes of
+//! leaders, replicas and placement. The cluster stores the worker's progress as its cursor.
 
 mod backup;
 mod error;

@@ -1,4 +1,4 @@
-//! Calls to the nodes, repeated until somebody answers.
+//! The connections to the nodes. Calls are retried until a node answers.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};

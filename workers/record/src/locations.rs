@@ -1,4 +1,4 @@
-//! Where shards are.
+//! Which nodes hold each shard.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -8,14 +8,14 @@ use hansard_proto::cluster::v1 as wire;
 
 use crate::error::RecordError;
 
-/// A node, as far as it matters here.
+/// The site and address of a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NodeLocation {
     pub(crate) site: String,
     pub(crate) address: String,
 }
 
-/// Where shards are, as some node knew it.
+/// The nodes that hold each shard, as some node reported them.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ShardLocations {
     /// The cluster's id, as text.

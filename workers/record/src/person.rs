@@ -1,4 +1,4 @@
-//! What a person may see of the record, decided by the nodes as it is in rooms.
+//! Reads the part of the record that a person may see. The nodes decide that by the same rules as in rooms.
 
 use bytes::Bytes;
 use futures_util::future::try_join_all;

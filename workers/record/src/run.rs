@@ -1,4 +1,4 @@
-//! Gives a worker all records, and tells the cluster how far it is.
+//! Feeds the records of all shards to a worker, and stores its cursors in the cluster.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! Offers to every node to answer what its routers search for.
+//! Registers with every node as the handler of the searches that come from its routers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,7 +28,7 @@ const LOOKING: Duration = Duration::from_secs(5);
 /// Answers that wait to be sent to a node.
 const ANSWERS: usize = 64;
 
-/// Who answers.
+/// Answers the searches that nodes pass on.
 pub trait SearchHandler: Send + Sync + 'static {
     /// All entries until then can be found, microseconds UTC; 0 while that is not known.
     fn searched_us(&self) -> i64;

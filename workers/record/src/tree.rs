@@ -1,4 +1,4 @@
-//! How records stand, and the hashes of their trees.
+//! Fetches the signed checkpoints of records, and the hashes of their Merkle trees.
 
 use hansard_domain::ShardId;
 use hansard_domain::tree::Hash;

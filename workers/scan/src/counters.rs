@@ -1,4 +1,4 @@
-//! What is told of files that wait, and of the scanner.
+//! Metrics about the files that wait for a scan, and about the scanner.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -16,7 +16,7 @@ const TELLING: Duration = Duration::from_secs(5);
 /// When a message came, and its place in the record.
 pub(crate) type Waiting = (i64, ShardId, u64);
 
-/// See the module. Clones count together.
+/// The metrics of the scan worker. Clones count together.
 #[derive(Clone, Debug, Default)]
 pub struct Counters {
     waiting: Gauge,

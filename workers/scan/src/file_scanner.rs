@@ -1,4 +1,4 @@
-//! Judges one file: has it scanned, and the verdict recorded.
+//! Scans one file and records the verdict, retrying when the scanner fails.
 
 use std::io;
 use std::pin::Pin;
@@ -53,7 +53,7 @@ pub(crate) fn files_of(entry: &RecordEntry) -> Vec<SentFile> {
     files.into_iter().zip(1..).map(|(file, place)| SentFile { shard: header.shard, room, seq, place, file }).collect()
 }
 
-/// See the module.
+/// Has files scanned, and records the verdicts.
 pub(crate) struct FileScanner {
     pub(crate) name: String,
     pub(crate) record: Record,

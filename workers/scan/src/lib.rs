@@ -1,14 +1,14 @@
-//! Has each file scanned that people send, and its verdict recorded: until then nobody can open it.
+//! The worker that scans each attachment for viruses and records the verdict. A file cannot be opened before that.
 //!
 //! | module | does |
 //! |---|---|
-//! | `health` | lets the scanner prove itself, again and again; nothing is scanned while it can't |
-//! | `newcomers` | follows the record, and has the files of each message judged; its cursor stands at the first that waits |
-//! | `again` | has last week's files judged again when the scanner has new signatures |
-//! | `file_scanner` | judges one file, however often the scanner fails |
+//! | `scanner_health` | repeats the scanner's self-test; nothing is scanned while it fails |
+//! | `new_messages` | follows the record and scans each message's files; its cursor stays at the first that waits |
+//! | `rescan` | scans the last week's files again when the scanner has new signatures |
+//! | `file_scanner` | scans one file and records the verdict, retrying when the scanner fails |
 //!
-//! A verdict makes an entry only if it changes what is known of a file. So files may be judged as often as one likes: by two workers, after a
-//! restart, by new signatures.
+//! A verdict becomes an entry only if it changes what is known of a file. So it is safe to scan a file any number of
+//! times: by two workers, after a restart, or with new signatures.
 
 mod counters;
 mod file_scanner;
@@ -28,7 +28,7 @@ pub use counters::Counters;
 use file_scanner::FileScanner;
 use scanner_health::ScannerHealth;
 
-/// What scans files.
+/// The worker that scans attachments.
 #[derive(Clone)]
 pub struct Scan {
     file_scanner: Arc<FileScanner>,

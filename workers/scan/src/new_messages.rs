@@ -1,4 +1,4 @@
-//! Follows the record, and has the files of each new message judged.
+//! Follows the record, and scans the files of each new message.
 
 use std::collections::{BTreeSet, HashSet};
 use std::convert::Infallible;

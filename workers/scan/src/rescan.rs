@@ -1,5 +1,5 @@
-//! Has last week's files judged again when the scanner has new signatures: what nobody knew on Monday may be known on Friday. A new process
-//! begins with that, as it can't know what has changed before.
+//! Scans the last week's files again when the scanner has new signatures, since those may recognise a virus that was
+//! unknown at the first scan. A new process begins with a rescan, as it cannot know what changed before it started.
 
 use std::convert::Infallible;
 use std::time::Duration;

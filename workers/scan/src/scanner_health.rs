@@ -1,4 +1,4 @@
-//! Whether the scanner is there and lets nothing pass unseen, and by which signatures it goes.
+//! Tracks whether the scanner is reachable and passes its self-test, and which signatures it uses.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -21,14 +21,14 @@ const PROVING: Duration = Duration::from_secs(3_600);
 const AGAIN: Duration = Duration::from_secs(1);
 const MENDING: Duration = Duration::from_secs(30);
 
-/// By what a scanner goes, and since when as far as is known.
+/// The signatures that a scanner uses, and since when, as far as is known.
 #[derive(Clone, Debug)]
 pub(crate) struct SignatureState {
     pub(crate) signatures: Signatures,
     pub(crate) since_us: i64,
 }
 
-/// See the module.
+/// A scanner, and whether it may be used now.
 pub(crate) struct ScannerHealth {
     pub(crate) scanner: Scanner,
     clock: Arc<dyn Clock>,

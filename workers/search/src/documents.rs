@@ -1,4 +1,5 @@
-//! What the index holds of an entry: its words, and where it is. Each version of a message has a document; the record says which one counts.
+//! Maps an entry to a document of the index: its words and its position. Each version of a message has its own
+//! document; the record decides which one is current.
 
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, Kind, PersonId, RoomId, content};

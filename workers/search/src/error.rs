@@ -1,10 +1,10 @@
-//! What keeps an index from going on.
+//! The errors that stop the index.
 
 use std::path::PathBuf;
 
 use hansard_record::RecordError;
 
-/// See the module.
+/// Why the index cannot go on.
 #[derive(Debug, thiserror::Error)]
 pub enum SearchError {
     /// Another process writes to it.

@@ -1,4 +1,4 @@
-//! The part of a text around what was found in it.
+//! Cuts an excerpt from a text, around its matches.
 
 use std::ops::Range;
 

@@ -1,4 +1,4 @@
-//! Finds the places of what is looked for, in what somebody may see.
+//! Runs a query against the index, restricted to what the person who searches may see.
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, HashMap};
@@ -20,8 +20,8 @@ use crate::query::SearchQuery;
 /// Rooms whose lists of messages are read before the words', bounded: of many rooms a look at each message found is cheaper.
 const FEW_ROOMS: usize = 200;
 
-/// What counts for how well a text fits is the text alone. How rare a word is in all rooms would tell, by the order and by pages' places,
-/// whether it is said where the asker may not read.
+/// Makes a text's score depend on that text alone. If a word's rarity across all rooms counted, the order of hits and
+/// the page positions would reveal whether it occurs in rooms that the person may not read.
 struct UniformStatistics;
 
 impl Bm25StatisticsProvider for UniformStatistics {
@@ -39,7 +39,7 @@ impl Bm25StatisticsProvider for UniformStatistics {
     }
 }
 
-/// In what is searched.
+/// The rooms that a search covers.
 #[derive(Clone, Debug)]
 pub enum Audience {
     /// In these rooms, as far as each can be read.
@@ -56,8 +56,8 @@ impl Audience {
     }
 }
 
-/// A place in the order of what was found. It means the same in every state of the index, so that a page goes on where the one before
-/// ended.
+/// A position in the order of hits. It means the same in every state of the index, so that a page continues where the
+/// previous one ended.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct SortKey {
     /// How well it fits, as bits that are in order for numbers from 0 on; 0 where that does not matter.
@@ -87,7 +87,8 @@ impl SortKey {
     }
 }
 
-/// A text that has what was looked for. Whether it still is the message's, and may be seen, the record says.
+/// A text that matches the query. The record decides whether it is still the message's text, and whether it may be
+/// seen.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Hit {
     /// Where it stands among others.
@@ -179,7 +180,7 @@ fn rooms_of(segment: &SegmentReader) -> tantivy::Result<Vec<RoomId>> {
     Ok(rooms)
 }
 
-/// Collects the first places of what is in sight.
+/// Collects the first hits among what the person may see.
 struct HitCollector {
     rooms: RoomsBySegment,
     audience: Audience,
@@ -190,7 +191,7 @@ struct HitCollector {
     limit: usize,
 }
 
-/// The same in one file.
+/// Collects hits within one segment of the index.
 struct SegmentHitCollector {
     rooms: Arc<Vec<RoomId>>,
     /// For each room of the file, the audience's number of it; none if nothing of it may be read.

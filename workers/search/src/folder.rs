@@ -1,4 +1,5 @@
-//! The folder of an index: what is in it, for whom, and whether it is whole. What is not is made anew from the record.
+//! The directory of an index: what it contains, which cluster it belongs to, and whether it is intact. A damaged index
+//! is rebuilt from the record.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};

@@ -1,4 +1,5 @@
-//! The index of all shards' records: one writer, so that its memory is bounded, and commits that say how far it is.
+//! The index of all shards' records. It has one writer, so that its memory is bounded, and each commit stores how far
+//! the records are indexed.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::File;
@@ -46,7 +47,7 @@ const FORGOTTEN: Duration = Duration::from_secs(12 * 3_600);
 /// A feed says after a second that there was nothing new, microseconds.
 const HEARTBEAT_US: i64 = 1_000_000;
 
-/// See the module.
+/// The full-text index of all shards' records.
 pub struct Index {
     pub(crate) reader: IndexReader,
     pub(crate) fields: Fields,

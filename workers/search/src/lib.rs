@@ -1,7 +1,8 @@
-//! Full-text search over the record: an index beside the log that proposes, while the record decides what is shown.
+//! Full-text search over the record. An index beside the log supplies candidates, and the record decides what is shown.
 //!
-//! The index stores no text. It names places, and each is read anew by the same rules as history, for whom it is to be shown. So what was
-//! edited away, redacted or erased, and what was said before somebody came, can't be shown even when the index is late.
+//! The index stores no text, only the positions of messages. Each hit is read again for the person who searches, by the
+//! same rules as history. So even an index that lags cannot reveal text that was edited away, redacted or erased, or
+//! that was sent before the person joined.
 
 mod documents;
 mod error;

@@ -1,4 +1,4 @@
-//! Work that gives way to whatever else wants the processors.
+//! Runs work in a thread of low CPU priority.
 
 use rustix::process::setpriority_process;
 

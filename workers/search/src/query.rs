@@ -1,4 +1,4 @@
-//! What is looked for, as the index is asked for it.
+//! A search request, in the form in which the index is queried.
 
 use std::ops::Bound;
 
@@ -26,7 +26,7 @@ const BEGINNINGS: u32 = 1_000;
 /// Words of which only the beginning is said, in one search: each reads all that begins so.
 const BEGUN: usize = 8;
 
-/// See the module. All that is said must be so.
+/// The conditions of a search. A message must meet all of them.
 #[derive(Clone, Debug, Default)]
 pub struct SearchQuery {
     pub(crate) phrases: Vec<Vec<Part>>,

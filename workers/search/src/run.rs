@@ -1,4 +1,4 @@
-//! Follows the record with an index, and answers by it.
+//! The search worker: indexes the record as it grows, and answers searches from the index.
 
 use std::panic::AssertUnwindSafe;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Answers searches: the index proposes, and the record says what is shown.
+//! Answers searches: the index supplies candidates, and the record decides which of them are shown.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -30,7 +30,7 @@ const ROUNDS: usize = 10;
 /// Searches of the index at once: each reads as much memory as it can.
 const AT_ONCE: usize = 2;
 
-/// See the module.
+/// Answers searches from the index and the record.
 pub(crate) struct SearchService {
     pub(crate) record: Record,
     pub(crate) index: Arc<Index>,

@@ -1,5 +1,5 @@
-//! Cuts texts into what they are found by: words, whatever their case and accents; pairs of letters where a script has no spaces between
-//! words; and signs such as emoji, each by itself.
+//! Splits texts into search terms: words, regardless of case and accents; pairs of letters in scripts that have no
+//! spaces between words; and single symbols such as emoji.
 
 use std::ops::Range;
 
@@ -250,7 +250,7 @@ pub(crate) fn places(text: &str, wanted: &[Vec<Part>]) -> Vec<Range<usize>> {
     apart
 }
 
-/// The same for the index.
+/// The tokenizer in the form that tantivy needs.
 #[derive(Clone, Default)]
 pub(crate) struct WordTokenizer {
     token: Token,

@@ -1,4 +1,4 @@
-//! What a collection is handed over with, besides its lines: who could read them, what people and rooms are called, notes and tags.
+//! What accompanies the lines of a collection: who could read them, the names of people and rooms, notes and tags.
 
 use std::collections::BTreeMap;
 

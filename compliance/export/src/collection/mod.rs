@@ -1,5 +1,5 @@
-//! What an auditor hands on: the messages of a collection, with what proves them. It is asked of the cluster by the calls that every client
-//! has, each of which is judged by the auditor's scopes, so it takes no worker's certificate.
+//! Exports an auditor's collection: its messages, with their proofs. It uses the ordinary client calls, each authorised
+//! by the auditor's scopes, so it needs no worker's certificate.
 
 mod context;
 mod recorded;

@@ -1,4 +1,4 @@
-//! Entries as the record has them, and what proves them.
+//! Fetches entries in the form that the record stores them, and their proofs.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

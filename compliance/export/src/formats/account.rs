@@ -1,4 +1,5 @@
-//! What the cluster's own record says of a person, in words: of their account, how they come in, and what they did beside talking.
+//! Describes in readable text what the record of `meta` holds about a person: their account, how they sign in, and
+//! their actions other than messages.
 
 use data_encoding::HEXLOWER;
 use hansard_domain::meta::MetaAction;
@@ -10,7 +11,7 @@ use crate::error::Result;
 use crate::folder::Folder;
 use crate::lines_of;
 
-/// An entry of it.
+/// One entry about a person's account, as readable text.
 pub(super) struct AccountEvent {
     pub(super) time: String,
     pub(super) actor: String,

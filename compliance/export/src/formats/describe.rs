@@ -1,4 +1,4 @@
-//! What an entry says, in words: for formats that know messages only.
+//! Describes any entry as readable text, for the formats that can only represent messages.
 
 use std::collections::HashMap;
 
@@ -74,7 +74,7 @@ pub(super) fn written(entry: &Entry) -> Option<String> {
     entry.text("written").parse().ok().map(line::time)
 }
 
-/// See the module.
+/// Describes an entry as readable text.
 pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> String {
     let (text, target) = (entry.text("text"), entry.target_seq.unwrap_or_default());
     let name = |person: &str| people.name(person, &entry.time);

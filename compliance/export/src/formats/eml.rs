@@ -1,4 +1,4 @@
-//! An e-mail for each thing that was said, changed or hidden.
+//! The EML format: one e-mail for each message that was sent, changed or hidden.
 
 use std::io::Write;
 
@@ -14,7 +14,7 @@ const BOUNDARY: &str = "hansard-eml";
 /// Readers whom a mail's head names. Few programs open longer ones.
 const MOST_RECIPIENTS: usize = 500;
 
-/// See the module.
+/// Writes the EML format.
 pub(super) struct EmlWriter<'a>(pub(super) OutputContext<'a>);
 
 impl Writer for EmlWriter<'_> {

@@ -1,4 +1,5 @@
-//! A page for each room, and one that leads to them: all that was said, in its order, as a book has it. It loads nothing, and runs nothing.
+//! The HTML format: a page for each room with its messages in order, and an index page. The pages load no resources and
+//! run no scripts.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -19,7 +20,7 @@ article{padding:.5em .8em;border-top:1px solid #ddd;border-inline-start:4px soli
 table{width:100%;margin-bottom:2em;border-collapse:collapse;font-size:.875em}th,td{padding:.3em 1em .3em 0;border-bottom:1px solid #ddd;text-align:start;vertical-align:top}\
 caption{text-align:start;font-size:1.25em;font-weight:bold}</style>\n";
 
-/// See the module.
+/// Writes the HTML pages.
 pub(super) struct HtmlWriter<'a> {
     place: OutputContext<'a>,
     waiting: BTreeMap<String, String>,

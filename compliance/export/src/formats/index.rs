@@ -1,4 +1,5 @@
-//! The first page: which rooms there are; of a collection each message with its number, notes and tags; of a person what is kept of the account.
+//! The HTML index page. It lists the rooms; for a collection, each message with its number, notes and tags; and for a
+//! person, what is stored about their account.
 
 use std::collections::BTreeMap;
 use std::fmt::{self, Write as _};
@@ -13,7 +14,7 @@ use crate::unsaid::{self, HeldMessage};
 /// Letters of a text that it shows.
 const LETTERS: usize = 100;
 
-/// See the module.
+/// Collects the content of the index page.
 #[derive(Default)]
 pub(super) struct Index {
     rooms: BTreeMap<String, RoomSummary>,

@@ -1,4 +1,4 @@
-//! Mails of which each head is one line, whatever people have typed.
+//! Writes e-mails in which every header stays on one line, whatever people have typed.
 
 use std::fmt::Write as _;
 use std::io::{self, Write};

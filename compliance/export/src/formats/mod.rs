@@ -1,4 +1,5 @@
-//! What an export's lines look like in other formats. They are made of the lines, which are proved, and name the leaf that each is made of.
+//! Renders an export in formats other than JSON Lines. Each is derived from the lines, which the proofs cover, and
+//! names the leaves that it was derived from.
 
 mod account;
 mod describe;
@@ -112,7 +113,7 @@ trait Writer {
     fn finish(&mut self) -> Result<bool>;
 }
 
-/// Where and for whom files are written.
+/// What the writers of all formats share: the output folder, and what is known of the export.
 struct OutputContext<'a> {
     /// The format's folder in the export's.
     folder: &'static str,

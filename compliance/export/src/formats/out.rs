@@ -1,4 +1,4 @@
-//! A file that is written piece by piece, or compared with the one that is there.
+//! An output file that is either written incrementally or compared with the existing file.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -49,7 +49,7 @@ impl Comparison {
     }
 }
 
-/// See the module.
+/// A file that is being written, or compared with the existing one.
 pub(super) enum OutputFile<'a> {
     File(Writer<'a>),
     /// The file is none if there is no such one.

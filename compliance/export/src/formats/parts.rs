@@ -1,4 +1,4 @@
-//! The files that a mail holds: those of its messages that lie in the export's folder, up to a bound.
+//! The attachments of an e-mail: those files of its messages that are in the export's folder, up to a limit.
 
 use std::io::{self, BufRead};
 

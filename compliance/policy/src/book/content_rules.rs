@@ -1,4 +1,4 @@
-//! What a rule book's file says of texts: `[[content]]` and `[[review]]`.
+//! The `[[content]]` and `[[review]]` sections of a rule book: rules about message texts.
 
 use std::fmt::Write;
 

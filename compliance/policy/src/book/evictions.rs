@@ -1,9 +1,9 @@
-//! Who has to leave a room through which a wall goes.
+//! Decides which members must leave a room when the rule book keeps some of them apart.
 
 use hansard_domain::meta::book::{Book, Segments, Zone};
 use hansard_domain::{Meeting, PersonId, Role};
 
-/// Somebody in a room.
+/// A member of a room.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Present {
     /// Who.

@@ -1,4 +1,4 @@
-//! `[[files]]` of a book: files that are kept out of rooms.
+//! The `[[files]]` section of a rule book: rules that keep files out of rooms.
 
 use std::fmt::Write;
 

@@ -1,4 +1,4 @@
-//! The rule book as people write it, and what follows from it for rooms.
+//! The rule book in the form that people write, and its consequences for rooms.
 
 mod content_rules;
 mod evictions;

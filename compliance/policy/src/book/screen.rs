@@ -1,12 +1,12 @@
-//! Looks at texts by the rule book. Whoever proposes asks it, and whoever tries a book on the record; replicas never do, so that another
-//! release of a library can't make them differ.
+//! Screens texts against the rule book's content rules. It runs before a proposal, and when a book is rehearsed on the
+//! record. Replicas never run it, so that different versions of a library cannot make them diverge.
 
 use hansard_dlp::{Finder, Number, Sought, SoughtError};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
 use hansard_domain::meta::book::{Answer, Book, ContentRule, Segments, Share};
 use hansard_domain::{Action, Content};
 
-/// The content rules and shares of a book, made ready.
+/// The content rules and review shares of a book, compiled for matching.
 #[derive(Debug)]
 pub struct Screen {
     finder: Finder,

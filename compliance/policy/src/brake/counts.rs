@@ -1,4 +1,4 @@
-//! The place that counts for all nodes: in how many talks the same came lately, by who sends it.
+//! The cluster-wide counter: for each sender, in how many rooms the same content was sent recently.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +13,7 @@ const THINGS: usize = 32;
 /// Talks that are remembered, of all together.
 const TALKS: usize = 1_000_000;
 
-/// It is in as many talks as it may be.
+/// The content has been sent to as many rooms as it may be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Enough {
     /// How many these are.
@@ -22,7 +22,7 @@ pub struct Enough {
     pub news: bool,
 }
 
-/// See the module. Bounded: what was counted longest ago is forgotten first.
+/// Counts the rooms that each person has sent each content to. It is bounded: the oldest counts are dropped first.
 #[derive(Debug, Default)]
 pub struct Counts {
     people: HashMap<PersonId, Vec<ContentCount>>,

@@ -1,5 +1,5 @@
-//! What a message carries, by which it is known again: its files by what they hold, and the links in it, whatever stands around them;
-//! else its letters.
+//! Fingerprints a message, so that repeats are recognised: by the content of its files and by its links, whatever text
+//! surrounds them, or otherwise by its letters.
 
 use hansard_domain::Content;
 
@@ -10,7 +10,7 @@ const LINKS: usize = 16;
 /// The first letter of scripts of which one stands for a word or a syllable.
 const DENSE: char = '\u{2e80}';
 
-/// Something that a message carries.
+/// The fingerprint of a file, a link or the text of a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Carried {
     /// By what it is known again.

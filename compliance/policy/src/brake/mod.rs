@@ -1,8 +1,9 @@
-//! The brake: how it is noticed that one account suddenly sends the same to many.
+//! The brake: detects that one account suddenly sends the same content to many rooms.
 //!
-//! Each node watches who speaks where ([`Watch`]); of most people that is one talk, and nothing more is asked. Whoever speaks in others,
-//! too, has what their messages carry compared ([`carried`]). Once it is the same in a few talks, one place is asked that counts for all
-//! nodes ([`Counts`]), and says when it is enough. All times are seconds of whoever counts.
+//! Each node watches who writes in which room ([`Watch`]). Most people write in one room at a time, and nothing more is
+//! checked for them. If a person writes in others too, their messages are fingerprinted and compared ([`carried`]).
+//! Once the same content has appeared in a few rooms, the node asks the one counter for the whole cluster ([`Counts`]),
+//! which decides when the limit is reached. All times are in seconds, by the clock of the node that counts.
 
 mod counts;
 mod fingerprint;

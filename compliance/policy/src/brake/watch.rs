@@ -1,4 +1,4 @@
-//! What one node sees of who speaks where. Of somebody who speaks in one talk it looks at nothing else.
+//! One node's view of who sends to which rooms. The messages of a person who writes in only one room are not inspected.
 
 use std::collections::HashMap;
 
@@ -17,7 +17,7 @@ const BUSY: usize = 16_384;
 /// For how long it is not asked again whether something that was refused may go on, seconds; unless an operator lets it go on.
 const REFUSED_S: u32 = 5;
 
-/// See the module.
+/// Tracks the rooms in which people have recently written through this node.
 #[derive(Debug, Default)]
 pub struct Watch {
     people: HashMap<PersonId, Speaker>,
@@ -41,7 +41,7 @@ struct RecentContent {
     refused: Option<(u32, u16)>,
 }
 
-/// What is to be asked before a message passes.
+/// What to ask the cluster-wide counter before a message may pass.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Asks {
     /// What it carries.
@@ -50,7 +50,7 @@ pub struct Asks {
     pub rooms: Vec<RoomId>,
 }
 
-/// What becomes of a message.
+/// The decision about a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Look {
     /// It passes.

@@ -1,4 +1,4 @@
-//! bzip2. Programs that compress on several cores write many streams, which are one file; clamd reads the first alone.
+//! Unpacks bzip2. Parallel compressors write one file as many streams, of which clamd reads only the first.
 
 use bzip2::{Decompress, Status};
 

@@ -1,4 +1,4 @@
-//! Deflate, as ZIP archives and PDF documents have it, and gzip.
+//! Unpacks deflate, as used by ZIP archives, PDF documents and gzip.
 
 use flate2::{Decompress, FlushDecompress, Status};
 

@@ -1,4 +1,4 @@
-//! What e-mails encode as text: by base64 or quoted-printable, as a header says, or by uuencode.
+//! Decodes e-mail attachments: base64 and quoted-printable, as announced by a header, and uuencode.
 //!
 //! Only that header is looked for, so it does not matter how parts, e-mails and mailboxes lie within each other. The
 //! decoders get the line that has announced them, too, from its first byte or from the end of the line before.

@@ -1,4 +1,4 @@
-//! A compressed or encoded part of a stream, while it is unpacked.
+//! Drives the unpacking of one compressed or encoded part of a stream.
 
 use super::stream::Stream;
 use super::{FileState, PIECE, StreamPath, cabinet, lzma};
@@ -90,7 +90,7 @@ impl Method {
     }
 }
 
-/// See the module.
+/// A compressed or encoded part of a stream that is being unpacked.
 pub(super) struct Part {
     unpacker: Box<dyn Unpacker>,
     piece: Vec<u8>,

@@ -1,4 +1,4 @@
-//! Attachments of PDF documents that clamd does not unpack.
+//! Detects PDF attachments that clamd does not unpack.
 
 use flate2::{Decompress, FlushDecompress};
 

@@ -1,4 +1,5 @@
-//! How a 7z archive is unpacked. Its header says so, which is at its end, and mostly compressed itself.
+//! Parses the header of a 7z archive, which describes how to unpack it. The header is at the end of the archive, and is
+//! usually compressed itself.
 
 use std::io::Read;
 

@@ -1,4 +1,4 @@
-//! The bytes by which those packings are known that are not unpacked.
+//! The magic bytes of the formats that are recognised but not unpacked.
 
 use super::{deflate, pdf};
 use crate::packing::Packing;

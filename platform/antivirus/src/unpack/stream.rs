@@ -1,4 +1,5 @@
-//! Goes through the file itself, or through what a part of it unpacks to, and follows what begins there.
+//! Searches a byte stream (the file itself, or an unpacked part of it) for format signatures, and follows the
+//! containers that they start.
 //!
 //! Long signatures are looked for everywhere, so it does not matter what holds them uncompressed: a tar archive, an
 //! image of a disk, a program that unpacks itself. Short ones would be in every large file by chance, and count only
@@ -31,14 +32,14 @@ enum Start {
     Deflate,
 }
 
-/// Who has the bytes that come, instead of the search for signatures. Tables know where their archive begins.
+/// What consumes the next bytes in place of the search for signatures. Tables know where their archive begins.
 enum Consumer {
     Part(Box<Part>),
     SevenZip(u64, Tail),
     Cabinet(u64, Table),
 }
 
-/// See the module.
+/// The state of the search through the file itself, or through an unpacked part of it.
 pub(super) struct Stream {
     place: StreamPath,
     /// Bytes that wait for those behind them, and where the first of them is.

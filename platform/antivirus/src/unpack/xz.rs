@@ -1,4 +1,4 @@
-//! xz: streams of blocks of LZMA2, each stream with an index at its end. All of them are one file.
+//! Unpacks xz: streams of LZMA2 blocks, each stream with an index at its end. All streams together are one file.
 
 use lzma_rust2::{Action, FilterConfig, FilterType, Lzma2Stream, Status};
 

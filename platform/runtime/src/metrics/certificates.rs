@@ -1,4 +1,5 @@
-//! For how long this process's certificates still count. Whoever forgets to renew them finds all links refused at once.
+//! Reports how long this process's certificates remain valid. If one expires unnoticed, all its links are refused at
+//! once.
 
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -11,7 +12,7 @@ use prometheus_client::registry::{Registry, Unit};
 
 use crate::net::Tls;
 
-/// The identities that are shown, each with the name of its use. Clones are the same ones.
+/// The TLS identities whose expiry is reported, each with the name of its use. Clones share them.
 #[derive(Clone, Default)]
 pub(super) struct CertificateExpiries(Arc<Mutex<Vec<Identity>>>);
 

@@ -1,4 +1,5 @@
-//! Which text a scraper gets: OpenMetrics, or Prometheus's older format for those that know that alone.
+//! Chooses the text format for a scraper: OpenMetrics, or Prometheus's older format for scrapers that support only
+//! that.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! What is written at the same time leaves together.
+//! Coalesces the items of a stream that become ready at about the same time, so that they leave in one write.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};

@@ -1,4 +1,5 @@
-//! Handshakes under way: bounded over all, and for each address, so that one that says nothing takes no others' places.
+//! Limits the handshakes in progress, in total and per address, so that a silent peer cannot use up the slots of
+//! others.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! The network as a seam: who connects, who listens, and what is known of the other side.
+//! The network as a seam: connecting, listening, and the identity of the peer.
 //!
 //! The product uses [`TcpTransport`]; a simulation brings its own [`Transport`]. TLS, HTTP/2 and roles are laid over
 //! whatever stream the transport yields, so that they run in simulations as well.

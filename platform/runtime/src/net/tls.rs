@@ -1,5 +1,5 @@
-//! Mutual TLS between processes, and server-side TLS for people's clients. Certificates are read again when their files
-//! change; connections that stand keep what they were made with.
+//! Mutual TLS between processes, and server-side TLS for people's clients. Certificates are reloaded when their files
+//! change; established connections keep the ones they began with.
 
 use std::io;
 use std::path::PathBuf;

@@ -1,4 +1,4 @@
-//! Whether others would take a certificate, asked before anybody shows it.
+//! Checks that peers would accept a certificate, before it is presented to any.
 
 use std::path::Path;
 use std::sync::Arc;

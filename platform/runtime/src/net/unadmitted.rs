@@ -1,5 +1,5 @@
-//! Connections on which nobody has been admitted yet: so many from one address, and not for long, so that whoever only
-//! opens connections keeps nobody out.
+//! Limits the connections on which no client has been admitted yet, per address and in time, so that merely opening
+//! connections cannot lock others out.
 
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -19,11 +19,11 @@ pub const MAX_STRANGERS_PER_ADDRESS: usize = 8_192;
 /// between them.
 pub const STRANGER_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// The strangers of one listener.
+/// Counts one listener's unadmitted connections by address.
 #[derive(Debug)]
 pub(super) struct UnadmittedConnections(Shares<String>);
 
-/// Whether somebody was admitted on a connection. Clones speak of the same one.
+/// Whether a client was admitted on a connection. Clones refer to the same connection.
 #[derive(Debug, Clone, Default)]
 pub struct Admittance(Arc<AdmittanceState>);
 
@@ -35,7 +35,7 @@ struct AdmittanceState {
     share: Mutex<Option<Share>>,
 }
 
-/// The time that a stranger has.
+/// The time by which a client must be admitted on a connection.
 pub(super) struct AdmissionDeadline {
     admittance: Admittance,
     timer: Pin<Box<Sleep>>,

@@ -1,4 +1,5 @@
-//! Which collector gets the spans, and how it is spoken to: as our own setting says, else as OpenTelemetry's variables do.
+//! Chooses the OTLP collector for spans, and its protocol: from our own setting, or else from OpenTelemetry's
+//! environment variables.
 
 use std::path::PathBuf;
 
@@ -20,7 +21,7 @@ pub(super) struct Collector {
     pub(super) roots: Option<PathBuf>,
 }
 
-/// What the settings come to.
+/// The collector that the settings select, and warnings about them.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct CollectorChoice {
     /// None: nothing is sent.

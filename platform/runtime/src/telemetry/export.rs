@@ -1,4 +1,4 @@
-//! Sends spans to a collector, and says when they do not arrive.
+//! Sends spans to a collector, and logs when they do not arrive.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Spans arrive at collectors of every kind, each a small one of the test's own on loopback.
+//! Tests that spans reach collectors of every kind, using small mock collectors on loopback.
 
 use std::io;
 use std::net::SocketAddr;

@@ -1,4 +1,4 @@
-//! OTLP over HTTP needs somebody who posts.
+//! The HTTP client that posts spans for OTLP over HTTP.
 
 use std::fmt;
 use std::io;

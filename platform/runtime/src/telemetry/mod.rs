@@ -1,8 +1,11 @@
 //! Logs and traces of a process.
 //!
-//! Logs go to stderr: readable on a terminal, one JSON object per line elsewhere, with the `trace_id` of the span they
-//! were written in. Spans go to an OTLP collector when one is named; one that can't be used, or is away, is a warning. Levels: `error` a person should look, `warn` the
-//! process copes but somebody may want to know, `info` what happens a few times a minute, `debug` single requests.
+//! Logs go to stderr: readable on a terminal, and one JSON object per line elsewhere, with the `trace_id` of the span
+//! they were written in. Spans go to an OTLP collector if one is configured; an unusable or unreachable collector only
+//! causes a warning.
+//!
+//! Levels: `error` needs a person's attention; `warn` is handled by the process but worth knowing; `info` is for what
+//! happens a few times a minute; `debug` is for single requests.
 
 mod collector;
 mod export;

@@ -1,5 +1,5 @@
-//! The events of a day. What was done to a message of the same day stands in that message's event, as the format has it: edits, reactions, that it
-//! was deleted. What was done to an older one is an event of its own.
+//! The RSMF events of one day. Edits, reactions and the deletion of a message of the same day are part of that
+//! message's event, as the format prescribes. A change to an older message is an event of its own.
 
 use std::collections::{BTreeMap, HashMap};
 
@@ -13,7 +13,7 @@ use crate::formats::{Entry, OutputContext};
 /// Letters of a reaction, at most: so the format has it.
 const LETTERS: usize = 30;
 
-/// See the module.
+/// The events of one room on one day.
 pub(super) fn events(place: &OutputContext<'_>, day: &Day) -> Vec<Value> {
     let messages = day.entries.iter().filter(|(entry, _)| entry.kind == "message");
     let messages: HashMap<u64, &Entry> = messages.map(|(entry, _)| (entry.seq, entry)).collect();

@@ -18,7 +18,7 @@ use crate::zip::{self, crc32};
 const MOST: usize = 10_000;
 const BOUNDARY: &str = "hansard-rsmf";
 
-/// See the module.
+/// Writes the RSMF format, one e-mail for each room and day.
 pub(super) struct RsmfWriter<'a> {
     place: OutputContext<'a>,
     /// Of each room the day that is not written yet.

@@ -1,4 +1,4 @@
-//! What lies within containers that their usual programs have made: see `tests/samples/make.py`.
+//! Tests with containers made by the usual tools for each format: see `tests/samples/make.py`.
 
 use super::*;
 
