@@ -18,7 +18,7 @@ use crate::documents::{Fields, TextVersion, gone};
 use crate::error::SearchError;
 use crate::find::Rooms;
 use crate::folder::{self, NextIndexes};
-use crate::low_priority::gently;
+use crate::low_priority::with_low_priority;
 
 /// Memory for words that are not written yet, bytes. Merging takes some more.
 const HEAP: usize = 32 << 20;
@@ -95,7 +95,7 @@ impl Index {
             .num_merge_threads(1)
             .memory_budget_per_thread(HEAP)
             .build();
-        let writer = gently(|| index.writer_with_options(options))?;
+        let writer = with_low_priority(|| index.writer_with_options(options))?;
         let mut policy = LogMergePolicy::default();
         policy.set_del_docs_ratio_before_merge(DELETED);
         writer.set_merge_policy(Box::new(policy));
@@ -231,7 +231,7 @@ impl Index {
         // A commit without a payload would take the one before away.
         let payload = folder::payload(&self.cluster, &state.next);
         // Each commit begins a thread for what comes after it.
-        gently(|| {
+        with_low_priority(|| {
             let mut commit = state.writer.prepare_commit()?;
             commit.set_payload(&payload);
             commit.commit()

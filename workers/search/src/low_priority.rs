@@ -6,7 +6,7 @@ use rustix::process::setpriority_process;
 const NICE: i32 = 5;
 
 /// Does something in a thread that gives way, as do all threads that begin there.
-pub(crate) fn gently<T: Send>(work: impl FnOnce() -> T + Send) -> T {
+pub(crate) fn with_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let work = || {
         // Linux takes this as the thread's own. Who may not do it is as fast as before.
         let _ = setpriority_process(None, NICE);
@@ -25,7 +25,7 @@ mod tests {
     fn threads_that_begin_in_it_give_way_and_no_others() {
         let here = || getpriority_process(None).unwrap();
         let before = here();
-        assert_eq!(gently(|| std::thread::spawn(here).join().unwrap()), NICE.max(before));
+        assert_eq!(with_low_priority(|| std::thread::spawn(here).join().unwrap()), NICE.max(before));
         assert_eq!(here(), before);
     }
 }

@@ -90,7 +90,7 @@ impl SearchHandler for SearchService {
         person: PersonId,
         search: wire::Search,
         looking: Option<wire::Looking>,
-    ) -> Result<wire::Hit, Status> {
+    ) -> Result<wire::Found, Status> {
         let looking = looking.as_ref();
         let mut wanted = SearchQuery::read(&search)?;
         let rooms: Vec<RoomId> =
@@ -134,9 +134,9 @@ fn place(found: &Hit, looking: Option<&wire::Looking>) -> u64 {
     if looking.is_some() && found.edit > 0 { found.edit } else { found.seq }
 }
 
-fn page(messages: Vec<wire::FoundMessage>, wanted: &SearchQuery, searched_us: i64, in_scope: bool) -> wire::Hit {
+fn page(messages: Vec<wire::FoundMessage>, wanted: &SearchQuery, searched_us: i64, in_scope: bool) -> wire::Found {
     let next = wanted.after.map(|place| place.write().into()).unwrap_or_default();
-    wire::Hit { messages, next, searched_us, in_scope }
+    wire::Found { messages, next, searched_us, in_scope }
 }
 
 fn message(room: RoomId, entry: &wire::Entry, state: u32, wanted: &SearchQuery) -> wire::FoundMessage {
