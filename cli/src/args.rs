@@ -6,14 +6,15 @@ use hansard_loadtest::LoadCommand;
 
 use crate::audit::AuditCommand;
 use crate::backup::{BackupCommand, RecoverArgs};
-use crate::bundle::DebugCommand;
 use crate::client::ClientCommand;
 use crate::dev::DevArgs;
 use crate::exit;
-use crate::key::KeyCommand;
-use crate::proto::ProtoCommand;
-use crate::serve::{NodeArgs, RouterArgs, WorkerCommand};
+use crate::serve::{NodeArgs, RouterArgs};
 use crate::token::TokenCommand;
+use crate::tools::debug::DebugCommand;
+use crate::tools::key::KeyCommand;
+use crate::tools::proto::ProtoCommand;
+use crate::worker::WorkerCommand;
 
 /// A replicated messaging backend whose audit log is the message store.
 #[derive(Debug, Parser)]

@@ -3,20 +3,23 @@
 mod args;
 mod audit;
 mod backup;
-mod bundle;
 mod client;
 mod connect;
-mod descriptors;
 mod dev;
 mod exit;
 mod export;
-mod figures;
-mod key;
-mod load;
-mod print;
-mod proto;
+mod local_node;
+mod lookup;
+mod os;
+mod output;
+mod parse;
 mod serve;
+mod settings;
+mod signing;
 mod token;
+mod tools;
+mod verify;
+mod worker;
 
 use std::process::ExitCode;
 
@@ -24,6 +27,7 @@ use anyhow::Result;
 use args::{Cli, Command};
 use clap::{CommandFactory, Parser};
 use exit::Exit;
+use output::print;
 
 #[cfg(not(test))]
 const _: () = assert!(!hansard_domain::bug::PLANTED, "bugs that are planted for the simulation must not ship");
@@ -56,14 +60,14 @@ fn run(command: Command) -> Result<Exit> {
         Command::Backup(command) => runtime(backup::run(command)),
         Command::Recover(args) => runtime(backup::recover(*args)),
         Command::Dev(args) => runtime(dev::run(args)),
-        Command::Worker(command) => runtime(serve::worker::run(command)),
+        Command::Worker(command) => runtime(worker::run(command)),
         Command::Token(command) => runtime(token::run(command)),
-        Command::Key(command) => key::run(command),
+        Command::Key(command) => tools::key::run(command),
         Command::Client(command) => runtime(client::run(command)),
         Command::Audit(command) => runtime(audit::run(command)),
-        Command::Debug(command) => runtime(bundle::run(command)),
-        Command::Load(command) => load::run(command),
-        Command::Proto(command) => proto::run(command),
+        Command::Debug(command) => runtime(tools::debug::run(command)),
+        Command::Load(command) => tools::load::run(command),
+        Command::Proto(command) => tools::proto::run(command),
         Command::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(shell, &mut Cli::command(), "hansard", &mut script);

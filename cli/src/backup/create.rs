@@ -17,7 +17,7 @@ use hansard_record::{Cut, Record, RecordError, ShardRows};
 use hansard_storage::{ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
-use super::gone;
+use super::erasures;
 use super::manifest::{Manifest, Shard};
 use super::pack::{Pace, Packing, Part};
 use super::repository::Repository;
@@ -318,7 +318,7 @@ impl Taking<'_> {
             bail!("the log of shard {shard} ended at {index}, before the moment of the backup");
         }
         let (term, size) = (stand.term, stand.size);
-        let (gone, unsaid) = gone::between(self.record, shard, self.told(told, shard, size).await?, size).await?;
+        let (gone, unsaid) = erasures::between(self.record, shard, self.told(told, shard, size).await?, size).await?;
         let (root, log) = (HEXLOWER.encode(&stand.root), log.finish().await?);
         Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, rows, log }))
     }

@@ -9,7 +9,7 @@ use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::gone::{Gone, Unsaid};
+use super::erasures::{Gone, Unsaid};
 use super::pack::Part;
 
 const VERSION: u32 = 1;

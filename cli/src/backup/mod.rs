@@ -1,7 +1,7 @@
 //! `hansard backup`: backups of a cluster, and a cluster from a backup.
 
 mod create;
-mod gone;
+mod erasures;
 mod manifest;
 mod pack;
 mod recover;
@@ -28,13 +28,13 @@ use self::manifest::{Manifest, moment, shown};
 use self::pack::Pace;
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 use self::repository::Repository;
-use crate::client::render;
 use crate::connect::Output;
-use crate::descriptors;
 use crate::exit::{Exit, Failure};
-use crate::print;
-use crate::serve::{OwnNode, worker};
-use crate::token::duration;
+use crate::os::descriptors;
+use crate::output::{print, render};
+use crate::parse::duration;
+use crate::serve::OwnNode;
+use crate::worker;
 
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
@@ -221,9 +221,9 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let until_us = args.moment.unwrap_or(target.until_us);
     let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
     doubt_clock(until_us);
-    let mut gone = gone::since(&repository, &target, until_us).await?;
+    let mut gone = erasures::since(&repository, &target, until_us).await?;
     for place in &args.erased_in {
-        gone.extend(gone::since(&Repository::open(place)?, &target, until_us).await?);
+        gone.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.end_tokens();

@@ -16,10 +16,9 @@ use tokio::task::block_in_place;
 use super::manifest::shown;
 use super::restore::give_up;
 use super::{Operators, doubt_clock, said_next};
-use crate::client::render;
-use crate::descriptors;
 use crate::exit::{Exit, Failure};
-use crate::print;
+use crate::os::descriptors;
+use crate::output::{print, render};
 use crate::serve::OwnNode;
 
 /// See the module.

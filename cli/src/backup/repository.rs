@@ -298,10 +298,10 @@ mod tests {
     use hansard_domain::{RoomId, ShardId};
     use hansard_record::Cut;
 
-    use super::super::gone::{self, Gone};
-    use super::super::manifest::Shard;
-    use super::super::pack::Part;
     use super::*;
+    use crate::backup::erasures::{self, Gone};
+    use crate::backup::manifest::Shard;
+    use crate::backup::pack::Part;
 
     const SHARD: ShardId = ShardId::from_bytes([2; 16]);
 
@@ -454,7 +454,7 @@ mod tests {
         let mut later = Manifest::new((&first, &id_after(Some(&first), now)), Some(first.clone()), "c".into(), &cut);
         later.shards.insert(SHARD.to_string(), erased);
         repository.write(&later).await.unwrap();
-        assert_eq!(gone::since(&repository, &ahead, ahead.until_us).await.unwrap().len(), 1);
-        assert!(gone::since(&repository, &later, later.until_us).await.unwrap().is_empty());
+        assert_eq!(erasures::since(&repository, &ahead, ahead.until_us).await.unwrap().len(), 1);
+        assert!(erasures::since(&repository, &later, later.until_us).await.unwrap().is_empty());
     }
 }

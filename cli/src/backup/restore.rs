@@ -17,7 +17,7 @@ use super::manifest::Manifest;
 use super::pack::{Part, open};
 use super::repository::Repository;
 use crate::exit::Failure;
-use crate::export::telling;
+use crate::output::progress::telling;
 
 /// Shards that are made at a time: what applies logs is one thread for each.
 const AT_ONCE: usize = 2;

@@ -5,11 +5,10 @@ use std::time::{Duration, SystemTime};
 use clap::Args;
 use serde_json::json;
 
-use super::names::Names;
-use super::render;
 use crate::connect::{ConnectArgs, Output};
-use crate::print;
-use crate::token::duration;
+use crate::lookup::people::Names;
+use crate::output::{print, render};
+use crate::parse::duration;
 
 /// Whom to show.
 #[derive(Debug, Args)]

@@ -7,10 +7,11 @@ use hansard_client::{
 use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
-use super::{args::ClusterCommand, forecast, render};
+use super::args::ClusterCommand;
+use super::forecast;
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
 use crate::exit::Failure;
-use crate::print;
+use crate::output::{print, render};
 
 /// Runs a cluster command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: ClusterCommand) -> anyhow::Result<()> {

@@ -7,10 +7,10 @@ use clap::{Args, Subcommand};
 use hansard_client::v1::File;
 use hansard_client::{Client, Draft, FilePlace};
 
-use super::titles::room_id;
 use crate::connect::ConnectArgs;
 use crate::exit::Failure;
-use crate::print;
+use crate::lookup::rooms::room_id;
+use crate::output::print;
 
 /// `file …`
 #[derive(Debug, Args)]

@@ -6,10 +6,9 @@ use hansard_client::v1::ShardMeasures;
 use hansard_files::Size;
 use serde_json::{Value, json};
 
-use super::render;
 use crate::connect::Output;
-use crate::print;
-use crate::serve::worker::store_of;
+use crate::output::{print, render};
+use crate::worker::store_of;
 
 /// Seconds of a year.
 const YEAR: f64 = 365.0 * 86_400.0;

@@ -8,9 +8,13 @@ use hansard_client::{
     v1::{Event, Gap, ListHistoryResponse, ReactionCount},
 };
 
-use super::{args::HistoryArgs, names::Names, render, tail::Printer, titles::room_id};
+use super::args::HistoryArgs;
+use super::tail::Printer;
 use crate::connect::Output;
-use crate::print::{self, word};
+use crate::lookup::people::Names;
+use crate::lookup::rooms::room_id;
+use crate::output::print::{self, word};
+use crate::output::render;
 
 /// The most that a page may hold.
 const PAGE: usize = 1_000;

@@ -1,37 +1,29 @@
 //! The commands that talk to a router, over the SDK.
 
+mod abuse;
 mod advice;
 mod args;
-mod audit;
 mod busiest;
 mod cluster;
 mod files;
 mod forecast;
-mod harm;
 mod history;
-mod names;
-mod near;
+mod messages;
 mod operator;
 mod people;
 mod policy;
 mod rehearse;
-pub(crate) mod render;
 mod room_args;
 mod rooms;
 mod search;
 mod tail;
-mod talk;
 mod threads;
-mod titles;
 
 use anyhow::Result;
 
 pub(crate) use advice::advice;
 pub(crate) use args::ClientCommand;
-pub(crate) use audit::{KeepingCommand, cell, run as keep, time};
 pub(crate) use cluster::show as show_status;
-pub(crate) use names::{composed, new_person_id, person_id};
-pub(crate) use titles::{room_id, rooms};
 
 use crate::exit::Exit;
 
@@ -40,15 +32,15 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
     match command {
         ClientCommand::Room(args) => rooms::run(&args.options, &args.repeat, args.command).await,
         ClientCommand::Dm(args) => rooms::dm(&args).await,
-        ClientCommand::Send(args) => talk::send(&args).await,
+        ClientCommand::Send(args) => messages::send(&args).await,
         ClientCommand::File(args) => files::run(&args).await,
         ClientCommand::Tail(args) => tail::run(&args).await,
         ClientCommand::History(args) => history::run(&args).await,
-        ClientCommand::Edit(args) => talk::edit(&args).await,
-        ClientCommand::Redact(args) => talk::redact(&args).await,
-        ClientCommand::React(args) => talk::react(&args).await,
-        ClientCommand::Read(args) => talk::read(&args).await,
-        ClientCommand::Unread(args) => talk::unread(&args).await,
+        ClientCommand::Edit(args) => messages::edit(&args).await,
+        ClientCommand::Redact(args) => messages::redact(&args).await,
+        ClientCommand::React(args) => messages::react(&args).await,
+        ClientCommand::Read(args) => messages::read(&args).await,
+        ClientCommand::Unread(args) => messages::unread(&args).await,
         ClientCommand::Reply(args) => threads::reply(&args).await,
         ClientCommand::Thread(args) => threads::thread(&args).await,
         ClientCommand::Pin(args) => threads::pin(&args).await,

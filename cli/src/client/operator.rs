@@ -7,13 +7,13 @@ use clap::{Args, Subcommand};
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use hansard_client::v1::{Act, ActState, deed::Deed};
 
-use super::{
-    harm::{self, HarmCommand},
-    names::{Names, person_id},
-    render,
-};
+use super::abuse::{self, HarmCommand};
+use crate::audit;
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
-use crate::{exit::Failure, print, serve};
+use crate::exit::Failure;
+use crate::local_node::requests;
+use crate::lookup::people::{Names, person_id};
+use crate::output::{print, render};
 
 /// `operator …`
 #[derive(Debug, Args)]
@@ -95,7 +95,7 @@ pub(crate) struct ActArgs {
 /// Runs an operator command.
 pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
     let command = match command {
-        OperatorCommand::Harm(command) => return harm::run(command).await,
+        OperatorCommand::Harm(command) => return abuse::run(command).await,
         command => command,
     };
     let (options, client, act) = match &command {
@@ -134,7 +134,7 @@ async fn invite(data: Option<&Path>, url: &str) -> anyhow::Result<()> {
     let mut secret = [0; 32];
     rand::fill(&mut secret)?;
     let hash = digest::digest(&digest::SHA256, &secret);
-    serve::machine::ask(&data, &HEXLOWER.encode(hash.as_ref())).await?;
+    requests::ask(&data, &HEXLOWER.encode(hash.as_ref())).await?;
     let url = url.trim_end_matches('/');
     print::line(&format!("{url}/join#hansard_{}", BASE64URL_NOPAD.encode(&secret)))
 }
@@ -190,8 +190,8 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
             }
             Some(Deed::GiveScope(id)) => format!("give scope {id}"),
             Some(Deed::LiftHold(id)) => format!("lift hold {id}"),
-            Some(Deed::KeepLess(less)) => format!("keep less: {}", super::audit::keep_less(&less)),
-            Some(Deed::KeepAtLeast(least)) => format!("keep at least: {}", super::audit::at_least(&least)),
+            Some(Deed::KeepLess(less)) => format!("keep less: {}", audit::keep_less(&less)),
+            Some(Deed::KeepAtLeast(least)) => format!("keep at least: {}", audit::at_least(&least)),
             Some(Deed::EraseEarly(id)) => format!("erase before its time {id}"),
             Some(Deed::ResetPassword(person)) => format!("another password for {}", names.show(&person)),
             Some(Deed::EndTokens(person)) => format!("end the tokens of operator {}", names.show(&person)),

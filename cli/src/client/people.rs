@@ -9,9 +9,10 @@ use hansard_client::{
 };
 use prost_types::Timestamp;
 
-use super::{audit::moment::time, names::person_id, render};
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
-use crate::print;
+use crate::lookup::people::person_id;
+use crate::output::{print, render};
+use crate::parse::timestamp::time;
 
 /// How many people a page asks for.
 const PAGE: i32 = 1_000;

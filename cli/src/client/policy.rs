@@ -9,12 +9,12 @@ use hansard_client::Client;
 use hansard_client::v1::{AskState, ContentRuleNote, EndingRule, Meeting};
 use hansard_runtime::text;
 
-use super::names::{Names, person_id};
-use super::{operator, rehearse, render};
+use super::{operator, rehearse};
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
 use crate::exit::Failure;
-use crate::print;
-use crate::serve::worker::Common;
+use crate::lookup::people::{Names, person_id};
+use crate::output::{print, render};
+use crate::worker::Common;
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 

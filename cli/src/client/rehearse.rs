@@ -11,10 +11,10 @@ use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, Sh
 use hansard_policy::book::{Draft, Present, Screen, who_leaves};
 use hansard_record::Record;
 
-use super::{policy, render};
+use super::policy;
 use crate::connect::Output;
 use crate::exit::Failure;
-use crate::print;
+use crate::output::{print, render};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 

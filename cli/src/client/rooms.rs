@@ -8,15 +8,12 @@ use hansard_client::{
 };
 use serde_json::Value;
 
-use super::{
-    args::DmArgs,
-    names::{Names, new_person_id, person_id},
-    render,
-    room_args::{NotifyName, RoleName, RoomCommand},
-    titles::{public_room_id, room_id, rooms, titles},
-};
+use super::args::DmArgs;
+use super::room_args::{NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
-use crate::print;
+use crate::lookup::people::{Names, new_person_id, person_id};
+use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
+use crate::output::{print, render};
 
 /// How many entries a page asks for.
 const PAGE: i32 = 1_000;

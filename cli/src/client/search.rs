@@ -3,13 +3,11 @@
 use chrono::Local;
 use hansard_client::v1::{RoomFilter, SearchHit, SearchMessagesRequest, SearchOrder};
 
-use super::{
-    args::SearchArgs,
-    names::Names,
-    render,
-    titles::{rooms, titles},
-};
+use super::args::SearchArgs;
 use crate::connect::Output;
+use crate::lookup::people::Names;
+use crate::lookup::rooms::{rooms, titles};
+use crate::output::render;
 
 /// The most that a page may hold.
 const PAGE: usize = 100;

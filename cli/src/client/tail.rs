@@ -6,14 +6,11 @@ use hansard_client::{
 };
 use serde_json::Value;
 
-use super::{
-    args::{TailArgs, TailFrom},
-    names::Names,
-    render,
-    titles::room_id,
-};
+use super::args::{TailArgs, TailFrom};
 use crate::connect::Output;
-use crate::print;
+use crate::lookup::people::Names;
+use crate::lookup::rooms::room_id;
+use crate::output::{print, render};
 
 /// How many items are printed with names from one call.
 const BATCH: usize = 256;

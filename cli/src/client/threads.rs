@@ -5,16 +5,14 @@ use hansard_client::{
     v1::{Event, Mention, RoomFilter},
 };
 
-use super::{
-    args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs},
-    names::{Names, person_id},
-    render,
-    rooms::show_commit,
-    tail::Printer,
-    talk::say,
-    titles::{room_id, rooms, titles},
-};
+use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, ThreadArgs};
+use super::messages::say;
+use super::rooms::show_commit;
+use super::tail::Printer;
 use crate::connect::{ConnectArgs, Output};
+use crate::lookup::people::{Names, person_id};
+use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::output::render;
 
 /// The most that a page may hold.
 const PAGE: u32 = 1_000;

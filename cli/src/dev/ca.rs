@@ -6,8 +6,8 @@ use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
 
-use super::files;
 use super::layout::Layout;
+use crate::os::files;
 
 /// Certificates that this cluster makes for itself.
 pub(crate) struct Ca {

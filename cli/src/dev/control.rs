@@ -154,8 +154,8 @@ async fn ask(layout: &Layout, request: &Request) -> Result<Response> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::files;
     use super::*;
+    use crate::os::files;
 
     #[tokio::test]
     async fn questions_get_their_answers_however_long_the_path() {

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::print::word;
+use crate::output::print::word;
 
 /// The data directory of a development cluster: `node1` and so on hold the nodes' data, `logs` what the processes said,
 /// `dev` everything else.

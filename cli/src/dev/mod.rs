@@ -2,7 +2,6 @@
 
 mod ca;
 mod control;
-pub(crate) mod files;
 mod layout;
 mod people;
 mod plan;
@@ -21,7 +20,7 @@ pub(crate) use layout::Layout;
 
 use crate::connect::Output;
 use crate::exit::Exit;
-use crate::print;
+use crate::output::print;
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]

@@ -8,13 +8,14 @@ use anyhow::Result;
 use hansard_client::{Client, Config};
 use hansard_runtime::text;
 
-use super::files;
 use super::layout::Layout;
 use super::ports::Ports;
-use crate::client::composed;
 use crate::exit::Failure;
-use crate::print::word;
-use crate::token::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
+use crate::lookup::people::composed;
+use crate::os::files;
+use crate::output::print::word;
+use crate::signing::{Grant, SigningKey, issue, now_s};
+use crate::token::{AUDIENCE, DEV_ISSUER, check_subject};
 
 /// Who gets a token at every start, and whether they are operators.
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];

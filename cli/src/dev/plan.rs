@@ -8,10 +8,9 @@ use anyhow::Result;
 use hansard_runtime::net::Role;
 
 use super::ca::Ca;
-use super::files;
 use super::layout::Layout;
-use super::people;
-use super::ports;
+use super::{people, ports};
+use crate::os::files;
 use crate::token::{AUDIENCE, DEV_ISSUER};
 
 /// Where nodes stand, in turn.

@@ -5,8 +5,8 @@ use std::net::{Ipv4Addr, TcpListener};
 
 use anyhow::{Context, Result, bail};
 
-use super::files;
 use super::layout::Layout;
+use crate::os::files;
 
 /// Ports by process and purpose.
 pub(crate) type Ports = BTreeMap<String, BTreeMap<String, u16>>;

@@ -11,11 +11,11 @@ use serde::Serialize;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
-use super::files;
 use super::layout::Layout;
 use super::people;
 use super::plan::Plan;
-use crate::client::rooms;
+use crate::lookup::rooms::rooms;
+use crate::os::files;
 
 /// Between two looks.
 pub(super) const POLL: Duration = Duration::from_millis(50);

@@ -13,9 +13,9 @@ use super::control::{self, Asked};
 use super::layout::Layout;
 use super::plan::Plan;
 use super::supervisor::{Event, Supervisor};
-use super::{RunArgs, files, people, process, ready, screen};
-use crate::key;
-use crate::serve::parent;
+use super::{RunArgs, people, process, ready, screen};
+use crate::os::{files, parent};
+use crate::tools::key;
 
 /// How long the cluster may take until it serves, replay of a long log included.
 const START_BOUND: Duration = Duration::from_secs(300);

@@ -14,7 +14,7 @@ use super::plan::Plan;
 use super::ready::ROOM;
 use super::supervisor::ChildStatus;
 use crate::connect::Output;
-use crate::print::word;
+use crate::output::print::word;
 
 /// Text with emphasis, where the terminal shows any.
 struct Ink {

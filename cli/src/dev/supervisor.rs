@@ -9,11 +9,11 @@ use hansard_runtime::net::Role;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
-use super::files;
 use super::layout::Layout;
 use super::plan::{Plan, Server};
 use super::process::{self, Running};
 use super::ready;
+use crate::os::files;
 
 /// How long a child may drain before it is killed.
 const GRACE: Duration = Duration::from_secs(15);

@@ -3,17 +3,16 @@
 //!
 //! The files themselves tell how far the export has come: it goes on after the last whole line.
 
-pub(crate) mod attached;
+pub(crate) mod attachments;
 pub(crate) mod changes;
 pub(crate) mod directory;
-mod file;
 pub(crate) mod format;
+pub(crate) mod held_texts;
+mod lines_file;
 pub(crate) mod members;
 #[cfg(test)]
 mod numbers;
-mod progress;
 pub(crate) mod proofs;
-pub(crate) mod unsaid;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -29,8 +28,7 @@ use hansard_record::{RecordError, Worker};
 use serde::Deserialize;
 use tokio::task::block_in_place;
 
-use self::file::Lines;
-pub(crate) use self::progress::telling;
+use self::lines_file::Lines;
 
 /// See the module.
 pub(crate) struct Export {

@@ -16,10 +16,13 @@ use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 use hansard_storage::{KeyFile, KeySource, Keyring};
 use tokio::task::JoinHandle;
 
-use super::node_status::{self, NodeCommand};
-use super::table::{Flags, settings};
-use super::{digest, files, local, machine, memory, parent, scan, search, settings, worker};
-use crate::{descriptors, exit::Exit};
+use super::node_commands::{self, NodeCommand};
+use crate::exit::Exit;
+use crate::local_node::{requests, status};
+use crate::os::{descriptors, memory, parent};
+use crate::settings;
+use crate::settings::table::{Flags, settings};
+use crate::worker::{self, digest, files, scan, search};
 
 /// Settings of a node.
 #[derive(Debug, Args)]
@@ -42,7 +45,7 @@ pub(crate) struct NodeArgs {
 
 settings! {
     /// What a node can be told.
-    pub(super) NodeSettings {
+    pub(crate) NodeSettings {
         name: Option<String>, "NAME", "", "The node's name, for people [default: the host's name]";
         site: String, "SITE", "default", "The site where the node stands; replicas of a shard are spread over sites";
         listen: String, "HOST:PORT", "127.0.0.1:7400", "Where to listen for nodes and routers";
@@ -100,7 +103,7 @@ impl OwnNode {
 /// Runs a node until it is told to stop.
 pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     if let Some(command) = args.command {
-        return node_status::run(command).await;
+        return node_commands::run(command).await;
     }
     let mut settings = settings::load(args.config.as_deref(), &args.flags)?;
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
@@ -146,7 +149,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     #[cfg(feature = "failpoints")]
     let (config, seams) = super::failpoints::prepare(config, seams);
     let handle = hansard_node::run(config, seams).await.with_context(|| format!("{name} does not start"))?;
-    if let Err(error) = local::serve(&data, handle.looker(), settings) {
+    if let Err(error) = status::serve(&data, handle.looker(), settings) {
         tracing::warn!(%error, "`hansard node status` gets no answer here: the data directory takes no socket");
     }
     let (rpc, metrics) = (&handle.addr, &handle.metrics_addr);
@@ -164,7 +167,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(signal?),
         why = handle.misplaced() => Err(why),
-        never = machine::answer(&handle, &data) => match never {},
+        never = requests::answer(&handle, &data) => match never {},
     };
     tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node drains");
     workers.iter().for_each(JoinHandle::abort);

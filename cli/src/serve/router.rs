@@ -10,9 +10,10 @@ use hansard_runtime::net::{Role, TcpTransport, TlsPaths};
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 
-use super::table::{Flags, settings};
-use super::{memory, parent, settings};
-use crate::{descriptors, exit::Exit};
+use crate::exit::Exit;
+use crate::os::{descriptors, memory, parent};
+use crate::settings;
+use crate::settings::table::{Flags, settings};
 
 /// Settings of a router.
 #[derive(Debug, Args)]
@@ -32,7 +33,7 @@ pub(crate) struct RouterArgs {
 
 settings! {
     /// What a router can be told.
-    pub(super) RouterSettings {
+    pub(crate) RouterSettings {
         name: Option<String>, "NAME", "", "The router's name, for people [default: the host's name]";
         site: String, "SITE", "default", "The site where the router stands; clients are told of routers at their own site first";
         grpc_listen: String, "HOST:PORT", "127.0.0.1:7500", "Where to listen for clients that speak gRPC";

@@ -1,9 +1,6 @@
 //! `hansard token`: the first form of identity, tokens signed by a key of one's own.
 
-pub(crate) mod duration;
-mod issue;
-mod key;
-mod own;
+mod credentials;
 
 use std::path::PathBuf;
 
@@ -12,14 +9,14 @@ use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
 use hansard_proto::convert::timestamp;
 use hansard_router::is_visible;
-pub(crate) use issue::{Grant, issue, now_s};
-pub(crate) use key::SigningKey;
 
-use crate::client::{new_person_id, person_id};
 use crate::connect::{ConnectArgs, Output, RepeatArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
-use crate::print;
+use crate::lookup::people::{new_person_id, person_id};
+use crate::output::print;
+use crate::parse::duration;
+use crate::signing::{Grant, SigningKey, issue, now_s};
 
 /// Who issues the tokens of a development cluster.
 pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
@@ -46,11 +43,11 @@ pub(crate) enum TokenCommand {
     /// Needs the token of an operator.
     Revoke(RevokeArgs),
     /// Make a token that the cluster itself knows, for you or a bot of yours, and print it.
-    Create(own::CreateArgs),
+    Create(credentials::CreateArgs),
     /// List by what you come in: browsers, tokens, passkeys, invitations.
-    List(own::ListArgs),
+    List(credentials::ListArgs),
     /// End one of them. Live sessions that came by it end within a second.
-    End(own::EndArgs),
+    End(credentials::EndArgs),
 }
 
 /// What a person may do beyond talking.
@@ -115,9 +112,9 @@ pub(crate) async fn run(command: TokenCommand) -> Result<Exit> {
         TokenCommand::Issue(args) => issue_token(&args)?,
         TokenCommand::Keys { key } => print::line(&SigningKey::load_or_create(&key)?.jwks().to_string())?,
         TokenCommand::Revoke(args) => revoke(args).await?,
-        TokenCommand::Create(args) => own::create(args).await?,
-        TokenCommand::List(args) => own::list(args).await?,
-        TokenCommand::End(args) => own::end(args).await?,
+        TokenCommand::Create(args) => credentials::create(args).await?,
+        TokenCommand::List(args) => credentials::list(args).await?,
+        TokenCommand::End(args) => credentials::end(args).await?,
     }
     Ok(Exit::Ok)
 }

@@ -23,7 +23,7 @@ const ELSEWHERE: [(Bug, &str); 6] = [
     (Bug::DamageCutsLog, "storage/tests/damage.rs: the state knows what the log held"),
     (Bug::OwnRowsUnchecked, "storage/tests/snapshot.rs: chunks that are here are those that were sent"),
     (Bug::LogLeavesCopy, "node/src/shard/tests/transfers.rs: one copy is enough, however long it takes"),
-    (Bug::NoteDeletesFile, "cli/src/serve/unsent.rs: no file of a message goes by a note"),
+    (Bug::NoteDeletesFile, "cli/src/worker/unsent.rs: no file of a message goes by a note"),
     (Bug::RecoveryByOldVoters, "node/src/rebuild/remains.rs: the log says whose disks it takes"),
     (Bug::RetiredStillHeard, "node/tests/cluster/lives.rs: a decommissioned node is not heard"),
 ];

@@ -1,0 +1,90 @@
+//! `hansard audit search` and `hansard audit collection`.
+
+use anyhow::Result;
+use chrono::Local;
+use hansard_client::Client;
+use hansard_client::v1::{
+    CollectMessagesRequest, ListCollectedRequest, ListCollectionsRequest, MessagePlace, SaveCollectionRequest,
+    SearchMessagesRequest, SearchOrder, SearchRecordRequest,
+};
+
+use super::args::{Collection, MessagesArgs, SearchArgs};
+use super::compliance::{PAGE, pages};
+use super::show::Show;
+use crate::lookup::people::person_id;
+use crate::output::render;
+
+/// The most that a page of what was found may hold.
+const FOUND: usize = 100;
+
+/// Seconds by which the index may be behind without a word about it.
+const FRESH_S: i64 = 10;
+
+pub(super) async fn search(client: &Client, show: Show<'_>, args: SearchArgs) -> Result<()> {
+    let mut senders = Vec::with_capacity(args.person.len());
+    for person in &args.person {
+        senders.push(person_id(client, person).await?);
+    }
+    let mut search = SearchMessagesRequest {
+        text: args.words.join(" "),
+        rooms: args.room,
+        senders,
+        after: args.from,
+        before: args.until,
+        order: if args.best { SearchOrder::Best } else { SearchOrder::Newest }.into(),
+        utc_offset_minutes: Local::now().offset().local_minus_utc() / 60,
+        ..SearchMessagesRequest::default()
+    };
+    let (mut hits, most) = (Vec::new(), args.limit as usize);
+    let searched = loop {
+        search.page_size = FOUND.min(most - hits.len()) as i32;
+        let request = SearchRecordRequest { look: args.look.look(), search: Some(search.clone()) };
+        let page = client.search_record(&request).await?;
+        hits.extend(page.hits);
+        search.page_token = page.next_page_token;
+        if search.page_token.is_empty() || hits.len() >= most {
+            break page.searched_until;
+        }
+    };
+    if let Some(until) = searched.filter(|until| Local::now().timestamp() - until.seconds > FRESH_S) {
+        eprintln!("note: what was said after {} can't be found yet", render::local_time(until.seconds));
+    }
+    show.hits(hits).await?;
+    if !search.page_token.is_empty() {
+        eprintln!("(there may be more: --limit {})", most.saturating_mul(5).min(10_000));
+    }
+    Ok(())
+}
+
+pub(super) async fn run(client: &Client, show: Show<'_>, command: Collection) -> Result<()> {
+    let changed = match command {
+        Collection::List { case } => {
+            let all = pages!(client.collections(ListCollectionsRequest { case: case.clone() }).collections);
+            return show.collections(all).await;
+        }
+        Collection::Show { look, name } => {
+            let request =
+                pages!(client.collected(ListCollectedRequest { look: look.look(), collection: name.clone() }).messages);
+            return show.collected(request).await;
+        }
+        Collection::Make { name, case, note } => {
+            let request = SaveCollectionRequest { case, name, note, ..Default::default() };
+            client.save_collection(request).await?.collection
+        }
+        Collection::Add { messages, note, tag: tags } => {
+            let request = CollectMessagesRequest { note, tags, ..request(messages) };
+            client.collect_messages(request).await?.collection
+        }
+        Collection::Remove(messages) => {
+            let request = CollectMessagesRequest { remove: true, ..request(messages) };
+            client.collect_messages(request).await?.collection
+        }
+    };
+    show.collections(changed.into_iter().collect()).await
+}
+
+fn request(args: MessagesArgs) -> CollectMessagesRequest {
+    let MessagesArgs { look, name, room, seqs } = args;
+    let messages = seqs.into_iter().map(|seq| MessagePlace { room: room.clone(), seq });
+    CollectMessagesRequest { look: look.look(), collection: name, messages: messages.collect(), ..Default::default() }
+}

@@ -1,0 +1,273 @@
+//! `hansard audit`: who answers for the record, and who may look at it.
+
+use std::time::SystemTime;
+
+use anyhow::Result;
+use hansard_client::v1::{
+    AskScopeRequest, EndScopeRequest, EraseMessagesRequest, Extent, LiftHoldRequest, ListAcceptancesRequest,
+    ListCasesRequest, ListDeedsRequest, ListHoldsRequest, ListScopedRoomsRequest, ListScopesRequest, ListTalkRequest,
+    ListVersionsRequest, PlaceHoldRequest, PublishNoticeRequest, SaveCaseRequest,
+};
+use hansard_client::{Client, RequestId, accept_notice, read_notice};
+use prost_types::Timestamp;
+
+use super::args::{Case, ExtentArgs, Hold, KeepingCommand, Notice, Officer, Scope};
+use super::show::{self, Show};
+use super::{collect, exports, forget, quarantine, queue, retention};
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::exit::Exit;
+use crate::lookup::people::person_id;
+
+/// What a page asks for.
+pub(super) const PAGE: i32 = 1_000;
+
+/// Collects all pages of a list.
+macro_rules! pages {
+    ($client:ident . $call:ident ( $request:ident { $($field:ident: $value:expr),* $(,)? } ) . $items:ident) => {{
+        let (mut all, mut page_token) = (Vec::new(), String::new());
+        loop {
+            let request = $request { $($field: $value,)* page_token, page_size: PAGE };
+            let page = $client.$call(&request).await?;
+            all.extend(page.$items);
+            page_token = page.next_page_token;
+            if page_token.is_empty() {
+                break all;
+            }
+        }
+    }};
+}
+
+pub(super) use pages;
+
+/// Runs a command.
+pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
+    match command {
+        KeepingCommand::Officer(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            let (person, officer) = match with.what.command {
+                Officer::Add { person } => (person, true),
+                Officer::Remove { person } => (person, false),
+            };
+            let act = client.ask_officer(&person_id(&client, &person).await?, officer).await?;
+            Show::new(&client, &with.options).act(Some(act))?;
+        }
+        KeepingCommand::Confirm(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            let act = client.confirm_act(&with.what.act).await?;
+            Show::new(&client, &with.options).act(Some(act))?;
+        }
+        KeepingCommand::Case(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            let cases = match with.what.command {
+                Case::List => pages!(client.cases(ListCasesRequest {}).cases),
+                Case::Open { number, title } => save_case(&client, number, title, false).await?,
+                Case::Close { number, title } => save_case(&client, number, title, true).await?,
+            };
+            Show::new(&client, &with.options).cases(cases).await?;
+        }
+        KeepingCommand::Scope(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            scope(&client, Show::new(&client, &with.options), with.what.command).await?;
+        }
+        KeepingCommand::Rooms(with) => {
+            let client = with.options.connect().await?;
+            let look = with.what.look;
+            let rooms = pages!(client.scoped_rooms(ListScopedRoomsRequest { look: look.look() }).rooms);
+            Show::new(&client, &with.options).rooms(rooms).await?;
+        }
+        KeepingCommand::Read(with) => {
+            let (client, args) = (with.options.connect().await?, with.what);
+            let request = ListTalkRequest {
+                look: args.look.look(),
+                room: args.room,
+                after_seq: args.after.unwrap_or(0),
+                before_seq: args.before.unwrap_or(if args.after.is_some() { 0 } else { u64::MAX }),
+                page_size: args.limit,
+                at: args.at,
+                as_written: args.as_written,
+                with_people: args.people,
+            };
+            let page = client.talk(&request).await?;
+            Show::new(&client, &with.options).talk(page).await?;
+        }
+        KeepingCommand::Versions(with) => {
+            let (client, args) = (with.options.connect().await?, with.what);
+            let request = ListVersionsRequest { look: args.look.look(), room: args.room, seq: args.seq };
+            let versions = client.versions(&request).await?;
+            Show::new(&client, &with.options).entries(&versions.entries).await?;
+        }
+        KeepingCommand::Search(with) => {
+            let client = with.options.connect().await?;
+            collect::search(&client, Show::new(&client, &with.options), with.what).await?;
+        }
+        KeepingCommand::Collection(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            collect::run(&client, Show::new(&client, &with.options), with.what.command).await?;
+        }
+        KeepingCommand::Export(with) => {
+            exports::collection(&with.options.connect().await?, &with.what).await?;
+        }
+        KeepingCommand::Proof(with) => exports::proof(&with.options.connect().await?, with.what).await?,
+        KeepingCommand::Queue(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            queue::run(&client, &with.options, with.what.command).await?;
+        }
+        KeepingCommand::Log(with) => {
+            let (client, args) = (with.options.connect().await?, with.what);
+            let person = if args.person.is_empty() { String::new() } else { person_id(&client, &args.person).await? };
+            let (mut all, mut page_token, limit) = (Vec::new(), String::new(), args.limit as usize);
+            while all.len() < limit {
+                let page_size = (limit - all.len()).min(PAGE as usize) as i32;
+                let (case, person, kind) = (args.case.clone(), person.clone(), args.kind.clone());
+                let page = client.record_deeds(&ListDeedsRequest { case, person, kind, page_size, page_token }).await?;
+                all.extend(page.deeds);
+                page_token = page.next_page_token;
+                if page_token.is_empty() {
+                    break;
+                }
+            }
+            Show::new(&client, &with.options).deeds(all).await?;
+        }
+        KeepingCommand::Hold(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            hold(&client, Show::new(&client, &with.options), with.what.command).await?;
+        }
+        KeepingCommand::Retention(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            return retention::run(&client, &Show::new(&client, &with.options), with.what.command).await;
+        }
+        KeepingCommand::Erase(with) => {
+            let client = with.repeat.with(with.options.connect().await?);
+            let args = with.what;
+            let person = match &args.person {
+                Some(person) => person_id(&client, person).await?,
+                None => String::new(),
+            };
+            let request = EraseMessagesRequest {
+                room: args.room,
+                seqs: args.seqs,
+                person,
+                ground: args.ground,
+                case: args.case,
+                ..Default::default()
+            };
+            let mut done = client.erase_messages(request.clone()).await?;
+            while done.next_seq > 0 {
+                let after_seq = done.next_seq;
+                let next = client.erase_messages(EraseMessagesRequest { after_seq, ..request.clone() }).await?;
+                done.erased += next.erased;
+                done.held_seqs.extend(next.held_seqs);
+                done.early_seqs.extend(next.early_seqs);
+                done.locked_seqs.extend(next.locked_seqs);
+                done.act = done.act.or(next.act);
+                done.next_seq = next.next_seq;
+            }
+            Show::new(&client, &with.options).erased(&done)?;
+            if !(done.held_seqs.is_empty() && done.early_seqs.is_empty() && done.locked_seqs.is_empty()) {
+                return Ok(Exit::Refused);
+            }
+        }
+        KeepingCommand::Forget(with) => return forget::run(&with.options, &with.repeat, with.what).await,
+        KeepingCommand::Quarantine(with) => quarantine::list(&with.options).await?,
+        KeepingCommand::Release(with) => quarantine::release(&with.options, &with.repeat, with.what).await?,
+        KeepingCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
+    }
+    Ok(Exit::Ok)
+}
+
+async fn save_case(
+    client: &Client,
+    number: String,
+    title: String,
+    closed: bool,
+) -> Result<Vec<hansard_client::v1::Case>> {
+    let request = SaveCaseRequest { number, title, closed, ..Default::default() };
+    Ok(client.save_case(request).await?.case.into_iter().collect())
+}
+
+async fn extent(client: &Client, args: ExtentArgs) -> Result<Extent> {
+    let mut people = Vec::with_capacity(args.person.len());
+    for person in &args.person {
+        people.push(person_id(client, person).await?);
+    }
+    Ok(Extent { people, rooms: args.room, from: args.from, until: args.until, ..Default::default() })
+}
+
+async fn scope(client: &Client, show: Show<'_>, command: Scope) -> Result<()> {
+    match command {
+        Scope::Give {
+            auditor,
+            case,
+            extent: args,
+            group: groups,
+            life,
+            exports_direct,
+            reviews_alone,
+            figures_alone,
+        } => {
+            let request = AskScopeRequest {
+                case,
+                auditor: person_id(client, &auditor).await?,
+                extent: Some(Extent { groups, ..extent(client, args).await? }),
+                ends: Some(Timestamp::from(SystemTime::now() + life)),
+                exports_direct,
+                ..Default::default()
+            };
+            let asked = if reviews_alone {
+                client.ask_review_scope(request).await?
+            } else if figures_alone {
+                client.ask_figures_scope(request).await?
+            } else {
+                client.ask_scope(request).await?
+            };
+            show.act(asked.act)
+        }
+        Scope::End { id } => {
+            client.end_scope(EndScopeRequest { id, ..Default::default() }).await?;
+            Ok(())
+        }
+        Scope::List { case } => {
+            show.scopes(pages!(client.scopes(ListScopesRequest { case: case.clone() }).scopes)).await
+        }
+    }
+}
+
+async fn hold(client: &Client, show: Show<'_>, command: Hold) -> Result<()> {
+    match command {
+        Hold::Place { case, reason, extent: args, word: words } => {
+            let extent = Some(Extent { words, ..extent(client, args).await? });
+            let placed = client.place_hold(PlaceHoldRequest { case, reason, extent, ..Default::default() }).await?;
+            show.holds(placed.hold.into_iter().collect()).await
+        }
+        Hold::Lift { id } => {
+            let act = client.lift_hold(LiftHoldRequest { id, ..Default::default() }).await?.act;
+            show.act(act)
+        }
+        Hold::List { lifted } => show.holds(pages!(client.holds(ListHoldsRequest { lifted: lifted }).holds)).await,
+    }
+}
+
+async fn notice(options: &ConnectArgs, repeat: &RepeatArgs, command: Notice) -> Result<()> {
+    let accepts = matches!(command, Notice::Accept);
+    match command {
+        // Who has not accepted it has no session.
+        Notice::Show | Notice::Accept => {
+            let config = options.config()?;
+            let found = read_notice(&config).await?;
+            if let Some(notice) = found.notice.as_ref().filter(|_| accepts) {
+                accept_notice(&config, notice.version, repeat.request_id.unwrap_or_else(RequestId::fresh)).await?;
+            }
+            show::notice(options, found.notice, Some(found.accepted || accepts))
+        }
+        Notice::Publish { text, address, programs_until } => {
+            let client = repeat.with(options.connect().await?);
+            let request = PublishNoticeRequest { text, address, programs_until, ..Default::default() };
+            show::notice(options, client.publish_notice(request).await?.notice, None)
+        }
+        Notice::Accepted => {
+            let client = options.connect().await?;
+            let all = pages!(client.acceptances(ListAcceptancesRequest {}).acceptances);
+            Show::new(&client, options).acceptances(all).await
+        }
+    }
+}

@@ -1,0 +1,141 @@
+//! `hansard audit export` and `hansard audit proof`: what an auditor hands on, with what proves it. It takes no worker's certificate.
+
+use std::collections::BTreeMap;
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::pin::Pin;
+use std::task::{self, Poll};
+
+use anyhow::{Context, Result};
+use hansard_client::v1::{ExportMessagesRequest, Look, MessagePlace};
+use hansard_client::{Client, ClientError, FilePlace, Message, Name};
+use hansard_domain::ShardId;
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::tree::Hash;
+use hansard_evidence::{Subtree, TlogProof, cover, includes, inclusion, range_hash};
+use hansard_export::collection::{self, Cluster, End, Options, Written, ends, hashes, lines, messages, signers};
+use hansard_export::production::Numbers;
+use hansard_export::{Folder, Writer, attached};
+use tokio::io::AsyncWrite;
+
+use super::args::{ExportArgs, ProofArgs};
+use crate::exit::Failure;
+use crate::export::format::formats;
+use crate::output::print;
+use crate::verify::extra;
+
+/// The cluster, as a client reaches it.
+struct ByClient<'a>(&'a Client);
+
+impl Cluster for ByClient<'_> {
+    type Error = anyhow::Error;
+
+    async fn call<Request: Message + Name, Response: Message + Name + Default>(
+        &self,
+        method: &str,
+        request: &Request,
+    ) -> Result<Response> {
+        Ok(self.0.call(method, request, None).await?)
+    }
+
+    fn lacks_method(error: &anyhow::Error) -> bool {
+        error.downcast_ref::<ClientError>().is_some_and(|error| error.reason() == Some("METHOD_UNKNOWN"))
+    }
+
+    async fn download(
+        &self,
+        look: &Look,
+        message: &attached::Message,
+        place: usize,
+        into: &mut Writer<'_>,
+    ) -> Result<Option<String>> {
+        let at = FilePlace { room: &message.room, seq: message.seq, file: place };
+        match self.0.download_in_scope(look, at, &mut Blocking(into)).await {
+            Ok(_) => Ok(None),
+            // A scanner's verdict, or none yet: nobody may open it.
+            Err(error) if error.reason().is_some_and(|reason| reason.starts_with("FILE_")) => {
+                Ok(Some(error.to_string()))
+            }
+            Err(error) => Err(error.into()),
+        }
+    }
+}
+
+/// Writes at once, as nothing else runs on the command's own thread.
+struct Blocking<W>(W);
+
+impl<W: Write + Unpin> AsyncWrite for Blocking<W> {
+    fn poll_write(mut self: Pin<&mut Self>, _: &mut task::Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+        Poll::Ready(self.0.write(bytes))
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, _: &mut task::Context<'_>) -> Poll<io::Result<()>> {
+        Poll::Ready(self.0.flush())
+    }
+
+    fn poll_shutdown(self: Pin<&mut Self>, context: &mut task::Context<'_>) -> Poll<io::Result<()>> {
+        self.poll_flush(context)
+    }
+}
+
+/// Writes a collection into a folder that `hansard audit verify` checks.
+pub(super) async fn collection(client: &Client, args: &ExportArgs) -> Result<()> {
+    let table = |path: &PathBuf| {
+        let reading = || format!("reading {}: save it as CSV in UTF-8", path.display());
+        anyhow::Ok((std::fs::read_to_string(path).with_context(reading)?, path.display().to_string()))
+    };
+    let options = Options {
+        look: args.look.look().unwrap_or_default(),
+        collection: args.collection.clone(),
+        formats: formats(&args.format),
+        files: args.files,
+        numbers: args.numbers.clone().map(|prefix| Numbers { prefix, first: args.first_number }),
+        notes: !args.without_notes,
+        blacken: args.blacken.as_ref().map(table).transpose()?,
+    };
+    let Written { manifest, left_out, elsewhere } =
+        collection::write(&ByClient(client), Folder::Disk(&args.folder), &options).await?;
+    left_out.iter().for_each(|file| eprintln!("note: {file}"));
+    let (count, rooms) = (manifest.shards.values().map(|part| part.lines).sum::<u64>(), manifest.last_seqs.len());
+    print::line(&format!("{count} entries of {rooms} rooms are in {}", args.folder.display()))?;
+    if !left_out.is_empty() {
+        print::line(&format!("{} files are left out", left_out.len()))?;
+    }
+    if let Some(places) = elsewhere {
+        eprintln!("note: passages that are kept back stand elsewhere, too, and are shown there:\n  {places}");
+    }
+    Ok(())
+}
+
+/// Writes the proof of one entry, and prints its line.
+pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
+    let (cluster, look, room, seq) = (&ByClient(client), args.look.look(), args.room, args.seq);
+    let wanted = vec![MessagePlace { room: room.clone(), seq }];
+    let entries = messages(cluster, ExportMessagesRequest { look, messages: wanted, ..Default::default() }).await?;
+    let mut ends = ends(cluster, &entries).await?;
+    let all = entries.into_values().flat_map(BTreeMap::into_values);
+    let entry = all.into_iter().find(|entry| entry.header.seq == Some(seq)).context("the message did not come")?;
+    let (shard, index) = (entry.header.shard, entry.header.index);
+    let End { checkpoint, note } = ends.remove(&shard).context("there is no checkpoint of its record")?;
+    let ranges = inclusion(index, checkpoint.size);
+    let subtrees: Vec<Subtree> = ranges.iter().cloned().flat_map(cover).collect();
+    let told = hashes(cluster, shard, &subtrees).await?;
+    let known = |at: Subtree| {
+        let place = subtrees.iter().position(|other| *other == at);
+        place.map(|place| told[place]).context("a hash is missing")
+    };
+    let proof = ranges.into_iter().map(|range| range_hash(range, known)).collect::<Result<Vec<Hash>>>()?;
+    let leaf = leaf_hashes([(entry.header, &entry.body)].into_iter());
+    if !leaf.iter().all(|leaf| includes(&checkpoint.root, checkpoint.size, index, leaf, &proof)) {
+        return Err(Failure::refused("the nodes have signed another record than the one that has this message").into());
+    }
+    let file = args.file.unwrap_or_else(|| PathBuf::from(format!("{room}-{seq}.tlog-proof")));
+    let (line, meta) =
+        (String::from_utf8(lines([&entry], None)?)?, ends.get(&ShardId::META).map_or(0, |end| end.checkpoint.size));
+    let (_, ledger) = signers(cluster, meta).await?;
+    let extra = Some(extra(&line, &ledger.voters(shard)));
+    let proof = TlogProof { extra, index, hashes: proof, note };
+    std::fs::write(&file, proof.to_string()).with_context(|| format!("writing {}", file.display()))?;
+    eprintln!("{} proves this entry, to `hansard audit verify`:", file.display());
+    print::line(line.trim_end())
+}

@@ -1,0 +1,91 @@
+//! `hansard audit forget`: erases all that somebody has said, in all rooms.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use clap::Args;
+use hansard_client::RequestId;
+use hansard_client::v1::{EraseMessagesResponse, ErasePersonRequest};
+use serde_json::json;
+
+use super::show::seqs;
+use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::exit::Exit;
+use crate::lookup::people::person_id;
+use crate::output::print;
+
+/// `audit forget PERSON`
+#[derive(Debug, Args)]
+pub(crate) struct ForgetArgs {
+    /// Whose messages: an id, a user name, or the subject of the person's tokens.
+    person: String,
+    /// The legal ground, which the members of the rooms see.
+    #[arg(long)]
+    ground: String,
+    /// The number of the case, if there is one.
+    #[arg(long, default_value = "")]
+    case: String,
+}
+
+/// Erases all, but for what must be kept.
+pub(super) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, args: ForgetArgs) -> Result<Exit> {
+    let ForgetArgs { person, ground, case } = args;
+    let client = options.connect().await?;
+    let person = person_id(&client, &person).await?;
+    // All steps are one request, so that whoever repeats the command with its id is told the first answers.
+    let client = client.with_request_id(repeat.request_id.unwrap_or_else(RequestId::fresh));
+    let mut request = ErasePersonRequest { person, ground, case, ..ErasePersonRequest::default() };
+    let mut rooms: BTreeMap<String, EraseMessagesResponse> = BTreeMap::new();
+    loop {
+        let step = client.erase_person(request.clone()).await?;
+        if let Some(done) = step.done {
+            add(rooms.entry(step.room).or_default(), done);
+        }
+        request.page_token = step.next_page_token;
+        if request.page_token.is_empty() {
+            break;
+        }
+    }
+    for (room, done) in &rooms {
+        if options.output == Output::Json {
+            let act = done.act.as_ref().map(|act| &act.id);
+            let (held, early, locked) = (&done.held_seqs, &done.early_seqs, &done.locked_seqs);
+            let told = json!({ "room": room, "erased": done.erased, "held": held, "early": early, "locked": locked, "act": act });
+            print::line(&told.to_string())?;
+        } else {
+            tell(room, done)?;
+        }
+    }
+    if options.output != Output::Json {
+        let erased = || rooms.values().map(|done| done.erased).filter(|erased| *erased > 0);
+        print::line(&format!("{} messages of {} rooms are erased", erased().sum::<u64>(), erased().count()))?;
+    }
+    let stays = |done: &EraseMessagesResponse| {
+        [&done.held_seqs, &done.early_seqs, &done.locked_seqs].iter().any(|kept| !kept.is_empty())
+    };
+    Ok(if rooms.values().any(stays) { Exit::Refused } else { Exit::Ok })
+}
+
+/// Adds a step to what was done in its room before.
+fn add(done: &mut EraseMessagesResponse, step: EraseMessagesResponse) {
+    done.erased += step.erased;
+    done.held_seqs.extend(step.held_seqs);
+    done.early_seqs.extend(step.early_seqs);
+    done.locked_seqs.extend(step.locked_seqs);
+    done.act = done.act.take().or(step.act);
+}
+
+/// What stays in a room, and why.
+fn tell(room: &str, done: &EraseMessagesResponse) -> Result<()> {
+    let act = done.act.as_ref().map_or_else(String::new, |act| format!(": hansard audit confirm {}", act.id));
+    for (kept, why, act) in [
+        (&done.held_seqs, "holds keep", ""),
+        (&done.locked_seqs, "by law nobody may erase yet", ""),
+        (&done.early_seqs, "a second person has to say yes to", &act),
+    ] {
+        if !kept.is_empty() {
+            print::line(&format!("room {room}: {why} {}{act}", seqs(kept)))?;
+        }
+    }
+    Ok(())
+}

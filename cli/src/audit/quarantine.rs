@@ -1,0 +1,60 @@
+//! `hansard audit quarantine` and `release`: files that nobody can open.
+
+use anyhow::Result;
+use clap::Args;
+use hansard_client::v1::{FileState, ListQuarantineRequest, QuarantinedFile, ReleaseFileRequest};
+
+use super::compliance::PAGE;
+use super::show::{Show, time};
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::people::Names;
+
+/// `audit quarantine`
+#[derive(Debug, Args)]
+pub(crate) struct QuarantineArgs {}
+
+/// `audit release ROOM SEQ FILE`
+#[derive(Debug, Args)]
+pub(crate) struct ReleaseArgs {
+    /// The room's id.
+    pub(crate) room: String,
+    /// The message's seq.
+    pub(crate) seq: u64,
+    /// The file's place in the message.
+    #[arg(default_value_t = 1)]
+    pub(crate) file: u32,
+    /// Why, which those see who see the message.
+    #[arg(long)]
+    pub(crate) reason: String,
+}
+
+/// Shows all of them.
+pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
+    let client = options.connect().await?;
+    let (mut files, mut page_token) = (Vec::new(), String::new());
+    loop {
+        let page = client.quarantine(&ListQuarantineRequest { page_size: PAGE, page_token }).await?;
+        files.extend(page.files);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break;
+        }
+    }
+    let row = |of: &QuarantinedFile, names: &Names| {
+        let (what, verdict) = (of.what.clone().unwrap_or_default(), of.verdict.clone().unwrap_or_default());
+        let state = if verdict.state() == FileState::Infected { "infected" } else { "unscannable" };
+        let (room, seq, file) = (of.room.clone(), of.seq.to_string(), of.file.to_string());
+        let (sender, sent) = (names.show(&of.sender).to_owned(), time(of.sent.as_ref()));
+        vec![room, seq, file, what.name, what.bytes.to_string(), state.to_owned(), verdict.found, sender, sent]
+    };
+    let headers = ["room", "seq", "file", "name", "bytes", "state", "found", "sender", "sent"];
+    Show::new(&client, options).list(files, &headers, |of| vec![of.sender.clone()], row).await
+}
+
+/// Releases one.
+pub(super) async fn release(options: &ConnectArgs, repeat: &RepeatArgs, args: ReleaseArgs) -> Result<()> {
+    let client = repeat.with(options.connect().await?);
+    let ReleaseArgs { room, seq, file, reason } = args;
+    client.release_file(ReleaseFileRequest { room, seq, file, reason, ..Default::default() }).await?;
+    Show::new(&client, options).act(None)
+}

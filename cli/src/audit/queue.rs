@@ -1,0 +1,122 @@
+//! `hansard audit queue`: what reviewers see and decide.
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use hansard_client::Client;
+use hansard_client::v1::{DecideReviewRequest, ListReviewsRequest, ReviewDecision, ReviewItem, ReviewReason};
+
+use super::args::LookArgs;
+use super::report::{self, ReportArgs};
+use super::show::{Show, time};
+use crate::connect::ConnectArgs;
+use crate::lookup::people::Names;
+
+/// What a page asks for.
+const PAGE: usize = 1_000;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum Queue {
+    /// Show what waits, the oldest first: held messages, finds of content rules, and what was drawn.
+    List {
+        #[command(flatten)]
+        look: LookArgs,
+        /// What was decided, the newest first.
+        #[arg(long)]
+        decided: bool,
+        /// How many.
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
+        limit: u32,
+    },
+    /// Report what was reviewed, by whom, and how long each waited: what your scopes show, but for what you wrote yourself.
+    Report(ReportArgs),
+    /// Let a held message pass: it is said now, in its writer's name.
+    Release(DecideArgs),
+    /// Reject a held message: it stays unsaid.
+    Reject(DecideArgs),
+    /// Note that you have seen what had passed.
+    Seen(DecideArgs),
+}
+
+/// About what is decided, and why.
+#[derive(Debug, Args)]
+pub(crate) struct DecideArgs {
+    /// Its id, as `hansard audit queue list` shows it.
+    id: String,
+    /// The number of the case.
+    #[arg(long, default_value = "")]
+    case: String,
+    /// Why: it stands in the record.
+    #[arg(long, default_value = "")]
+    note: String,
+}
+
+/// What waits, or what was decided, up to a number of items.
+pub(super) async fn all(client: &Client, look: &LookArgs, decided: bool, limit: usize) -> Result<Vec<ReviewItem>> {
+    let (mut all, mut page_token) = (Vec::new(), String::new());
+    while all.len() < limit {
+        let page_size = i32::try_from((limit - all.len()).min(PAGE))?;
+        let request = ListReviewsRequest { look: look.look(), decided, page_size, page_token };
+        let page = client.reviews(&request).await?;
+        all.extend(page.items);
+        page_token = page.next_page_token;
+        if page_token.is_empty() {
+            break;
+        }
+    }
+    Ok(all)
+}
+
+/// Why something is in the queue.
+pub(super) fn why(reason: ReviewReason) -> &'static str {
+    match reason {
+        ReviewReason::Held => "held",
+        ReviewReason::Found => "found",
+        ReviewReason::Drawn => "drawn",
+        ReviewReason::Unspecified => "",
+    }
+}
+
+pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) -> Result<()> {
+    let show = Show::new(client, options);
+    let (args, decision) = match command {
+        Queue::Report(args) => return report::run(client, options, args).await,
+        Queue::List { look, decided, limit } => {
+            let all = all(client, &look, decided, limit as usize).await?;
+            let headers = ["id", "why", "rules", "writer", "written", "kind", "text", "decided", "to"];
+            let people = |item: &ReviewItem| vec![item.writer.clone(), item.decided_by.clone(), item.peer.clone()];
+            return show.list(all, &headers, people, row).await;
+        }
+        Queue::Release(args) => (args, ReviewDecision::Released),
+        Queue::Reject(args) => (args, ReviewDecision::Rejected),
+        Queue::Seen(args) => (args, ReviewDecision::Seen),
+    };
+    let DecideArgs { id, case, note } = args;
+    let request = DecideReviewRequest { id, case, note, decision: decision.into(), ..Default::default() };
+    let done = client.decide_review(request).await?;
+    show.decided(&done)
+}
+
+fn row(item: &ReviewItem, names: &Names) -> Vec<String> {
+    let decided = match item.decision() {
+        ReviewDecision::Unspecified => String::new(),
+        decision => {
+            let what = format!("{decision:?}").to_lowercase();
+            format!("{what} by {} at {}: {}", names.show(&item.decided_by), time(item.decided.as_ref()), item.note)
+        }
+    };
+    let files = item.files.iter().map(|file| format!("[{}]", file.name));
+    let text = [item.text.clone(), item.topic.clone()].into_iter().chain(files).filter(|part| !part.is_empty());
+    let text = text.collect::<Vec<_>>().join(" ");
+    let (writer, written) = (names.show(&item.writer).to_owned(), time(item.written.as_ref()));
+    vec![
+        item.id.clone(),
+        why(item.reason()).to_owned(),
+        item.rules.join(", "),
+        writer,
+        written,
+        item.kind.clone(),
+        text,
+        decided,
+        if item.peer.is_empty() { item.room_name.clone() } else { names.show(&item.peer).to_owned() },
+    ]
+}

@@ -1,0 +1,200 @@
+//! `hansard audit queue report`: what was reviewed, by whom, and how long it waited, for those who have to show that it is done.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::Args;
+use hansard_client::Client;
+use hansard_client::v1::{ReviewDecision, ReviewItem, ReviewReason};
+use hansard_export::line;
+use prost_types::Timestamp;
+use serde_json::{Value, json};
+
+use super::args::LookArgs;
+use super::queue::{all, why};
+use crate::connect::{ConnectArgs, Output};
+use crate::lookup::people::Names;
+use crate::output::{print, render};
+use crate::parse::duration;
+use crate::parse::timestamp::time;
+
+const COLUMNS: [&str; 12] =
+    ["id", "why", "rules", "writer", "written", "room", "seq", "decision", "reviewer", "decided", "waited", "note"];
+
+/// `audit queue report`
+#[derive(Debug, Args)]
+pub(crate) struct ReportArgs {
+    #[command(flatten)]
+    look: LookArgs,
+    /// Of what was written at this time or later.
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    from: Option<Timestamp>,
+    /// Of what was written before this time.
+    #[arg(long, value_name = "TIME", value_parser = time)]
+    until: Option<Timestamp>,
+    /// Within what time something is to be reviewed, such as 3d: what took longer is counted.
+    #[arg(long, value_name = "SPAN", value_parser = duration::parse)]
+    within: Option<Duration>,
+    /// Write it for spreadsheets, with commas.
+    #[arg(long)]
+    csv: bool,
+}
+
+/// How one of the reasons for a review was dealt with.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Counted {
+    all: u64,
+    reviewed: u64,
+    late: u64,
+    longest_s: i64,
+}
+
+pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs) -> Result<()> {
+    let mut items = all(client, &args.look, true, usize::MAX).await?;
+    items.extend(all(client, &args.look, false, usize::MAX).await?);
+    let written = |item: &ReviewItem| item.written.as_ref().map_or(0, |at| at.seconds);
+    items.retain(|item| {
+        let (from, until) = (args.from.as_ref(), args.until.as_ref());
+        from.is_none_or(|from| written(item) >= from.seconds) && until.is_none_or(|until| written(item) < until.seconds)
+    });
+    items.sort_by_cached_key(|item| (written(item), item.id.clone()));
+    let mut names = Names::default();
+    let people = items.iter().flat_map(|item| [&*item.writer, &*item.decided_by]);
+    names.learn(client, people.filter(|id| !id.is_empty())).await;
+
+    let now_s = chrono::Utc::now().timestamp();
+    let rows: Vec<[String; 12]> = items.iter().map(|item| row(item, &names, now_s)).collect();
+    let within_s = args.within.map(|within| i64::try_from(within.as_secs()).unwrap_or(i64::MAX));
+    let counted = [ReviewReason::Drawn, ReviewReason::Found, ReviewReason::Held].map(|reason| {
+        let counted = count(items.iter().filter(|item| item.reason() == reason), now_s, within_s);
+        (why(reason), counted)
+    });
+    if args.csv {
+        let lines = [COLUMNS.map(str::to_owned)].into_iter().chain(rows);
+        return lines.map(|cells| cells.map(|text| cell(&text)).join(",")).try_for_each(|line| print::line(&line));
+    }
+    if options.output == Output::Json {
+        let items = rows.iter().zip(&items).map(|(cells, item)| {
+            let mut line: Value =
+                COLUMNS.iter().zip(cells).map(|(name, text)| ((*name).to_owned(), json!(text))).collect();
+            line["waited"] = waited_s(item, now_s).into();
+            line
+        });
+        let summary = counted.iter().map(|(why, of)| {
+            json!({ "why": why, "all": of.all, "reviewed": of.reviewed, "late": within_s.map(|_| of.late), "longest": of.longest_s })
+        });
+        let report = json!({ "summary": summary.collect::<Vec<_>>(), "items": items.collect::<Vec<_>>() });
+        return print::line(&report.to_string());
+    }
+    let shown = rows.into_iter().map(|mut cells| {
+        let at = |text: &str| chrono::DateTime::parse_from_rfc3339(text).map(|at| render::zoned_time(at.timestamp()));
+        for place in [4, 9] {
+            cells[place] = at(&cells[place]).unwrap_or_default();
+        }
+        cells.to_vec()
+    });
+    render::table(&COLUMNS, shown)?;
+    print::line("")?;
+    let late = |of: &Counted| within_s.map_or_else(String::new, |_| of.late.to_string());
+    let summary = counted.iter().map(|(why, of)| {
+        let waits = of.all - of.reviewed;
+        vec![
+            (*why).to_owned(),
+            of.all.to_string(),
+            of.reviewed.to_string(),
+            waits.to_string(),
+            late(of),
+            span(of.longest_s),
+        ]
+    });
+    render::table(&["why", "all", "reviewed", "waiting", "late", "longest wait"], summary)
+}
+
+/// Seconds from when something was written until it was decided, or until now.
+fn waited_s(item: &ReviewItem, now_s: i64) -> i64 {
+    let until = item.decided.as_ref().map_or(now_s, |at| at.seconds);
+    (until - item.written.as_ref().map_or(until, |at| at.seconds)).max(0)
+}
+
+fn count<'a>(items: impl Iterator<Item = &'a ReviewItem>, now_s: i64, within_s: Option<i64>) -> Counted {
+    let mut counted = Counted::default();
+    for item in items {
+        let waited_s = waited_s(item, now_s);
+        counted.all += 1;
+        counted.reviewed += u64::from(item.decided.is_some());
+        counted.late += u64::from(within_s.is_some_and(|within_s| waited_s > within_s));
+        counted.longest_s = counted.longest_s.max(waited_s);
+    }
+    counted
+}
+
+fn row(item: &ReviewItem, names: &Names, now_s: i64) -> [String; 12] {
+    let at = |at: Option<&Timestamp>| at.map_or_else(String::new, |at| line::time(at.seconds * 1_000_000));
+    let decision = match item.decision() {
+        ReviewDecision::Unspecified => "waits".to_owned(),
+        decision => format!("{decision:?}").to_lowercase(),
+    };
+    let reviewer = if item.decided_by.is_empty() { "" } else { names.show(&item.decided_by) };
+    [
+        item.id.clone(),
+        why(item.reason()).to_owned(),
+        item.rules.join(", "),
+        names.show(&item.writer).to_owned(),
+        at(item.written.as_ref()),
+        item.room.clone(),
+        if item.seq == 0 { String::new() } else { item.seq.to_string() },
+        decision,
+        reviewer.to_owned(),
+        at(item.decided.as_ref()),
+        span(waited_s(item, now_s)),
+        item.note.clone(),
+    ]
+}
+
+/// A time for people, in the two units that say most.
+fn span(seconds: i64) -> String {
+    let (days, hours, minutes) = (seconds / 86_400, seconds / 3_600 % 24, seconds / 60 % 60);
+    match (days, hours) {
+        (0, 0) => format!("{minutes} min"),
+        (0, _) => format!("{hours} h {minutes} min"),
+        _ => format!("{days} d {hours} h"),
+    }
+}
+
+/// Text as a cell: no spreadsheet takes it for a formula.
+pub(crate) fn cell(text: &str) -> String {
+    let guard = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
+    format!("\"{guard}{}\"", text.replace('"', "\"\""))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn item(written: i64, decided: Option<i64>) -> ReviewItem {
+        let at = |seconds| Timestamp { seconds, nanos: 0 };
+        ReviewItem {
+            written: Some(at(written)),
+            decided: decided.map(at),
+            decision: decided.map_or(0, |_| ReviewDecision::Seen.into()),
+            note: "=HYPERLINK(\"x\")".into(),
+            ..ReviewItem::default()
+        }
+    }
+
+    #[test]
+    fn what_waits_is_late_as_well() {
+        let items = [item(0, Some(3_600)), item(0, Some(90_000)), item(3_600, None)];
+        let counted = count(items.iter(), 200_000, Some(86_400));
+        assert_eq!(counted, Counted { all: 3, reviewed: 2, late: 2, longest_s: 196_400 });
+        assert_eq!([59, 7_260, 196_400].map(span), ["0 min", "2 h 1 min", "2 d 6 h"]);
+    }
+
+    #[test]
+    fn what_people_wrote_is_no_formula() {
+        let cells = row(&item(0, Some(60)), &Names::default(), 0);
+        assert_eq!((cells[4].as_str(), cells[7].as_str()), ("1970-01-01T00:00:00.000000Z", "seen"));
+        assert_eq!(cell(&cells[11]), "\"'=HYPERLINK(\"\"x\"\")\"");
+        assert_eq!(cell("fine"), "\"fine\"");
+    }
+}

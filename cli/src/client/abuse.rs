@@ -1,0 +1,273 @@
+//! `hansard operator cut …` and the like: what operators do about accounts that do harm.
+
+use std::time::{Duration, SystemTime};
+
+use clap::{Args, Subcommand};
+use hansard_client::Client;
+use hansard_client::v1::SentInRoom;
+
+use super::busiest::{self, BusiestArgs};
+use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::lookup::people::{Names, person_id};
+use crate::output::{print, render};
+use crate::parse::duration;
+
+/// A day: who notices a stolen account mostly does so within one.
+const SINCE: &str = "1d";
+
+/// What to do with an account that does harm.
+#[derive(Debug, Subcommand)]
+pub(crate) enum HarmCommand {
+    /// Cut a person or bot off everywhere, and list what they have sent. Within a second all sessions and tokens end, and nothing new comes
+    /// in.
+    Cut {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// Why, for the record.
+        #[arg(long)]
+        reason: String,
+        #[command(flatten)]
+        since: SinceArgs,
+        /// Redact all of it, too.
+        #[arg(long)]
+        redact: bool,
+    },
+    /// Let somebody in again who was cut off. Tokens and sessions of before stay ended.
+    Readmit(WhoArgs),
+    /// List what somebody has sent: where, which messages, and to how many people; not what it says.
+    Sent {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// Why, for the record.
+        #[arg(long, default_value = "", hide_default_value = true)]
+        reason: String,
+        #[command(flatten)]
+        since: SinceArgs,
+    },
+    /// Show who has written most within the last hour: how much, and no word of it.
+    Busiest(BusiestArgs),
+    /// Redact all that somebody has sent, each message by an entry that its room sees.
+    Redact {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// Why, for the rooms and the record.
+        #[arg(long)]
+        reason: String,
+        #[command(flatten)]
+        since: SinceArgs,
+    },
+    /// Show whose messages were stopped, since the same went to many talks within minutes, and whether the company's directory would lock out many
+    /// people at once.
+    Stopped {
+        #[command(flatten)]
+        options: ConnectArgs,
+    },
+    /// Let go on what was stopped of somebody, or of the company's directory.
+    Release(WhoArgs),
+    /// Say to how many talks somebody may send the same within minutes, such as a bot that announces things.
+    Reach {
+        #[command(flatten)]
+        who: WhoArgs,
+        /// At most so many talks; 0: as many as everybody.
+        #[arg(value_parser = clap::value_parser!(u32).range(0..=100_000))]
+        talks: u32,
+    },
+}
+
+/// Whose account it is.
+#[derive(Debug, Args)]
+pub(crate) struct WhoArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    /// Whom: an id, a user name, or the subject of the person's tokens.
+    person: String,
+}
+
+/// From when on.
+#[derive(Debug, Args)]
+pub(crate) struct SinceArgs {
+    /// What they have sent within this time, such as 90m or 2d.
+    #[arg(long, default_value = SINCE, value_parser = duration::parse, value_name = "SPAN")]
+    since: Duration,
+}
+
+impl SinceArgs {
+    fn time(&self) -> SystemTime {
+        SystemTime::now().checked_sub(self.since).unwrap_or(SystemTime::UNIX_EPOCH)
+    }
+}
+
+impl WhoArgs {
+    async fn find(&self) -> anyhow::Result<(Client, String)> {
+        let client = self.repeat.with(self.options.connect().await?);
+        let person = person_id(&client, &self.person).await?;
+        Ok((client, person))
+    }
+}
+
+/// Runs such a command.
+pub(crate) async fn run(command: HarmCommand) -> anyhow::Result<()> {
+    match command {
+        HarmCommand::Cut { who, reason, since, redact } => {
+            let (client, person) = who.find().await?;
+            client.cut_person(&person, &reason).await?;
+            eprintln!("{} is cut off. `hansard operator readmit` lets them in again.", who.person);
+            tell_of_bots(&client, &person).await?;
+            let look = if redact { Look::Redact(&reason) } else { Look::At(&reason) };
+            show(&client, &who.options, &person, since.time(), look).await
+        }
+        HarmCommand::Readmit(who) => {
+            let (client, person) = who.find().await?;
+            client.readmit_person(&person).await?;
+            print::line(&format!("{} may come in again, with a new token or session.", who.person))
+        }
+        HarmCommand::Sent { who, reason, since } => {
+            let (client, person) = who.find().await?;
+            if reason.is_empty() {
+                eprintln!("note: the record keeps that you look; say why with --reason");
+            }
+            show(&client, &who.options, &person, since.time(), Look::At(&reason)).await
+        }
+        HarmCommand::Busiest(args) => busiest::run(&args).await,
+        HarmCommand::Redact { who, reason, since } => {
+            let (client, person) = who.find().await?;
+            show(&client, &who.options, &person, since.time(), Look::Redact(&reason)).await
+        }
+        HarmCommand::Stopped { options } => stopped(&options).await,
+        HarmCommand::Release(who) => {
+            let (client, person) = who.find().await?;
+            Ok(client.release_sending(&person).await?)
+        }
+        HarmCommand::Reach { who, talks } => {
+            let (client, person) = who.find().await?;
+            Ok(client.set_reach(&person, talks).await?)
+        }
+    }
+}
+
+/// Bots go on without their owner, and whoever had the account could make tokens for them.
+async fn tell_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
+    let mut token = String::new();
+    loop {
+        let page = client.people(1_000, &token).await?;
+        for bot in page.people.iter().filter(|bot| bot.owner == person && !bot.inactive) {
+            let name = render::printable(&bot.name);
+            let id = &bot.id;
+            eprintln!(
+                "They own the bot {name}, which goes on posting and reads nothing more. To give it another owner: hansard people \
+                 owner {id} PERSON; to cut it off, too: hansard operator cut {id}"
+            );
+        }
+        token = page.next_page_token;
+        if token.is_empty() {
+            return Ok(());
+        }
+    }
+}
+
+/// What becomes of what somebody has sent, and why.
+#[derive(Clone, Copy)]
+enum Look<'a> {
+    At(&'a str),
+    Redact(&'a str),
+}
+
+/// Lists what somebody has sent since a time, or redacts it.
+async fn show(
+    client: &Client,
+    options: &ConnectArgs,
+    person: &str,
+    since: SystemTime,
+    look: Look<'_>,
+) -> anyhow::Result<()> {
+    let (mut all, mut token): (Vec<SentInRoom>, _) = (Vec::new(), String::new());
+    loop {
+        let (rooms, next) = match look {
+            Look::Redact(reason) => {
+                let page = client.redact_sent(person, since, reason, &token).await?;
+                (page.rooms, page.next_page_token)
+            }
+            Look::At(reason) => {
+                let page = client.sent_for(person, since, reason, &token).await?;
+                (page.rooms, page.next_page_token)
+            }
+        };
+        if options.output == Output::Json {
+            rooms.iter().try_for_each(render::message)?;
+        }
+        all.extend(rooms);
+        token = next;
+        if token.is_empty() {
+            break;
+        }
+    }
+    if options.output == Output::Json {
+        return Ok(());
+    }
+    let (messages, people) =
+        (all.iter().map(|it| it.seqs.len()).sum::<usize>(), all.iter().map(|it| it.people).sum::<u64>());
+    let mut names = Names::default();
+    names.learn(client, all.iter().map(|it| it.peer.as_str())).await;
+    let rows = all.iter().map(|it| {
+        let peer = if it.peer.is_empty() { String::new() } else { names.show(&it.peer).to_owned() };
+        vec![it.room.clone(), it.people.to_string(), peer, seqs(&it.seqs)]
+    });
+    render::table(&["room", "people", "talk with", "seqs"], rows)?;
+    let what = if matches!(look, Look::Redact(_)) { "redacted" } else { "sent" };
+    print::line(&format!("{messages} messages {what} in {} rooms, in sight of at most {people} people.", all.len()))
+}
+
+/// Numbers as people write them, such as 3, 7-12.
+fn seqs(seqs: &[u64]) -> String {
+    let mut runs: Vec<(u64, u64)> = Vec::new();
+    for seq in seqs {
+        match runs.last_mut().filter(|(_, last)| last + 1 == *seq) {
+            Some((_, last)) => *last = *seq,
+            None => runs.push((*seq, *seq)),
+        }
+    }
+    let run = |(first, last): (u64, u64)| if first == last { first.to_string() } else { format!("{first}-{last}") };
+    runs.into_iter().map(run).collect::<Vec<_>>().join(", ")
+}
+
+async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
+    let client = options.connect().await?;
+    let (mut all, mut token) = (Vec::new(), String::new());
+    loop {
+        let page = client.stopped(&token).await?;
+        all.extend(page.stopped);
+        token = page.next_page_token;
+        if token.is_empty() {
+            break;
+        }
+    }
+    if options.output == Output::Json {
+        return all.iter().try_for_each(render::message);
+    }
+    let mut names = Names::default();
+    names.learn(&client, all.iter().map(|stopped| stopped.person.as_str())).await;
+    let rows = all.iter().map(|stopped| {
+        let what = match stopped.host.as_str() {
+            _ if stopped.leavers => "people whom the directory would lock out".to_owned(),
+            "" => "a text or a file".to_owned(),
+            host => format!("a link to {host}"),
+        };
+        let time = |at: &Option<prost_types::Timestamp>| {
+            at.as_ref().map_or_else(String::new, |at| render::local_time(at.seconds))
+        };
+        let name = names.show(&stopped.person).to_owned();
+        vec![stopped.person.clone(), name, what, stopped.talks.to_string(), time(&stopped.since), time(&stopped.until)]
+    });
+    render::table(&["id", "person", "what", "how many", "stopped", "until"], rows)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn seqs_are_told_in_runs() {
+        assert_eq!(super::seqs(&[3, 7, 8, 9, 11]), "3, 7-9, 11");
+        assert_eq!(super::seqs(&[]), "");
+    }
+}

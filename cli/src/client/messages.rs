@@ -1,0 +1,114 @@
+//! `hansard send`, `edit`, `redact`, `react`, `read` and `unread`.
+
+use anyhow::Context;
+use hansard_client::{
+    Client, Draft,
+    v1::{Commit, MarkReadResponse, RoomFilter, Unread},
+};
+use tokio::io::{AsyncBufReadExt, BufReader};
+
+use super::args::{EditArgs, ReactArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
+use super::files;
+use super::rooms::show_commit;
+use crate::connect::{ConnectArgs, Output};
+use crate::exit::Failure;
+use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::output::print::{self, ReaderGone};
+use crate::output::render;
+
+/// Says something, or each line of standard input, one after the other so that their order is kept.
+pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
+    let text = args.text.as_deref().unwrap_or_default();
+    if text == "-" && args.repeat.request_id.is_some() {
+        return Err(Failure::usage("a request id is for one message: give its text, not `-`").into());
+    }
+    if text == "-" && !args.file.is_empty() {
+        return Err(Failure::usage("a file goes with one message: give its text, not `-`").into());
+    }
+    let client = args.repeat.with(args.options.connect().await?);
+    let room = room_id(&client, &args.room).await?;
+    let draft = args.mentions.draft(&client, text).await?;
+    let draft = files::attach(&client, draft, &args.file).await?;
+    if text != "-" {
+        return say(&client, &args.options, &room, &draft).await;
+    }
+    let mut lines = BufReader::new(tokio::io::stdin()).lines();
+    while let Some(line) = lines.next_line().await.context("can't read standard input")? {
+        if line.is_empty() {
+            continue;
+        }
+        match say(&client, &args.options, &room, &draft.clone().with_text(line)).await {
+            // What is left is to be said all the same.
+            Err(error) if error.is::<ReaderGone>() => {}
+            sent => sent?,
+        }
+    }
+    Ok(())
+}
+
+/// Says something, and prints where it stands.
+pub(super) async fn say(client: &Client, options: &ConnectArgs, room: &str, draft: &Draft) -> anyhow::Result<()> {
+    let receipt = client.send_draft(room, draft).await?;
+    show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time })
+}
+
+/// Puts a new text in the place of a message.
+pub(crate) async fn edit(args: &EditArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let draft = args.mentions.draft(&client, &args.text).await?;
+    let commit = client.edit_draft(&room_id(&client, &args.room).await?, args.seq, &draft).await?;
+    show_commit(&args.options, &commit)
+}
+
+/// Hides a message.
+pub(crate) async fn redact(args: &RedactArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let commit = client.redact(&room_id(&client, &args.room).await?, args.seq, &args.reason).await?;
+    show_commit(&args.options, &commit)
+}
+
+/// Reacts to a message, or no longer.
+pub(crate) async fn react(args: &ReactArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let commit = client.react(&room_id(&client, &args.room).await?, args.seq, &args.reaction, args.remove).await?;
+    show_commit(&args.options, &commit)
+}
+
+/// Moves the read mark.
+pub(crate) async fn read(args: &ReadArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let seq = client.mark_read(&room_id(&client, &args.room).await?, args.seq).await?;
+    match args.options.output {
+        Output::Json => render::message(&MarkReadResponse { seq }),
+        Output::Table => print::line(&format!("read up to {seq}")),
+    }
+}
+
+/// Shows what is unread.
+pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
+    let client = args.options.connect().await?;
+    let mut wanted = Vec::with_capacity(args.rooms.len());
+    for room in &args.rooms {
+        wanted.push(room_id(&client, room).await?);
+    }
+    let (mut all, mut token) = (Vec::<Unread>::new(), String::new());
+    loop {
+        let page = client.unread(&wanted, 1_000, &token).await?;
+        all.extend(page.unread);
+        token = page.next_page_token;
+        if token.is_empty() {
+            break;
+        }
+    }
+    if args.options.output == Output::Json {
+        return all.iter().try_for_each(render::message);
+    }
+    let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
+    let rows = all.into_iter().map(|unread| {
+        let title = titles.get(&unread.room).cloned().unwrap_or_default();
+        let (messages, read, head) = (unread.messages, unread.read_seq, unread.head_seq);
+        let mentions = if unread.mentions > 0 { unread.mentions.to_string() } else { String::new() };
+        vec![unread.room, messages.to_string(), read.to_string(), head.to_string(), title, mentions]
+    });
+    render::table(&["room", "unread", "read", "head", "name", "mentions"], rows)
+}

@@ -1,0 +1,95 @@
+//! What only somebody with access to a node's machine can ask of it: the first operator's invitation, and another key to sign with. Whoever
+//! may write into the node's data directory leaves a question there, and the node its answer.
+
+use std::convert::Infallible;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use hansard_node::NodeHandle;
+use tokio::time::{Instant, sleep};
+
+use crate::exit::Failure;
+
+/// The question: the SHA-256 of the invitation's secret, in hexadecimal digits.
+const INVITATION: &str = "operator-invitation";
+/// The question, which says nothing more.
+const KEY: &str = "next-key";
+/// Between two looks.
+const ROUND: Duration = Duration::from_millis(500);
+/// How long somebody waits for the answer: an election, and a little.
+const PATIENCE: Duration = Duration::from_secs(20);
+
+/// Answers for as long as the node runs.
+pub(crate) async fn answer(node: &NodeHandle, data: &Path) -> Infallible {
+    loop {
+        sleep(ROUND).await;
+        for question in [INVITATION, KEY] {
+            let asked = data.join(question);
+            let Ok(text) = fs::read_to_string(&asked) else { continue };
+            let said = match (question, hash(text.trim())) {
+                (KEY, _) => node.renew_key(),
+                (_, Some(hash)) => node.invite_operator(hash).await,
+                (_, None) => Err("the question is no hash".to_owned()),
+            };
+            let written =
+                fs::remove_file(&asked).and_then(|()| write_whole(data, question, said.err().unwrap_or_default()));
+            match written {
+                Ok(()) => tracing::info!(question, "somebody on this machine asked for something, and has the answer"),
+                Err(error) => tracing::warn!(%error, question, "an answer to somebody on this machine cannot be left"),
+            }
+        }
+    }
+}
+
+/// Has the node whose data directory this is sign with another key from now on.
+pub(crate) async fn renew_key(data: &Path) -> Result<()> {
+    ask_for(data, KEY, "").await
+}
+
+/// Asks the node whose data directory this is to invite an operator by the secret with this hash.
+pub(crate) async fn ask(data: &Path, hash: &str) -> Result<()> {
+    ask_for(data, INVITATION, hash).await
+}
+
+async fn ask_for(data: &Path, question: &str, text: &str) -> Result<()> {
+    let (asked, answered) = (data.join(question), data.join(answer_to(question)));
+    let absent = || format!("{} is no data directory of a node that you may write to", data.display());
+    let _ = fs::remove_file(&answered);
+    fs::write(&asked, text).with_context(absent)?;
+    let until = Instant::now() + PATIENCE;
+    while Instant::now() < until {
+        if let Ok(said) = fs::read_to_string(&answered) {
+            let _ = fs::remove_file(&answered);
+            return if said.is_empty() { Ok(()) } else { Err(Failure::usage(said).into()) };
+        }
+        sleep(Duration::from_millis(50)).await;
+    }
+    let _ = fs::remove_file(&asked);
+    Err(Failure::not_found(format!(
+        "no node answers at {}: is it running, and are most of the others?",
+        data.display()
+    ))
+    .into())
+}
+
+/// Where the answer is: nothing, or what went wrong.
+fn answer_to(question: &str) -> String {
+    format!("{question}.answer")
+}
+
+/// The answer is there as a whole, or not at all.
+fn write_whole(data: &Path, question: &str, said: String) -> std::io::Result<()> {
+    let unfinished: PathBuf = data.join(format!("{question}.new"));
+    fs::write(&unfinished, said)?;
+    fs::rename(unfinished, data.join(answer_to(question)))
+}
+
+fn hash(text: &str) -> Option<[u8; 32]> {
+    let mut hash = [0; 32];
+    data_encoding::HEXLOWER.decode(text.as_bytes()).ok().filter(|bytes| bytes.len() == 32).map(|bytes| {
+        hash.copy_from_slice(&bytes);
+        hash
+    })
+}

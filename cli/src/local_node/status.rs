@@ -1,0 +1,142 @@
+//! What a node tells on its own machine, to its own user and to root. It needs no token, no router and no quorum.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::os::unix::net::{self, SocketAddr};
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use hansard_node::{Look, Looker};
+use hansard_proto::json;
+use hansard_proto::v1::GetClusterStatusResponse;
+use hansard_storage::{Preview, RealDisk};
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{UnixListener, UnixStream};
+
+/// The socket's name in the data directory, where sockets need a file. Releases before have it everywhere.
+const SOCKET: &str = "status.sock";
+
+/// How long either side waits for the other.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Where the node of a data directory answers. No file stands for it, which a killed node would leave, and which programs that copy the
+/// directory would stumble over.
+#[cfg(target_os = "linux")]
+fn address(data: &Path) -> io::Result<SocketAddr> {
+    use std::os::linux::net::SocketAddrExt;
+    let directory = fs::metadata(data)?;
+    SocketAddr::from_abstract_name(format!("hansard/{:x}/{:x}", directory.dev(), directory.ino()))
+}
+
+#[cfg(not(target_os = "linux"))]
+fn address(data: &Path) -> io::Result<SocketAddr> {
+    SocketAddr::from_pathname(data.join(SOCKET))
+}
+
+/// Whether the other side is root, this process's user, or whom the directory belongs to.
+fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
+    let (uid, ours) = (other.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
+    Ok(uid == 0 || uid == ours || uid == fs::metadata(data)?.uid())
+}
+
+/// Tells whoever asks, until the process ends.
+///
+/// # Errors
+/// The machine takes no socket.
+pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result<()> {
+    match fs::remove_file(data.join(SOCKET)) {
+        // An earlier process has left it.
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let listener = net::UnixListener::bind_addr(&address(data)?)?;
+    listener.set_nonblocking(true)?;
+    let (listener, data) = (UnixListener::from_std(listener)?, data.to_owned());
+    tokio::spawn(async move {
+        while let Ok((mut asker, _)) = listener.accept().await {
+            if !is_trusted(&asker, &data).unwrap_or(false) {
+                continue;
+            }
+            let Some(look) = looker.look() else { return };
+            let text = told(look, &looker, &settings).to_string();
+            // Who does not read is told nothing.
+            let _ = tokio::time::timeout(PATIENCE, asker.write_all(text.as_bytes())).await;
+        }
+    });
+    Ok(())
+}
+
+/// A connection to the node of a data directory.
+async fn connect(data: &Path) -> io::Result<UnixStream> {
+    let Ok(stream) = net::UnixStream::connect_addr(&address(data)?) else {
+        return UnixStream::connect(data.join(SOCKET)).await;
+    };
+    stream.set_nonblocking(true)?;
+    let stream = UnixStream::from_std(stream)?;
+    if is_trusted(&stream, data)? { Ok(stream) } else { Err(io::ErrorKind::PermissionDenied.into()) }
+}
+
+fn told(look: Look, looker: &Looker, settings: &str) -> Value {
+    let cluster = look.cluster.map(|status| hansard_router::shown_status(status, true));
+    let cluster = cluster.and_then(|status| json::encode_all_fields(&status).ok());
+    json!({
+        "node": {
+            "id": look.id.to_string(),
+            "name": look.name,
+            "site": look.site,
+            "release": env!("CARGO_PKG_VERSION"),
+            "ready": look.lacks.is_none(),
+            "lacks": look.lacks,
+            "freeBytes": look.free_bytes.to_string(),
+            "diskBytes": look.disk_bytes.to_string(),
+        },
+        "cluster": cluster.and_then(|text| serde_json::from_str::<Value>(&text).ok()),
+        "settings": settings,
+        "metrics": looker.metrics(),
+    })
+}
+
+/// What the node says that runs on this directory.
+///
+/// # Errors
+/// None does, or it does not answer; what the directory says of itself is told then.
+pub(crate) async fn ask(data: &Path) -> Result<Value> {
+    fs::metadata(data).with_context(|| format!("there is no data directory {}", data.display()))?;
+    let read = async {
+        let mut text = String::new();
+        connect(data).await?.read_to_string(&mut text).await?;
+        io::Result::Ok(text)
+    };
+    match tokio::time::timeout(PATIENCE, read).await {
+        Ok(Ok(text)) => serde_json::from_str(&text).context("the node's answer can't be read"),
+        Ok(Err(_)) => bail!("{}", absent(data)?),
+        Err(_) => bail!("the node that runs on {} does not answer: its log may say why", data.display()),
+    }
+}
+
+/// What a directory says on which no node answers.
+fn absent(data: &Path) -> Result<String> {
+    let place = data.display();
+    let disk = RealDisk::new(data);
+    Ok(match Preview::of(&disk)? {
+        Some(Preview { identity, found, .. }) => {
+            let cluster = identity.cluster.map_or_else(|| "no cluster".to_owned(), |id| format!("cluster {id}"));
+            format!(
+                "no node runs on {place}; it is that of node {} of {cluster}, at feature level {}, and its log ends at record {found}",
+                identity.node, identity.level
+            )
+        }
+        None if data.join("IDENTITY").exists() => {
+            format!("the node on {place} does not answer yet: it reads its log, and says in its own how far it is")
+        }
+        None => format!("no node has ever run on {place}"),
+    })
+}
+
+/// The cluster in an answer, as clients get it.
+pub(crate) fn cluster_of(answer: &Value) -> Option<GetClusterStatusResponse> {
+    json::decode(&answer.get("cluster").filter(|cluster| !cluster.is_null())?.to_string()).ok()
+}

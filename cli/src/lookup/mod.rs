@@ -1,0 +1,5 @@
+//! Translates between the ids of people and rooms and the names that users type, by asking a router.
+
+pub(crate) mod people;
+pub(crate) mod rooms;
+mod suggestions;

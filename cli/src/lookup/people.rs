@@ -1,0 +1,176 @@
+//! The names behind person ids, asked for in batches and kept; and the ids behind names.
+
+use std::{
+    collections::{HashMap, HashSet},
+    time::Duration,
+};
+
+use anyhow::Result;
+use hansard_client::{
+    Client,
+    v1::{Event, Person},
+};
+use hansard_domain::Refusal;
+use unicode_normalization::UnicodeNormalization;
+
+use super::suggestions::Near;
+use crate::exit::Failure;
+
+/// How long output waits for names; without them ids are shown.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// How many names are kept.
+const MOST: usize = 100_000;
+/// How many ids one call may ask for, and how many people a page holds.
+const BATCH: usize = 1_000;
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Names {
+    known: HashMap<String, String>,
+}
+
+impl Names {
+    /// Learns the names of all people whom these events speak of.
+    pub(crate) async fn learn_events(&mut self, client: &Client, events: &[Event]) {
+        let people = events.iter().flat_map(|event| [&event.sender, &event.person, &event.released_by]);
+        self.learn(client, people.map(String::as_str)).await;
+    }
+
+    /// Learns these people's names. A failure is no reason to show nothing; it is tried again with the next batch.
+    pub(crate) async fn learn(&mut self, client: &Client, ids: impl Iterator<Item = &str>) {
+        let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.known.contains_key(*id)).collect();
+        let new: Vec<String> = new.into_iter().map(str::to_owned).collect();
+        if self.known.len() + new.len() > MOST {
+            self.known.clear();
+        }
+        for batch in new.chunks(BATCH) {
+            if let Ok(Ok(people)) = tokio::time::timeout(PATIENCE, client.get_people(batch)).await {
+                self.known.extend(people.into_iter().map(called));
+            }
+        }
+    }
+
+    /// A person's name, if it is known.
+    pub(crate) fn get(&self, id: &str) -> Option<&str> {
+        self.known.get(id).map(String::as_str)
+    }
+
+    /// A person's name, or what can be shown in its place.
+    pub(crate) fn show<'a>(&'a self, id: &'a str) -> &'a str {
+        match self.get(id) {
+            Some(name) => name,
+            None if id.is_empty() => "(system)",
+            None => id.get(..8).unwrap_or(id),
+        }
+    }
+}
+
+/// A person's id, and the name that others can type: where the company's sign-in or an invitation drew the subject, that is the user name.
+fn called(person: Person) -> (String, String) {
+    let Person { id, subject, user_name, name, .. } = person;
+    let names = [Some(subject.clone()).filter(|subject| !is_drawn(subject)), Some(user_name), Some(name)];
+    (id, names.into_iter().flatten().find(|name| !name.is_empty()).unwrap_or(subject))
+}
+
+/// Whether a subject is an id that says nothing to people, as Entra, Google and Okta have them, and invitations.
+fn is_drawn(subject: &str) -> bool {
+    let plain: String = subject.chars().filter(|c| *c != '-').collect();
+    let is_uuid = matches!(subject.len(), 32 | 36) && is_id(&plain);
+    let is_number = subject.len() > 15 && subject.bytes().all(|byte| byte.is_ascii_digit());
+    is_uuid || is_number || subject.len() == 20 && subject.starts_with("00u")
+}
+
+/// The one form of a name that Unicode writes in several: an ë is one character, or an e and two dots.
+pub(crate) fn composed(name: &str) -> String {
+    name.nfc().collect()
+}
+
+/// Whether a text is an id, and no name.
+pub(crate) fn is_id(text: &str) -> bool {
+    text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+/// The id of a person who is given by id or by subject. Nobody gets an id by being misspelt.
+pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
+    find(client, person).await?.map_err(|near| {
+        Failure::not_found(format!("nobody is called {person:?}; see `hansard people`{}", near.question())).into()
+    })
+}
+
+/// The same for somebody who may come later: a subject that nobody has had yet gets an id, and whoever typed it is told.
+pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<String> {
+    let near = match find(client, person).await? {
+        Ok(id) => return Ok(id),
+        Err(near) => near,
+    };
+    let made = client.resolve_person(&composed(person)).await?;
+    eprintln!("note: nobody called {person:?} has come yet; it is for whoever comes by that name{}", near.question());
+    Ok(made.id)
+}
+
+/// The id of somebody who is known, or names that are close.
+async fn find(client: &Client, person: &str) -> Result<Result<String, Near>> {
+    if is_id(person) {
+        return Ok(Ok(person.to_ascii_lowercase()));
+    }
+    match client.find_person(person).await {
+        Ok(found) => return Ok(Ok(found.id)),
+        Err(error) if error.reason() == Some(Refusal::PersonUnknown.reason()) => {}
+        Err(error) => return Err(error.into()),
+    }
+    let (wanted, mut near, mut same, mut token) = (composed(person), Near::to(person), Vec::new(), String::new());
+    loop {
+        let page = client.people(BATCH as i32, &token).await?;
+        for known in page.people {
+            near.consider(&known.subject);
+            if composed(&known.subject) == wanted {
+                same.push(known.id);
+            }
+        }
+        token = page.next_page_token;
+        if token.is_empty() {
+            break;
+        }
+    }
+    match same.len() {
+        0 => Ok(Err(near)),
+        1 => Ok(Ok(same.remove(0))),
+        _ => {
+            Err(Failure::usage(format!("{person:?} is {} people: give an id, one of {}", same.len(), same.join(", ")))
+                .into())
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tells_ids_from_subjects() {
+        assert!(is_id("0123456789abcdef0123456789ABCDEF"));
+        assert!(!is_id("alice") && !is_id("0123456789abcdef0123456789abcdeg"));
+    }
+
+    #[test]
+    fn people_go_by_names_that_can_be_typed() {
+        let shown = |subject: &str, user_name: &str, name: &str| {
+            let (subject, user_name, name) = (subject.into(), user_name.into(), name.into());
+            called(Person { subject, user_name, name, ..Person::default() }).1
+        };
+        let drawn = "3dfe1f30af1026d81d0e554a837bfc64";
+        assert_eq!(shown("alice", "alice@example.com", "Alice"), "alice");
+        assert_eq!(shown(drawn, "ravi@example.com", "Ravi Kumar"), "ravi@example.com");
+        assert_eq!(shown("91c5e0aa-4b7e-4d2a-9f1c-0a1b2c3d4e5f", "", "Ravi Kumar"), "Ravi Kumar");
+        assert_eq!(shown(drawn, "", ""), drawn);
+    }
+
+    #[test]
+    fn shows_something_for_everybody() {
+        let mut names = Names::default();
+        names.known.insert("a".repeat(32), "alice".into());
+        assert_eq!(names.show(&"a".repeat(32)), "alice");
+        assert_eq!(names.show("0123456789abcdef0123456789abcdef"), "01234567");
+        assert_eq!(names.show(""), "(system)");
+    }
+}

@@ -1,0 +1,103 @@
+//! What people call rooms: a room's name, and for a direct room the other person's. It stands for the id wherever only one of one's own
+//! rooms is called so.
+
+use std::collections::HashMap;
+
+use anyhow::Result;
+use hansard_client::{
+    Client,
+    v1::{Room, RoomFilter},
+};
+
+use super::people::{Names, composed, is_id};
+use super::suggestions::Near;
+use crate::exit::Failure;
+
+/// How many rooms a page asks for.
+const PAGE: i32 = 1_000;
+
+/// All rooms that a filter leaves, page by page.
+pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
+    let (mut rooms, mut token) = (Vec::new(), String::new());
+    loop {
+        let page = client.list_rooms(filter, PAGE, &token).await?;
+        rooms.extend(page.rooms);
+        token = page.next_page_token;
+        if token.is_empty() {
+            return Ok(rooms);
+        }
+    }
+}
+
+/// What these rooms are called, by id.
+pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
+    let mut names = Names::default();
+    names.learn(client, rooms.iter().map(|room| room.peer.as_str())).await;
+    let title = |room: &Room| if room.peer.is_empty() { room.name.clone() } else { names.show(&room.peer).to_owned() };
+    rooms.iter().map(|room| (room.id.clone(), title(room))).collect()
+}
+
+/// The id of one's own room that is given by id or by name.
+pub(crate) async fn room_id(client: &Client, room: &str) -> Result<String> {
+    find(client, room, RoomFilter::Joined).await
+}
+
+/// The same for a room that one may enter.
+pub(crate) async fn public_room_id(client: &Client, room: &str) -> Result<String> {
+    find(client, room, RoomFilter::Public).await
+}
+
+async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String> {
+    if is_id(room) {
+        return Ok(room.to_owned());
+    }
+    let titles = titles(client, &rooms(client, filter).await?).await;
+    let (whose, list) = match filter {
+        RoomFilter::Public => ("public room", "hansard room list --public"),
+        _ => ("room of yours", "hansard room list"),
+    };
+    pick(room, &titles, whose, list).map_err(Into::into)
+}
+
+fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -> Result<String, Failure> {
+    let wanted = composed(room);
+    let mut same: Vec<&str> =
+        titles.iter().filter(|(_, title)| composed(title) == wanted).map(|(id, _)| id.as_str()).collect();
+    same.sort_unstable();
+    match same[..] {
+        [one] => Ok(one.to_owned()),
+        [] => {
+            let mut near = Near::to(room);
+            titles.values().for_each(|title| near.consider(title));
+            // As ever for a word that is no id: scripts rely on it.
+            Err(Failure::refused(format!("no {whose} is called {room:?}; see `{list}`{}", near.question())))
+        }
+        _ => Err(Failure::usage(format!(
+            "{} rooms are called {room:?}: give an id, one of {}",
+            same.len(),
+            same.join(", ")
+        ))),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::exit::Exit;
+
+    #[test]
+    fn a_name_stands_for_one_room_or_for_none() {
+        let titles: HashMap<String, String> = [("a", "ops"), ("b", "ops"), ("c", "Zo\u{eb}"), ("d", "general")]
+            .map(|(id, title)| (id.to_owned(), title.to_owned()))
+            .into();
+        let pick = |room| pick(room, &titles, "room of yours", "hansard room list");
+        assert_eq!(pick("general").unwrap(), "d");
+        assert_eq!(pick("Zoe\u{308}").unwrap(), "c");
+        let several = pick("ops").unwrap_err();
+        assert!(several.to_string().ends_with("one of a, b"), "{several}");
+        assert_eq!(Exit::of(&several.into()), Exit::Usage);
+        let none = pick("genral").unwrap_err();
+        assert!(none.to_string().contains("did you mean \"general\"?"), "{none}");
+        assert_eq!(Exit::of(&none.into()), Exit::Refused);
+    }
+}

@@ -1,0 +1,218 @@
+//! Printing: ProtoJSON lines, tables, and one line per event.
+
+use std::io::{self, IsTerminal};
+
+use chrono::{DateTime, Local, TimeZone};
+use comfy_table::{Table, presets};
+use hansard_client::{
+    Message, Name,
+    v1::{Event, File, FileState, ReactionCount},
+};
+use hansard_proto::json;
+use serde_json::{Map, Value};
+
+use super::print::line;
+
+/// Prints a message as one line of JSON, with every field.
+pub(crate) fn message<M: Message + Name>(message: &M) -> anyhow::Result<()> {
+    line(&json::encode_all_fields(message)?)
+}
+
+/// A message as a JSON object, fields at their default left out.
+pub(crate) fn object<M: Message + Name>(message: &M) -> anyhow::Result<Map<String, Value>> {
+    match serde_json::from_str(&json::encode(message)?)? {
+        Value::Object(map) => Ok(map),
+        other => anyhow::bail!("{} is no JSON object: {other}", M::full_name()),
+    }
+}
+
+/// Columns for the seq before each event, and for the time after it.
+const SEQ: usize = 5;
+const TIME: usize = 19;
+
+/// Prints a table for people.
+pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> anyhow::Result<()> {
+    let printable = |row: Vec<String>| row.iter().map(|cell| printable(cell)).collect();
+    let mut rows: Vec<Vec<String>> = rows.into_iter().map(printable).collect();
+    // Columns at the end in which nothing stands only make lines longer.
+    let ends = rows.iter().filter_map(|row| row.iter().rposition(|cell| !cell.is_empty()));
+    let columns = ends.max().map_or(headers.len(), |last| last + 1);
+    rows.iter_mut().for_each(|row| row.truncate(columns));
+    let mut table = Table::new();
+    table.load_preset(presets::NOTHING).set_header(headers[..columns].iter().map(|header| header.to_uppercase()));
+    table.add_rows(rows);
+    let text = table.to_string();
+    let lines: Vec<_> = text.lines().map(str::trim_end).collect();
+    line(&lines.join("\n"))
+}
+
+/// Text of others without what could play tricks on a terminal: control characters, and those that turn the direction of what follows.
+pub(crate) fn printable(text: &str) -> String {
+    let tricky = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    text.chars().map(|c| if tricky(c) { ' ' } else { c }).collect()
+}
+
+/// A date and time, from seconds since 1970, as the person's machine tells them.
+pub(crate) fn local_time(seconds: i64) -> String {
+    time_at(seconds, &Local)
+}
+
+/// A time for whoever is elsewhere, from microseconds since 1970.
+pub(crate) fn utc_time(time_us: i64) -> String {
+    let time = DateTime::from_timestamp_micros(time_us);
+    time.map_or_else(|| format!("{time_us} us"), |time| time.format("%Y-%m-%d %H:%M:%S UTC").to_string())
+}
+
+fn time_at<Z: TimeZone<Offset: std::fmt::Display>>(seconds: i64, zone: &Z) -> String {
+    let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(zone));
+    time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S").to_string())
+}
+
+/// The same with its zone, for whoever compares it with what others see elsewhere.
+pub(crate) fn zoned_time(seconds: i64) -> String {
+    let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(&Local));
+    time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S %:z").to_string())
+}
+
+/// One line about an event: `  17 2026-03-01 12:03:04 alice  hello`. `person` is the name of whom it is about.
+pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
+    event_at(event, local_time, sender, person)
+}
+
+/// The same with its time written so.
+pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
+    let held =
+        event.written.map_or_else(String::new, |at| format!(" (written {}, and held for review)", time(at.seconds)));
+    let time = event.time.as_ref().map_or_else(String::new, |at| time(at.seconds));
+    let sender = bold(&printable(sender));
+    let because = if event.reason.is_empty() { String::new() } else { format!(": {}", event.reason) };
+    let files: String = event.files.iter().map(file).collect();
+    let what = match event.kind.as_str() {
+        "message" if event.text.is_empty() => " (redacted)".to_owned(),
+        "message" if event.thread_seq > 0 => format!(" {}{files} (in reply to {})", event.text, event.thread_seq),
+        "message" if event.changed_by_seq > 0 => format!(" {}{files} (edited in {})", event.text, event.changed_by_seq),
+        // Where nothing was said besides, the text is the files' names.
+        "message" if event.text == names(&event.files) => files,
+        "message" => format!(" {}{files}", event.text),
+        "file_judged" | "file_released" => judged(event),
+        "edit" => format!("edited {}: {}", event.target_seq, event.text),
+        "redaction" => format!("redacted {}{because}", event.target_seq),
+        "reaction" => format!("reacted to {} with {}", event.target_seq, event.reaction),
+        "reaction_ended" => format!("took {} away from {}", event.reaction, event.target_seq),
+        "erased" => format!("erased {}{because}", seqs(&event.gone_seqs)),
+        "expired" => format!("the time of {} is over", seqs(&event.gone_seqs)),
+        "pinned" => format!("pinned {}", event.target_seq),
+        "unpinned" => format!("took the pin away from {}", event.target_seq),
+        "room_created" => format!("created the room {}", event.name),
+        "joined" => "joined".to_owned(),
+        "left" => "left".to_owned(),
+        "invited" => format!("invited {person}"),
+        "removed" => format!("removed {person}{because}"),
+        "role" => format!("made {person} {}", role(event.role)),
+        "closed" => format!("closed the room{because}"),
+        "owner_named" => format!("made {person} owner, as an operator{because}"),
+        "topic" => format!("set the topic: {}", event.topic),
+        other => format!("{other} (entry {})", event.seq),
+    };
+    format!("{:>SEQ$} {time} {sender} {}{held}", event.seq, printable(&what))
+}
+
+fn names(files: &[File]) -> String {
+    files.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n")
+}
+
+/// A file, for the end of its message's line.
+fn file(file: &File) -> String {
+    let kib = file.bytes.div_ceil(1_024);
+    let state = match file.state() {
+        FileState::Clean => "",
+        FileState::Infected => ", infected: nobody can open it",
+        FileState::Unscannable => ", not scannable: nobody can open it",
+        FileState::Waiting | FileState::Unspecified => ", waits for the scanner",
+    };
+    format!(" [{}, {kib} KiB{state}]", file.name)
+}
+
+fn judged(event: &Event) -> String {
+    let verdict = event.file_verdict.clone().unwrap_or_default();
+    let state = match verdict.state() {
+        FileState::Clean => "can be opened",
+        FileState::Infected => "is infected",
+        _ => "can't be scanned",
+    };
+    let found = if verdict.found.is_empty() { String::new() } else { format!(": {}", verdict.found) };
+    format!("file {} of {} {state}{found}", verdict.file, event.target_seq)
+}
+
+fn seqs(seqs: &[u64]) -> String {
+    seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ")
+}
+
+/// The reactions to a message, for the line after it; `*`: one's own.
+pub(crate) fn reactions(counts: &[ReactionCount]) -> String {
+    let shown = |count: &ReactionCount| {
+        let own = if count.own { "*" } else { "" };
+        format!("{} {}{own}", printable(&count.reaction), count.people)
+    };
+    format!("{:1$}{2}", "", SEQ + TIME + 2, counts.iter().map(shown).collect::<Vec<_>>().join("  "))
+}
+
+/// How many replies a message has, for the line after it.
+pub(crate) fn replies(count: u64) -> String {
+    format!("{:1$}{2}", "", SEQ + TIME + 2, if count == 1 { "1 reply".to_owned() } else { format!("{count} replies") })
+}
+
+/// A role's name for people.
+pub(crate) fn role(number: i32) -> &'static str {
+    match number {
+        1 => "owner",
+        2 => "member",
+        3 => "guest",
+        _ => "-",
+    }
+}
+
+/// A visibility's name for people.
+pub(crate) fn visibility(number: i32) -> &'static str {
+    match number {
+        1 => "public",
+        2 => "private",
+        3 => "direct",
+        _ => "-",
+    }
+}
+
+fn bold(text: &str) -> String {
+    if io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none() {
+        format!("\u{1b}[1m{text}\u{1b}[0m")
+    } else {
+        text.to_owned()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shows_events_in_one_line_and_no_control_characters() {
+        let hello = Event { kind: "message".into(), seq: 3, text: "hel\u{1b}lo\u{202e}".into(), ..Event::default() };
+        assert_eq!(event(&hello, "alice", ""), "    3  alice  hel lo ");
+        let removed = Event { kind: "removed".into(), reason: "spam".into(), ..Event::default() };
+        assert_eq!(event(&removed, "alice", "bob"), "    0  alice removed bob: spam");
+        let reaction =
+            Event { kind: "reaction".into(), target_seq: 7, reaction: "\u{1f389}".into(), ..Event::default() };
+        assert_eq!(event(&reaction, "alice", ""), "    0  alice reacted to 7 with \u{1f389}");
+        let reply = Event { kind: "message".into(), thread_seq: 7, text: "yes".into(), ..Event::default() };
+        assert_eq!(event(&reply, "alice", ""), "    0  alice  yes (in reply to 7)");
+        let later = Event { kind: "file".into(), seq: 7, ..Event::default() };
+        assert!(event(&later, "a", "").ends_with("file (entry 7)"));
+    }
+
+    #[test]
+    fn tells_date_and_time_where_the_person_is() {
+        let india = chrono::FixedOffset::east_opt(5 * 3_600 + 1_800).unwrap();
+        assert_eq!(time_at(86_400 + 20 * 3_600 + 4, &india), "1970-01-03 01:30:04");
+        assert_eq!(time_at(i64::MAX, &india), "9223372036854775807 s");
+    }
+}

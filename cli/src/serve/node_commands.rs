@@ -1,0 +1,86 @@
+//! `hansard node status`.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use clap::{Args, Subcommand};
+use hansard_client::v1::GetClusterStatusResponse;
+use serde_json::Value;
+
+use crate::client::show_status;
+use crate::connect::Output;
+use crate::exit::Exit;
+use crate::local_node::{requests, status};
+use crate::output::print;
+
+/// What to ask a node on this machine.
+#[derive(Debug, Subcommand)]
+pub(crate) enum NodeCommand {
+    /// Show the node that runs here, and the cluster as it knows it; needs no router, no token and no quorum.
+    Status(StatusArgs),
+    /// Have the node that runs here sign the record with another key from now on, such as when somebody may have read the one before.
+    ///
+    /// The one before signs the new one, so that whoever knows it knows the next, too.
+    NewKey(NewKeyArgs),
+}
+
+/// `node new-key`
+#[derive(Debug, Args)]
+pub(crate) struct NewKeyArgs {
+    /// The node's data directory.
+    #[arg(long, env = "HANSARD_DATA", value_name = "DIR", default_value = "./data/node")]
+    data: PathBuf,
+}
+
+/// `node status`
+#[derive(Debug, Args)]
+pub(crate) struct StatusArgs {
+    /// The node's data directory.
+    #[arg(long, env = "HANSARD_DATA", value_name = "DIR", default_value = "./data/node")]
+    data: PathBuf,
+    /// How to write it.
+    #[arg(long, env = "HANSARD_OUTPUT", value_enum, default_value_t)]
+    output: Output,
+}
+
+pub(super) async fn run(command: NodeCommand) -> Result<Exit> {
+    match command {
+        NodeCommand::Status(args) => status(args).await,
+        NodeCommand::NewKey(args) => requests::renew_key(&args.data).await.map(|()| Exit::Ok),
+    }
+}
+
+async fn status(args: StatusArgs) -> Result<Exit> {
+    let mut answer = status::ask(&args.data).await?;
+    if args.output == Output::Json {
+        if let Some(answer) = answer.as_object_mut() {
+            answer.remove("metrics");
+        }
+        print::line(&answer.to_string())?;
+        return Ok(Exit::Ok);
+    }
+    print::line(&headline(&answer["node"]))?;
+    match status::cluster_of(&answer) {
+        Some(cluster) => {
+            print::line("the cluster as this node knows it:")?;
+            show_status(Output::Table, &GetClusterStatusResponse { unconfirmed: false, ..cluster })?;
+        }
+        None => print::line("it is not part of a cluster yet")?,
+    }
+    Ok(Exit::Ok)
+}
+
+fn headline(node: &Value) -> String {
+    let text = |key: &str| node[key].as_str().unwrap_or("-").to_owned();
+    let gib = |key: &str| text(key).parse::<f64>().unwrap_or(0.0) / f64::from(1 << 30);
+    let state = node["lacks"].as_str().map_or_else(|| "ready".to_owned(), |lacks| format!("not ready: {lacks}"));
+    format!(
+        "node {} ({}) at {}, release {}, {:.1} of {:.1} GiB free\n{state}",
+        text("name"),
+        text("id"),
+        text("site"),
+        text("release"),
+        gib("freeBytes"),
+        gib("diskBytes"),
+    )
+}

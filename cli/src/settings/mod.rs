@@ -1,0 +1,120 @@
+//! What both kinds of server share in their settings.
+
+#[cfg(test)]
+mod manual;
+pub(crate) mod table;
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail};
+use hansard_runtime::config::{self, Key, Kind};
+use hansard_runtime::net::TlsPaths;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::Value;
+
+use self::table::{Flags, Table};
+use crate::output::print;
+
+/// Variables of the environment that belong to other commands.
+const FOREIGN: [&str; 8] = ["config", "router", "token", "token_file", "ca", "output", "gen", "files"];
+
+/// Reads the layers.
+pub(crate) fn load<T: Table + DeserializeOwned>(file: Option<&Path>, flags: &Flags<T>) -> Result<T> {
+    config::load(&T::keys(), file, std::env::vars(), &FOREIGN, flags).context("bad configuration")
+}
+
+/// Prints what the settings come to, as a file that says the same, but for secrets.
+pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
+    print::line(&format!("# These settings are good.\n{}", written(&T::keys(), settings)?.join("\n")))
+}
+
+/// What the settings come to, for the line with which a process begins its log.
+pub(crate) fn told<T: Table + Serialize>(settings: &T) -> Result<String> {
+    Ok(in_a_line(&written(&T::keys(), settings)?))
+}
+
+fn in_a_line(lines: &[String]) -> String {
+    lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join("; ")
+}
+
+fn written(keys: &[Key], settings: &impl Serialize) -> Result<Vec<String>> {
+    let settings = serde_json::to_value(settings)?;
+    let (mut lines, mut tables) = (Vec::new(), Vec::new());
+    for key in keys {
+        match &settings[key.name] {
+            Value::Null => {}
+            Value::String(secret) if key.kind == Kind::Secret => {
+                if !secret.is_empty() {
+                    lines.push(format!("# {} is set.", key.name));
+                }
+            }
+            Value::Object(table) => {
+                tables.push(format!("\n[{}]", key.name));
+                tables.extend(table.iter().map(|(name, value)| format!("{name} = {value}")));
+            }
+            // JSON's numbers, texts and lists of them are TOML's too.
+            Value::String(text) => lines.push(format!("{} = {}", key.name, Value::from(without_password(text)))),
+            value => lines.push(format!("{} = {value}", key.name)),
+        }
+    }
+    lines.extend(tables);
+    Ok(lines)
+}
+
+/// A URL without the name and password that it may carry; any other text as it is.
+fn without_password(text: &str) -> String {
+    let Some((scheme, rest)) = text.split_once("://") else { return text.to_owned() };
+    let authority = rest.split('/').next().unwrap_or_default();
+    match authority.rfind('@') {
+        Some(at) => format!("{scheme}://{}", &rest[at + 1..]),
+        None => text.to_owned(),
+    }
+}
+
+/// A mutual TLS identity of three settings, or none of them.
+pub(crate) fn mutual_tls(
+    cert: &Option<PathBuf>,
+    key: &Option<PathBuf>,
+    ca: &Option<PathBuf>,
+) -> Result<Option<TlsPaths>> {
+    match (cert, key, ca) {
+        (None, None, None) => Ok(None),
+        (Some(cert), Some(key), Some(ca)) => Ok(Some(TlsPaths::mutual(cert, key, ca))),
+        _ => bail!(
+            "bad configuration: tls_cert, tls_key and tls_ca (--tls-cert, --tls-key, --tls-ca) go together; give all three or none"
+        ),
+    }
+}
+
+/// The name of this process: the machine's, which in Kubernetes is the pod's, when none was given.
+pub(crate) fn own_name(given: &mut Option<String>) -> Result<String> {
+    let own = given
+        .take()
+        .or_else(|| std::env::var("HOSTNAME").ok())
+        .or_else(|| std::fs::read_to_string("/proc/sys/kernel/hostname").ok().map(|name| name.trim().to_owned()))
+        .filter(|name| !name.is_empty());
+    given.clone_from(&own);
+    own.context("bad configuration: give this process a name with --name")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn what_is_secret_is_neither_printed_nor_logged() {
+        let keys = [
+            Key::new("site", Kind::Text),
+            Key::new("password", Kind::Secret),
+            Key::new("collector", Kind::Text),
+            Key::new("rates", Kind::Table),
+        ];
+        let settings =
+            json!({"site": "a@b", "password": "s3", "collector": "https://me:s3@host:1/x@y", "rates": {"sends": 5}});
+        let said = in_a_line(&written(&keys, &settings).unwrap());
+        assert_eq!(said, r#"site = "a@b"; # password is set.; collector = "https://host:1/x@y"; [rates]; sends = 5"#);
+    }
+}

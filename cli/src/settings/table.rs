@@ -1,0 +1,187 @@
+//! Settings, a line each: a line makes the flag, the variable of the environment, the key of the file, the default, the help, and the
+//! row in docs/settings.md.
+
+use std::marker::PhantomData;
+use std::path::PathBuf;
+
+use clap::builder::ValueParser;
+use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches, value_parser};
+use hansard_router::{Hidden, Rates};
+use hansard_runtime::config::{Key, Kind};
+use serde::{Serialize, Serializer};
+use serde_json::{Map, Value};
+
+/// One setting.
+#[derive(Debug)]
+pub(crate) struct Setting {
+    /// Its name in the file, and its kind.
+    pub(crate) key: Key,
+    /// What stands for its value in help.
+    pub(crate) value: &'static str,
+    /// What holds if it is not set, as it is written in the environment; empty if that is nothing, or said by the help.
+    pub(crate) standard: &'static str,
+    /// What it is for.
+    pub(crate) help: &'static str,
+}
+
+/// All settings of a server.
+pub(crate) trait Table {
+    /// In the order in which people are shown them.
+    const SETTINGS: &'static [Setting];
+
+    /// As the layers of configuration know them.
+    fn keys() -> Vec<Key> {
+        Self::SETTINGS.iter().map(|setting| setting.key).collect()
+    }
+}
+
+/// A setting's type.
+pub(crate) trait Form {
+    /// How it is read.
+    const KIND: Kind;
+
+    /// Its default, as the table has it.
+    fn standard(text: &str) -> Self;
+}
+
+/// The table of a server: `name: type, "VALUE", "default", "help";`.
+macro_rules! settings {
+    ($(#[$doc:meta])* $visible:vis $table:ident { $($name:ident: $form:ty, $value:literal, $standard:literal, $help:literal;)* }) => {
+        $(#[$doc])*
+        #[derive(Debug, serde::Serialize, serde::Deserialize)]
+        #[serde(deny_unknown_fields, default)]
+        $visible struct $table {
+            $($name: $form,)*
+        }
+
+        impl $crate::settings::table::Table for $table {
+            const SETTINGS: &'static [$crate::settings::table::Setting] = &[$($crate::settings::table::Setting {
+                key: hansard_runtime::config::Key::new(
+                    stringify!($name),
+                    <$form as $crate::settings::table::Form>::KIND,
+                ),
+                value: $value,
+                standard: $standard,
+                help: $help,
+            },)*];
+        }
+
+        impl Default for $table {
+            fn default() -> Self {
+                Self { $($name: $crate::settings::table::Form::standard($standard),)* }
+            }
+        }
+    };
+}
+pub(crate) use settings;
+
+macro_rules! forms {
+    ($($form:ty => $kind:ident, $standard:expr;)*) => {
+        $(impl Form for $form {
+            const KIND: Kind = Kind::$kind;
+
+            fn standard(text: &str) -> Self {
+                let standard: fn(&str) -> Self = $standard;
+                standard(text)
+            }
+        })*
+    };
+}
+
+forms! {
+    String => Text, |text| text.to_owned();
+    PathBuf => Text, |text| text.into();
+    u32 => Number, number;
+    u64 => Number, number;
+    usize => Number, number;
+    bool => Flag, |text| text == "true";
+    Vec<String> => List, |text| text.split(',').filter(|item| !item.is_empty()).map(str::to_owned).collect();
+    Hidden => Secret, |_| Hidden::default();
+    Rates => Table, |_| Rates::default();
+}
+
+impl<T: Form> Form for Option<T> {
+    const KIND: Kind = T::KIND;
+
+    fn standard(_text: &str) -> Self {
+        None
+    }
+}
+
+fn number<T: std::str::FromStr>(text: &str) -> T {
+    text.parse().unwrap_or_else(|_| panic!("{text:?} is no number"))
+}
+
+impl Setting {
+    /// Its flag, without the dashes. What is secret has none: whoever is on the machine sees flags.
+    pub(crate) fn flag(&self) -> Option<String> {
+        let has_one = !matches!(self.key.kind, Kind::Secret | Kind::Table);
+        has_one.then(|| self.key.name.replace('_', "-"))
+    }
+
+    fn argument(&self) -> Option<Arg> {
+        let long: &'static str = self.flag()?.leak();
+        let help = match self.standard {
+            "" => self.help.to_owned(),
+            standard => format!("{} [default: {standard}]", self.help),
+        };
+        let argument = Arg::new(self.key.name).long(long).value_name(self.value).help(help);
+        let parser: ValueParser = match self.key.kind {
+            Kind::Number => value_parser!(u64).into(),
+            Kind::Flag => value_parser!(bool),
+            _ => value_parser!(String),
+        };
+        let argument = argument.value_parser(parser);
+        Some(match self.key.kind {
+            Kind::List => argument.value_delimiter(',').action(ArgAction::Append),
+            Kind::Flag => argument.num_args(0..=1).default_missing_value("true"),
+            _ => argument,
+        })
+    }
+
+    fn given(&self, matches: &ArgMatches) -> Option<Value> {
+        let name = self.key.name;
+        match self.key.kind {
+            Kind::Secret | Kind::Table => None,
+            Kind::Number => matches.get_one::<u64>(name).map(|number| (*number).into()),
+            Kind::Flag => matches.get_one::<bool>(name).map(|flag| (*flag).into()),
+            Kind::Text => matches.get_one::<String>(name).map(|text| text.as_str().into()),
+            Kind::List => matches.get_many::<String>(name).map(|items| items.cloned().collect()),
+        }
+    }
+}
+
+/// The flags that were given.
+#[derive(Debug)]
+pub(crate) struct Flags<T>(Map<String, Value>, PhantomData<T>);
+
+impl<T: Table> FromArgMatches for Flags<T> {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut flags = Self(Map::new(), PhantomData);
+        flags.update_from_arg_matches(matches)?;
+        Ok(flags)
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        let given =
+            T::SETTINGS.iter().filter_map(|setting| Some((setting.key.name.to_owned(), setting.given(matches)?)));
+        self.0.extend(given);
+        Ok(())
+    }
+}
+
+impl<T: Table> Args for Flags<T> {
+    fn augment_args(command: Command) -> Command {
+        command.args(T::SETTINGS.iter().filter_map(Setting::argument))
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl<T> Serialize for Flags<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        self.0.serialize(serializer)
+    }
+}

@@ -1,0 +1,106 @@
+//! Tokens that the cluster itself knows: made, listed and ended without a signing key.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use clap::Args;
+use hansard_client::v1::CredentialKind;
+
+use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::lookup::people::person_id;
+use crate::output::{print, render};
+use crate::parse::duration;
+
+/// `token create`
+#[derive(Debug, Args)]
+pub(crate) struct CreateArgs {
+    /// What it is for, as the list of tokens shows it.
+    label: String,
+    /// What it may be used for, separated by commas: chat, and for operators provision and operate.
+    #[arg(long, value_delimiter = ',', default_value = "chat", value_name = "SCOPE,...")]
+    scope: Vec<String>,
+    /// How long it holds, such as 12h or 90d, at most 400 days.
+    #[arg(long, default_value = "90d", value_parser = duration::parse, value_name = "TIME")]
+    ttl: Duration,
+    /// A bot of yours, by its id; you if not said.
+    #[arg(long = "for", value_name = "BOT")]
+    holder: Option<String>,
+    #[command(flatten)]
+    connect: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+}
+
+/// `token list`
+#[derive(Debug, Args)]
+pub(crate) struct ListArgs {
+    /// A bot of yours, or, for operators, anybody: an id, a user name, or a subject.
+    #[arg(long = "of", value_name = "PERSON")]
+    person: Option<String>,
+    #[command(flatten)]
+    connect: ConnectArgs,
+}
+
+/// `token end`
+#[derive(Debug, Args)]
+pub(crate) struct EndArgs {
+    /// Its id, as `hansard token list` shows it.
+    id: String,
+    #[command(flatten)]
+    connect: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+}
+
+pub(super) async fn create(args: CreateArgs) -> Result<()> {
+    let client = args.repeat.with(args.connect.connect().await?);
+    let holder = match &args.holder {
+        Some(bot) => person_id(&client, bot).await?,
+        None => String::new(),
+    };
+    let issued = client.create_token(&args.label, &args.scope, args.ttl, &holder).await?;
+    match args.connect.output {
+        Output::Table => print::line(&issued.secret),
+        Output::Json => {
+            let expires = issued.credential.expires.map(|at| at.seconds);
+            let object = serde_json::json!({"token": issued.secret, "id": issued.credential.id, "expires": expires});
+            print::line(&object.to_string())
+        }
+    }
+}
+
+pub(super) async fn list(args: ListArgs) -> Result<()> {
+    let client = args.connect.connect().await?;
+    let person = match &args.person {
+        Some(person) => person_id(&client, person).await?,
+        None => String::new(),
+    };
+    let found = client.credentials(&person).await?;
+    if args.connect.output == Output::Json {
+        return found.iter().try_for_each(render::message);
+    }
+    let rows = found.into_iter().map(|credential| {
+        let kind = match credential.kind() {
+            CredentialKind::Browser => "browser",
+            CredentialKind::Token => "token",
+            CredentialKind::Password => "password",
+            CredentialKind::Passkey => "passkey",
+            CredentialKind::Invitation => "invitation",
+            CredentialKind::Unspecified => "",
+        };
+        let time = |seconds: Option<i64>| seconds.map_or_else(String::new, render::local_time);
+        let scopes = credential.scopes.join(",");
+        let (expires, used) = (credential.expires.map(|at| at.seconds), credential.last_used.map(|at| at.seconds));
+        vec![credential.id, kind.to_owned(), credential.label, scopes, time(expires), time(used)]
+    });
+    render::table(&["id", "kind", "label", "scopes", "expires", "last used"], rows)
+}
+
+pub(super) async fn end(args: EndArgs) -> Result<()> {
+    let client = args.repeat.with(args.connect.connect().await?);
+    client.end_credential(&args.id).await?;
+    match args.connect.output {
+        Output::Table => print::line(&format!("ended {}", args.id)),
+        Output::Json => print::line("{}"),
+    }
+}

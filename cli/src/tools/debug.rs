@@ -1,0 +1,144 @@
+//! `hansard debug`: what support needs to see, without what it must not.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use clap::{Args, Subcommand};
+use hansard_client::look_at_cluster;
+use hansard_proto::json;
+use hansard_runtime::text;
+use serde_json::{Map, Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::TcpStream;
+
+use crate::connect::ConnectArgs;
+use crate::exit::Exit;
+use crate::local_node::status;
+use crate::output::print;
+
+/// How long a process may take for its metrics.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// Lines of each log that are taken, from its end.
+const LOG_LINES: usize = 10_000;
+
+/// What can be gathered.
+#[derive(Debug, Subcommand)]
+pub(crate) enum DebugCommand {
+    /// Print what support needs to see, as JSON: releases, settings, metrics, the cluster's status and logs.
+    ///
+    /// It has no message, no token, no key and no password, but names of nodes, offices and addresses: read it before you send it. What
+    /// can't be had is left out, and why is said in it.
+    Bundle(BundleArgs),
+}
+
+/// `debug bundle`
+#[derive(Debug, Args)]
+pub(crate) struct BundleArgs {
+    /// Data directories of nodes that run on this machine.
+    #[arg(long, env = "HANSARD_DATA", value_delimiter = ',', value_name = "DIR,...")]
+    data: Vec<PathBuf>,
+    /// Where other processes serve their metrics, such as http://127.0.0.1:7502/metrics.
+    #[arg(long, value_delimiter = ',', value_name = "URL,...")]
+    metrics: Vec<String>,
+    /// Logs, of which the last 10,000 lines are taken.
+    #[arg(long, value_delimiter = ',', value_name = "FILE,...")]
+    log: Vec<PathBuf>,
+    #[command(flatten)]
+    connect: ConnectArgs,
+}
+
+/// Runs it.
+pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit> {
+    let mut nodes = Map::new();
+    for data in &args.data {
+        nodes.insert(data.display().to_string(), or_why(status::ask(data).await));
+    }
+    let mut metrics = Map::new();
+    for url in &args.metrics {
+        metrics.insert(url.clone(), or_why(fetch(url).await.map(Value::from)));
+    }
+    let mut logs = Map::new();
+    for log in &args.log {
+        logs.insert(log.display().to_string(), or_why(end_of(log)));
+    }
+    let bundle = json!({
+        "release": env!("CARGO_PKG_VERSION"),
+        "made": chrono::Utc::now().to_rfc3339(),
+        "machine": std::fs::read_to_string("/proc/version").unwrap_or_default().trim(),
+        "cluster": or_why(cluster(&args.connect).await),
+        "nodes": nodes,
+        "metrics": metrics,
+        "logs": logs,
+    });
+    print::line(&serde_json::to_string_pretty(&bundle)?)?;
+    Ok(Exit::Ok)
+}
+
+/// What was found, or why nothing was.
+fn or_why(found: Result<Value>) -> Value {
+    found.unwrap_or_else(|error| json!({"missing": format!("{error:#}")}))
+}
+
+async fn cluster(connect: &ConnectArgs) -> Result<Value> {
+    let status = look_at_cluster(&connect.config()?).await.context("no router shows it")?;
+    Ok(serde_json::from_str(&json::encode_all_fields(&status)?)?)
+}
+
+/// A page by HTTP, in plaintext as processes serve their metrics.
+async fn fetch(url: &str) -> Result<String> {
+    let Some(rest) = url.strip_prefix("http://") else { bail!("{url} does not begin with http://") };
+    let (host, path) = rest.split_once('/').unwrap_or((rest, "metrics"));
+    let get = async {
+        let mut stream = TcpStream::connect(host).await?;
+        let request = format!("GET /{path} HTTP/1.1\r\nhost: {host}\r\nconnection: close\r\n\r\n");
+        stream.write_all(request.as_bytes()).await?;
+        let mut answer = String::new();
+        stream.read_to_string(&mut answer).await?;
+        std::io::Result::Ok(answer)
+    };
+    let answer = tokio::time::timeout(PATIENCE, get).await.context("no answer in time")??;
+    match answer.split_once("\r\n\r\n") {
+        Some((head, body)) if head.contains(" 200 ") => Ok(body.to_owned()),
+        _ => bail!("{}", answer.lines().next().unwrap_or("no answer")),
+    }
+}
+
+fn end_of(log: &std::path::Path) -> Result<Value> {
+    let text = text::read(log)?;
+    let lines: Vec<&str> = text.lines().collect();
+    let last = &lines[lines.len().saturating_sub(LOG_LINES)..];
+    Ok(last.iter().map(|line| without_secrets(line)).collect())
+}
+
+/// A line without tokens. None should be in a log; but logs of others may be among them.
+fn without_secrets(line: &str) -> String {
+    let part_of_word = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+    let mut clean = String::with_capacity(line.len());
+    let mut rest = line;
+    while !rest.is_empty() {
+        let end = rest.find(|c| !part_of_word(c)).unwrap_or(rest.len());
+        let (word, after) = rest.split_at(end);
+        let secret = word.len() >= 40 && (word.starts_with("eyJ") || word.starts_with("hansard_"));
+        clean.push_str(if secret { "(secret)" } else { word });
+        let next = after.find(part_of_word).unwrap_or(after.len());
+        clean.push_str(&after[..next]);
+        rest = &after[next..];
+    }
+    clean
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tokens_in_logs_are_left_out_and_nothing_else() {
+        let token = format!("eyJ{}.{}", "a".repeat(40), "b_-".repeat(9));
+        let secret = format!("hansard_{}", "Z9_-".repeat(11));
+        let line = format!("{{\"said\":\"Bearer {token}\", \"own\": {secret}}} hansard_node eyJ größe 1.5");
+        let clean = without_secrets(&line);
+        assert_eq!(clean, "{\"said\":\"Bearer (secret)\", \"own\": (secret)} hansard_node eyJ größe 1.5");
+    }
+}

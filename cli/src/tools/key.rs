@@ -1,0 +1,246 @@
+//! `hansard key`: the file with which a cluster seals what it stores, and its copy in escrow.
+
+use std::io::{BufRead, IsTerminal};
+use std::num::NonZeroU32;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
+use aws_lc_rs::pbkdf2::{PBKDF2_HMAC_SHA256, derive};
+use aws_lc_rs::rand;
+use clap::{Args, Subcommand};
+use data_encoding::HEXLOWER;
+use hansard_runtime::text;
+use hansard_storage::{ClusterKey, KEY_BYTES, KeyFile, KeySource, Keyring, keys_needed};
+
+use crate::exit::{Exit, Failure};
+use crate::os::files;
+use crate::output::print;
+
+/// Rounds for each guess at a passphrase: some tenths of a second.
+const ROUNDS: u32 = 1_000_000;
+/// Characters of a passphrase: what guards all messages for years is no password of eight letters.
+const SHORTEST: usize = 12;
+const LINE: &str = "hansard-escrow 1 pbkdf2-sha256";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum KeyCommand {
+    /// Make a cluster's key file. Copy it to all nodes, and give it to each with --cluster-key.
+    Make(FileArgs),
+    /// Put a new key into the file, which seals from now on; the older ones still open what they have sealed.
+    ///
+    /// Copy the file to all nodes first, then restart them one by one. Each seals what it has anew.
+    Rotate(FileArgs),
+    /// Say which keys a file has, and whether other files have the same.
+    Check(CheckArgs),
+    /// Write a copy of the keys that only a passphrase opens, to be kept elsewhere.
+    Escrow(CopyArgs),
+    /// Make the key file again from such a copy.
+    Restore(CopyArgs),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct FileArgs {
+    /// The key file.
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CheckArgs {
+    /// Key files, such as those of several nodes.
+    #[arg(value_name = "FILE", required = true)]
+    files: Vec<PathBuf>,
+    /// A node's data directory: say which of the keys it still needs.
+    #[arg(long, value_name = "DIR")]
+    data: Option<PathBuf>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct CopyArgs {
+    /// What is read.
+    #[arg(value_name = "FROM")]
+    from: PathBuf,
+    /// What is written; it must not be there.
+    #[arg(value_name = "TO")]
+    to: PathBuf,
+    /// A file whose first line is the passphrase [default: the first line of standard input].
+    #[arg(long, value_name = "FILE")]
+    passphrase_file: Option<PathBuf>,
+}
+
+/// Runs a key command.
+pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
+    match command {
+        KeyCommand::Make(FileArgs { file }) => {
+            make(&file)?;
+            said(&file)?;
+        }
+        KeyCommand::Rotate(FileArgs { file }) => {
+            let ring = KeyFile(file.clone()).keyring()?.with(draw()?)?;
+            files::write_private(&file, ring.text().as_bytes())?;
+            said(&file)?;
+        }
+        KeyCommand::Check(args) => return check(&args),
+        KeyCommand::Escrow(args) => {
+            let ring = KeyFile(args.from.clone()).keyring()?;
+            let salt: [u8; 16] = random()?;
+            write_new(&args.to, &lock(&ring, passphrase(&args, true)?.as_bytes(), &salt, ROUNDS))?;
+            print::line(&format!(
+                "{} opens with the passphrase alone: keep both, and not together",
+                args.to.display()
+            ))?;
+        }
+        KeyCommand::Restore(args) => {
+            let copy = text::read(&args.from).with_context(|| format!("cannot read {}", args.from.display()))?;
+            let ring = unlock(&copy, passphrase(&args, false)?.as_bytes())
+                .with_context(|| format!("{} gives no keys", args.from.display()))?;
+            write_new(&args.to, &ring.text())?;
+            said(&args.to)?;
+        }
+    }
+    Ok(Exit::Ok)
+}
+
+/// Makes a key file.
+pub(crate) fn make(file: &Path) -> Result<()> {
+    write_new(file, &Keyring::new(draw()?).text())
+}
+
+fn said(file: &Path) -> Result<()> {
+    let ring = KeyFile(file.to_owned()).keyring()?;
+    print::line(&format!("{} seals with key {}", file.display(), ring.newest().id()))
+}
+
+fn check(args: &CheckArgs) -> Result<Exit> {
+    let needed = args.data.as_deref().map(keys_needed).transpose()?;
+    let mut first: Option<Keyring> = None;
+    for file in &args.files {
+        let ring = KeyFile(file.clone()).keyring()?;
+        print::line(&format!("{}:", file.display()))?;
+        for (at, key) in ring.keys().iter().enumerate() {
+            let does = if at == 0 { "seals" } else { "opens" };
+            let is_needed = needed.as_ref().map(|needed| needed.contains(&key.id()));
+            let why = match is_needed {
+                Some(true) => ", needed here",
+                Some(false) if at > 0 => ", unused here",
+                _ => "",
+            };
+            print::line(&format!("  {} {does}{why}", key.id()))?;
+        }
+        if let Some(id) = needed.iter().flatten().find(|id| ring.keys().iter().all(|key| key.id() != **id)) {
+            return Err(Failure::usage(format!("{} lacks key {id}, which the data needs", file.display())).into());
+        }
+        if first.as_ref().is_some_and(|first| *first != ring) {
+            let (file, other) = (file.display(), args.files[0].display());
+            return Err(
+                Failure::usage(format!("{file} has other keys than {other}: all nodes need the same file")).into()
+            );
+        }
+        first.get_or_insert(ring);
+    }
+    Ok(Exit::Ok)
+}
+
+fn draw() -> Result<ClusterKey> {
+    Ok(ClusterKey::new(random::<KEY_BYTES>()?))
+}
+
+fn random<const N: usize>() -> Result<[u8; N]> {
+    let mut bytes = [0; N];
+    rand::fill(&mut bytes).ok().context("the system gives no random bytes")?;
+    Ok(bytes)
+}
+
+/// What is there may be the only copy of something.
+fn write_new(path: &Path, text: &str) -> Result<()> {
+    if path.exists() {
+        let what =
+            format!("{} is there already: name another file, or move it away if nothing needs it", path.display());
+        return Err(Failure::usage(what).into());
+    }
+    files::write_private(path, text.as_bytes())
+}
+
+fn passphrase(args: &CopyArgs, is_new: bool) -> Result<String> {
+    let given = match &args.passphrase_file {
+        Some(file) => text::read(file).with_context(|| format!("cannot read {}", file.display()))?,
+        None => {
+            let mut line = String::new();
+            if std::io::stdin().is_terminal() {
+                eprint!("Passphrase (it shows while you type): ");
+            }
+            std::io::stdin().lock().read_line(&mut line)?;
+            line
+        }
+    };
+    let given = given.lines().next().unwrap_or_default().trim().to_owned();
+    if is_new && given.chars().count() < SHORTEST {
+        let what =
+            format!("the passphrase needs at least {SHORTEST} characters, such as four words: it guards all messages");
+        return Err(Failure::usage(what).into());
+    }
+    Ok(given)
+}
+
+fn key(passphrase: &[u8], salt: &[u8], rounds: u32) -> LessSafeKey {
+    let mut key = [0; KEY_BYTES];
+    derive(PBKDF2_HMAC_SHA256, NonZeroU32::new(rounds).unwrap_or(NonZeroU32::MIN), salt, passphrase, &mut key);
+    LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("it has 32 bytes"))
+}
+
+/// The salt is another one each time, and so is the key.
+fn once() -> Nonce {
+    Nonce::assume_unique_for_key([0; NONCE_LEN])
+}
+
+fn lock(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
+    let head = format!("{LINE} {rounds} {}", HEXLOWER.encode(salt));
+    let mut bytes = ring.text().into_bytes();
+    let sealed = key(passphrase, salt, rounds).seal_in_place_append_tag(once(), Aad::from(head.as_bytes()), &mut bytes);
+    sealed.expect("the cipher takes so few bytes");
+    let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
+    format!("# A Hansard cluster's keys. A passphrase opens them: hansard key restore\n{head}\n{}\n", lines.join("\n"))
+}
+
+fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
+    let mut lines = copy.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let no_copy = "it is no copy that `hansard key escrow` has written";
+    let head = lines.next().context(no_copy)?;
+    let (rounds, salt) = head.strip_prefix(LINE).and_then(|rest| rest.trim().split_once(' ')).context(no_copy)?;
+    // A copy that somebody has changed must not hold us up for ever.
+    let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * ROUNDS).context(no_copy)?;
+    let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(no_copy)?;
+    let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(no_copy)?;
+    let opened = key(passphrase, &salt, rounds).open_in_place(once(), Aad::from(head.as_bytes()), &mut bytes);
+    let opened = opened.ok().context("the passphrase is another one, or the copy is damaged")?;
+    Ok(Keyring::parse(std::str::from_utf8(opened)?)?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_opens_with_its_passphrase_alone() {
+        let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();
+        let copy = lock(&ring, b"four words are enough", &[3; 16], 10);
+        assert!(!copy.contains("0707") && !copy.contains("0808"));
+        assert_eq!(unlock(&copy, b"four words are enough").unwrap(), ring);
+        assert!(unlock(&copy, b"four words").unwrap_err().to_string().contains("passphrase"));
+        assert!(unlock(&copy.replace(" 10 ", " 11 "), b"four words are enough").is_err());
+        assert!(unlock("no copy", b"").unwrap_err().to_string().contains("escrow"));
+    }
+
+    #[test]
+    fn what_is_there_is_never_written_over() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = directory.path().join("cluster.key");
+        assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_ok());
+        let made = KeyFile(file.clone()).keyring().unwrap();
+        assert!(run(KeyCommand::Make(FileArgs { file: file.clone() })).is_err());
+        assert!(run(KeyCommand::Rotate(FileArgs { file: file.clone() })).is_ok());
+        let rotated = KeyFile(file).keyring().unwrap();
+        assert!(rotated.keys().len() == 2 && rotated.keys()[1] == *made.newest());
+    }
+}

@@ -1,0 +1,64 @@
+//! `hansard proto`: what clients in other languages are generated from.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use clap::Subcommand;
+use hansard_proto::{SOURCES, pool};
+
+use crate::exit::Exit;
+use crate::output::print;
+
+/// All files in one, compiled, for tools that take no `.proto` files.
+const DESCRIPTORS: &str = "hansard.binpb";
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum ProtoCommand {
+    /// Write the .proto files of the client protocol, and all that they import, to a directory.
+    ///
+    /// Compilers take it as their only include path: protoc -I DIR --python_out=. hansard/v1/session.proto (and the others). Beside them
+    /// stands hansard.binpb, a compiled FileDescriptorSet, as grpcurl -protoset and buf take it.
+    Export {
+        /// The directory; made if it is missing. Files of these names in it are replaced.
+        dir: PathBuf,
+    },
+}
+
+/// Does it, and says which files there are.
+pub(crate) fn run(command: ProtoCommand) -> Result<Exit> {
+    let ProtoCommand::Export { dir } = command;
+    let descriptors = pool::public();
+    let sources = SOURCES.iter().map(|(path, text)| (dir.join(path), text.as_bytes()));
+    let files: Vec<_> = sources.chain([(dir.join(DESCRIPTORS), &descriptors[..])]).collect();
+    files.iter().try_for_each(|(file, bytes)| write(file, bytes))?;
+    files.iter().try_for_each(|(file, _)| print::line(&file.display().to_string()))?;
+    Ok(Exit::Ok)
+}
+
+fn write(file: &Path, bytes: &[u8]) -> Result<()> {
+    let cannot = || format!("cannot write {}", file.display());
+    let folder = file.parent().expect("every file is in the directory");
+    fs::create_dir_all(folder).with_context(cannot)?;
+    fs::write(file, bytes).with_context(cannot)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_exported_is_whole_and_can_be_exported_again() {
+        let dir = tempfile::tempdir().unwrap();
+        for _ in 0..2 {
+            run(ProtoCommand::Export { dir: dir.path().join("new") }).unwrap();
+        }
+        let session = fs::read_to_string(dir.path().join("new/hansard/v1/session.proto")).unwrap();
+        assert!(session.contains("service SessionService"));
+        assert!(dir.path().join("new/google/protobuf/any.proto").exists());
+        let file = dir.path().join("file");
+        fs::write(&file, "x").unwrap();
+        let error = run(ProtoCommand::Export { dir: file }).unwrap_err();
+        assert!(format!("{error:#}").contains("cannot write"), "{error:#}");
+    }
+}

@@ -1,0 +1,200 @@
+//! Whole records that whoever checks has from elsewhere: a witness's entries, or the lines of an earlier export. They tell what an export lacks,
+//! and whether a shorter history is the beginning of the one that is known.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use hansard_domain::tree::{Frontier, Hash, leaf_hash};
+use hansard_domain::{Header, Kind, ShardId};
+use hansard_evidence::{Checkpoint, Note, Origin, Tile};
+use hansard_export::{Manifest, file_of};
+
+use super::lines::place;
+use super::{entry, tiles};
+use crate::output::render;
+
+/// Bytes of an entry of a witness that are its commitment.
+const COMMITMENT: usize = 32;
+
+/// See the module.
+pub(super) struct RecordCopy {
+    pub(super) origin: Origin,
+    pub(super) size: u64,
+    place: Place,
+}
+
+enum Place {
+    /// The folder of a log, with tiles and bundles.
+    Witness(PathBuf),
+    /// A file of lines.
+    Export(PathBuf),
+}
+
+/// What an export shows of a record.
+pub(super) struct Shown<'a> {
+    pub(super) origin: Origin,
+    /// Its entries end before this one.
+    pub(super) end: u64,
+    /// The root of its tree, if it was signed.
+    pub(super) root: Option<Hash>,
+    /// Of a choice: the hashes of what was chosen, by index.
+    pub(super) chosen: Option<&'a BTreeMap<u64, Hash>>,
+    /// Whether an entry belongs into it.
+    pub(super) wants: &'a dyn Fn(&Header) -> bool,
+    /// It is to go so far, microseconds UTC.
+    pub(super) due_us: i64,
+}
+
+/// What a copy says of an export.
+pub(super) struct Compared {
+    pub(super) wrong: Vec<String>,
+    /// What it knows of a later time.
+    pub(super) later: Option<String>,
+}
+
+/// Entries that are missing.
+#[derive(Default)]
+struct Missing {
+    count: u64,
+    first: Option<Header>,
+}
+
+impl Missing {
+    fn note(&mut self, header: &Header) {
+        self.count += 1;
+        self.first.get_or_insert(*header);
+    }
+
+    fn told(&self) -> Option<String> {
+        let first = self.first.as_ref()?;
+        let time = render::utc_time(first.time_us);
+        Some(format!("{} entries that you know are not here, from {} on, of {time}", self.count, place(first)))
+    }
+}
+
+/// What a cluster's own work leaves in records: it goes on after every export, and says nothing of people.
+pub(super) fn is_housekeeping(kind: Kind) -> bool {
+    matches!(kind, Kind::CursorBegun | Kind::CursorEnded | Kind::HoldsFollowed)
+}
+
+impl RecordCopy {
+    /// That of a witness: the folder of one log.
+    pub(super) fn of_witness(log: &Path) -> Result<Option<Self>> {
+        let text = fs::read_to_string(log.join("checkpoint")).with_context(|| format!("reading {}", log.display()))?;
+        if !log.join("tile").is_dir() {
+            return Ok(None);
+        }
+        let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(&text)?.text)?;
+        Ok(Some(Self { origin, size, place: Place::Witness(log.to_owned()) }))
+    }
+
+    /// Those of an export, if all entries are in it.
+    pub(super) fn of_export(folder: &Path) -> Result<Vec<Self>> {
+        let manifest = Manifest::read(folder)?;
+        if !manifest.complete || !manifest.is_whole() {
+            return Ok(Vec::new());
+        }
+        let cluster = manifest.cluster.parse()?;
+        let copy = |(shard, part): (&String, &hansard_export::Part)| {
+            let shard: ShardId = shard.parse()?;
+            let place = Place::Export(file_of(folder, shard));
+            Ok(Self { origin: Origin { cluster, shard }, size: part.read_to, place })
+        };
+        manifest.shards.iter().map(copy).collect()
+    }
+
+    /// Tells of each entry, in their order. What is no entry ends it: whoever gave the copy has to answer for it.
+    fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
+        match &self.place {
+            Place::Export(path) => {
+                let file = File::open(path).with_context(|| format!("opening {}", path.display()))?;
+                for line in BufReader::with_capacity(1 << 20, file).lines() {
+                    let said = entry::read(line?.as_bytes()).map_err(anyhow::Error::msg);
+                    let said = said.with_context(|| format!("{}, which you know", path.display()))?;
+                    visit(&said.header, said.leaf);
+                }
+            }
+            Place::Witness(log) => {
+                for index in 0..self.size.div_ceil(256) {
+                    let tile = Tile { level: 0, index, width: (self.size - index * 256).min(256) };
+                    let lacking = || format!("{} lacks entries from {} on", log.display(), index * 256);
+                    let bundle = tiles::part(log, tile, Tile::entries_path)?.with_context(lacking)?;
+                    let mut rest = &bundle[..];
+                    for _ in 0..tile.width {
+                        let (len, after) = rest.split_first_chunk().with_context(lacking)?;
+                        let (entry, after) =
+                            after.split_at_checked(u16::from_be_bytes(*len).into()).with_context(lacking)?;
+                        let header = entry.split_last_chunk::<COMMITMENT>().with_context(lacking)?.0;
+                        visit(&Header::decode(header).with_context(lacking)?, leaf_hash(&[entry]));
+                        rest = after;
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// What an export of the same record is not, or lacks, by this copy.
+    pub(super) fn compare(&self, shown: &Shown<'_>) -> Result<Compared> {
+        let (mut tree, mut root, mut other) = (Frontier::default(), None, None);
+        let (mut left_out, mut cut_off, mut later) = (Missing::default(), Missing::default(), Missing::default());
+        self.each(&mut |header, leaf| {
+            if header.index >= shown.end {
+                if (shown.wants)(header) && !is_housekeeping(header.kind) {
+                    let is_due = header.time_us <= shown.due_us;
+                    if is_due { cut_off.note(header) } else { later.note(header) }
+                }
+                return;
+            }
+            match shown.chosen.map(|chosen| chosen.get(&header.index)) {
+                Some(Some(own)) if *own != leaf => other = other.or(Some(header.index)),
+                Some(None) if (shown.wants)(header) => left_out.note(header),
+                _ => {}
+            }
+            tree.push_subtree(0, leaf);
+            if tree.size() == shown.end {
+                root = Some(tree.root());
+            }
+        })?;
+        let shard = shown.origin.shard;
+        let mut wrong = Vec::new();
+        if let Some(index) = other {
+            wrong.push(format!("{shard}.jsonl, entry {index}: you know another one: its history was written anew"));
+        } else if root.is_some() && shown.root.is_some() && root != shown.root {
+            wrong.push(written_anew(shard, shown.end));
+        }
+        if let Some(told) = left_out.told() {
+            wrong.push(format!("{shard}.jsonl: {told}: they were left out of what was chosen. Have it exported again"));
+        }
+        wrong.extend(cut_off.told().map(|told| ends_early(shard, shown.end, &told)));
+        Ok(Compared { wrong, later: later.told().map(|told| ends_before(shard, shown.end, &told)) })
+    }
+}
+
+/// A record does not begin with what is known of it.
+pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
+    format!(
+        "{shard}.jsonl, entries 0 to {}: the first entries of this record are others than those that were signed at an earlier time: its history was \
+         written anew. Keep both, and have whoever runs the cluster explain it",
+        size - 1
+    )
+}
+
+/// A record ends before the moment until which it is to go.
+pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
+    format!(
+        "{shard}.jsonl ends after {end} entries: {missing}. The export is to go further: this record is of an earlier time, or its end was cut off. \
+         Have it exported again"
+    )
+}
+
+/// A record ends where the export does, and more is known of it.
+pub(super) fn ends_before(shard: ShardId, end: u64, missing: &str) -> String {
+    format!(
+        "{shard}.jsonl ends after {end} entries, and you know of a later state: {missing}. If the export is to have them, say until when it is to go: \
+         --until TIME"
+    )
+}

@@ -1,0 +1,283 @@
+//! The data directory of a node that is stopped: all hashes are computed from what is stored, in the order in which it is stored.
+
+use std::collections::{BTreeMap, HashSet};
+use std::hash::{BuildHasher, RandomState};
+use std::panic::{self, AssertUnwindSafe};
+use std::path::Path;
+
+use anyhow::Result;
+use hansard_domain::read::{self, Leaf, Place, StoredBlock, each_block};
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::restored::Statement;
+use hansard_domain::tree::{Frontier, Hash};
+use hansard_domain::{Body, Kind, RoomId, Rows, ShardId};
+use hansard_evidence::{Checkpoint, Origin};
+use hansard_storage::{Keyring, Still, StillRows, StoreError};
+
+use super::lines::place;
+use super::report::Report;
+use super::restored;
+use super::trusted::{Known, strangers};
+use crate::exit::Failure;
+
+/// Entries whose hashes are kept at once: a GiB of them. Longer records are read several times.
+const WINDOW: u64 = 32 << 20;
+/// Entries whose hashes are computed together.
+const TOGETHER: usize = 512;
+/// What is to be done about a node whose data is not what it was.
+const ADVICE: &str =
+    "start this node anew with --rejoin, so that it gets the others' copy, and keep this folder as evidence";
+
+/// Checks a directory.
+pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &Known) -> Result<Report> {
+    let still = Still::open(path, keys)?
+        .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
+    let mut report = Report { records: still.shards().len(), ..Report::default() };
+    let cluster = still.identity().cluster.unwrap_or_default();
+    let mut clusters = vec![cluster];
+    for (shard, rows) in still.shards() {
+        let own = known.history.newest(&Origin { cluster, shard: *shard });
+        let mut record = Record {
+            origin: Origin { cluster, shard: *shard },
+            shard: *shard,
+            rows,
+            known: own.or_else(|| known.of_shard(*shard).first().copied()),
+            same: true,
+            restored: Vec::new(),
+            report: &mut report,
+            random: RandomState::new(),
+        };
+        // What can't be decoded where it must be ends a node, too; here it is a finding.
+        let hook = panic::take_hook();
+        panic::set_hook(Box::new(|_| {}));
+        let checked = panic::catch_unwind(AssertUnwindSafe(|| record.check()));
+        panic::set_hook(hook);
+        match checked {
+            Ok(checked) => checked?,
+            Err(said) => {
+                let said = said.downcast_ref::<String>().cloned().unwrap_or_default();
+                record.report.wrong.push(format!("shard {shard}: {said}"));
+            }
+        }
+        clusters.extend(record.restored.iter().map(|statement| statement.cluster));
+    }
+    strangers(&mut report, known, &clusters);
+    Ok(report)
+}
+
+struct Record<'a> {
+    origin: Origin,
+    shard: ShardId,
+    rows: &'a StillRows,
+    known: Option<Checkpoint>,
+    /// Whether it was like that.
+    same: bool,
+    /// Where it goes on after restores.
+    restored: Vec<Statement>,
+    report: &'a mut Report,
+    random: RandomState,
+}
+
+/// The leaves of a part of a record, on their way to their places.
+struct Window {
+    from: u64,
+    leaves: Vec<Option<Hash>>,
+    waiting: Vec<Leaf>,
+    /// Sums over where entries are, by the rooms and by the record: both must say the same.
+    in_rooms: u64,
+    in_record: u64,
+    rooms: BTreeMap<RoomId, u64>,
+}
+
+impl Record<'_> {
+    fn wrong(&mut self, place: &str, what: &str) {
+        self.report.wrong.push(format!("shard {}, {place}: {what}", self.shard));
+    }
+
+    fn check(&mut self) -> Result<(), StoreError> {
+        let size = read::record_size(self.rows)?;
+        let (mut tree, mut rooms) = (Frontier::default(), 0);
+        while tree.size() < size {
+            let (from, to) = (tree.size(), size.min(tree.size() + WINDOW));
+            let window = self.read(from, to)?;
+            rooms = window.rooms.len();
+            let found = window.leaves.iter().flatten().count() as u64;
+            if found != to - from {
+                let first = from + window.leaves.iter().position(Option::is_none).unwrap_or_default() as u64;
+                self.wrong(
+                    &format!("entry {first}"),
+                    &format!("{} entries are missing from here on; {ADVICE}", to - from - found),
+                );
+                return Ok(());
+            }
+            if window.in_rooms != window.in_record {
+                self.wrong("the list of entries", &format!("it does not name the places where they are; {ADVICE}"));
+            }
+            let mut leaves: Vec<Hash> = window.leaves.into_iter().flatten().collect();
+            self.compare(from, &leaves)?;
+            if let Some(known) = self.known.filter(|known| (from + 1..=to).contains(&known.size)) {
+                let later = leaves.split_off((known.size - from) as usize);
+                tree.extend(&mut leaves);
+                self.same = known.root == tree.root();
+                leaves = later;
+            }
+            tree.extend(&mut leaves);
+        }
+        self.report.entries += size;
+        self.report.rooms += rooms;
+        let root = tree.root();
+        if root != read::record_root(self.rows)? {
+            self.wrong("the whole record", &format!("its root is not the one that the node keeps; {ADVICE}"));
+        }
+        let text = format!("shard {}: {size} entries, root {}", self.shard, data_encoding::BASE64.encode(&root));
+        self.report.signed.push(text);
+        if let Some(known) = self.known {
+            self.judge(&known, size);
+        }
+        Ok(())
+    }
+
+    /// Judges by what is known from elsewhere, of this record or of the one that it goes on from after a restore.
+    fn judge(&mut self, known: &Checkpoint, size: u64) {
+        let from = self.restored.iter().find(|statement| statement.cluster == known.origin.cluster);
+        let (shard, lost) = (self.shard, from.map_or(0, |statement| restored::lost(statement, known)));
+        if lost > 0 {
+            let what = format!(
+                "shard {shard}: the last {lost} of {} entries that you know were lost by the restore",
+                known.size
+            );
+            self.report.signed.push(what);
+        } else if from.is_none() && known.origin != self.origin {
+            // That it is a stranger's is said of all together.
+        } else if !self.same {
+            let what = "they are others than those that were signed at an earlier time: the history was written anew";
+            self.wrong(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));
+        } else if known.size > size {
+            let what = format!(
+                "{} entries were signed before, and {size} are here: what the node's log still holds comes back when it is started; if it does \
+                 not, the end was cut off",
+                known.size
+            );
+            self.wrong("the end", &what);
+        }
+    }
+
+    /// Reads all that is stored, and computes the leaves of these entries.
+    fn read(&mut self, from: u64, to: u64) -> Result<Window, StoreError> {
+        let mut window = Window {
+            from,
+            leaves: vec![None; (to - from) as usize],
+            waiting: Vec::with_capacity(2 * TOGETHER),
+            in_rooms: 0,
+            in_record: 0,
+            rooms: BTreeMap::new(),
+        };
+        let (rows, shard, first) = (self.rows, self.shard, from == 0);
+        each_block(rows, shard, &mut |block| {
+            match block {
+                StoredBlock::Room { room, last, entries: Ok(entries) } => {
+                    self.take_room(&mut window, room, last, entries, first)
+                }
+                StoredBlock::Record { last, places: Ok(places) } => self.take_places(&mut window, last, places),
+                StoredBlock::Room { room, last, entries: Err(error) } => {
+                    self.wrong(&format!("room {room}, the entries up to seq {last}"), &format!("{error}; {ADVICE}"));
+                }
+                StoredBlock::Record { last, places: Err(error) } => {
+                    self.wrong(&format!("the entries up to {last}"), &format!("{error}; {ADVICE}"));
+                }
+            }
+            true
+        })?;
+        self.hash(&mut window);
+        Ok(window)
+    }
+
+    fn take_room(&mut self, window: &mut Window, room: RoomId, last: u64, entries: Vec<Leaf>, first_pass: bool) {
+        let first = last + 1 - entries.len() as u64;
+        let next = window.rooms.insert(room, last + 1).unwrap_or(1);
+        if first_pass && !entries.first().is_some_and(|leaf| leaf.header.follows(next - 1)) {
+            let what = format!("seq {next} was to come, and {first} did: entries are missing; {ADVICE}");
+            self.wrong(&format!("room {room}"), &what);
+        }
+        for leaf in entries {
+            let sum = self.random.hash_one((leaf.header.index, room, leaf.header.seq));
+            window.in_rooms = window.in_rooms.wrapping_add(sum);
+            self.wait(window, leaf);
+        }
+    }
+
+    fn take_places(&mut self, window: &mut Window, last: u64, places: Vec<Place>) {
+        let first = last + 1 - places.len() as u64;
+        for (place, index) in places.into_iter().zip(first..) {
+            match place {
+                Place::InRoom(room, seq) => {
+                    let sum = self.random.hash_one((index, room, Some(seq)));
+                    window.in_record = window.in_record.wrapping_add(sum);
+                }
+                Place::Whole(leaf) if leaf.header.index == index => self.wait(window, leaf),
+                Place::Whole(leaf) => {
+                    self.wrong(
+                        &format!("entry {index}"),
+                        &format!("entry {} stands there; {ADVICE}", leaf.header.index),
+                    );
+                }
+            }
+        }
+    }
+
+    fn wait(&mut self, window: &mut Window, leaf: Leaf) {
+        if leaf.header.kind == Kind::Restored && window.from == 0 {
+            self.restore(&leaf);
+        }
+        if (window.from..window.from + window.leaves.len() as u64).contains(&leaf.header.index) {
+            window.waiting.push(leaf);
+        }
+        if window.waiting.len() >= TOGETHER {
+            self.hash(window);
+        }
+    }
+
+    fn restore(&mut self, leaf: &Leaf) {
+        let content = if let Body::Kept { content, .. } = &leaf.body { content.open() } else { Default::default() };
+        match restored::statement(&leaf.header, &content) {
+            Some(statement) => {
+                self.report.signed.push(restored::told(self.shard, &statement));
+                self.restored.push(statement);
+            }
+            None => {
+                self.wrong(&place(&leaf.header), &format!("it does not say what the record goes on from; {ADVICE}"))
+            }
+        }
+    }
+
+    fn hash(&mut self, window: &mut Window) {
+        let hashes = leaf_hashes(window.waiting.iter().map(|leaf| (leaf.header, &leaf.body)));
+        for (leaf, hash) in std::mem::take(&mut window.waiting).iter().zip(hashes) {
+            let at = (leaf.header.index - window.from) as usize;
+            if window.leaves[at].replace(hash).is_some() {
+                self.wrong(&place(&leaf.header), &format!("there is another entry with this index; {ADVICE}"));
+            }
+        }
+    }
+
+    /// Finds the entries that are not those of which the node has once made its tree.
+    fn compare(&mut self, from: u64, leaves: &[Hash]) -> Result<(), StoreError> {
+        let mut wrong = HashSet::new();
+        for (row, number) in leaves.chunks_exact(256).zip(from / 256..) {
+            let stored = self.rows.get(hansard_domain::Table::Leaves, &number.to_be_bytes())?.unwrap_or_default();
+            let (stored, _) = stored.as_chunks::<32>();
+            wrong.extend((0..256).filter(|at| stored.get(*at) != Some(&row[*at])).map(|at| number * 256 + at as u64));
+        }
+        let mut wrong: Vec<u64> = wrong.into_iter().collect();
+        wrong.sort_unstable();
+        for index in wrong {
+            let leaf = read::leaf(self.rows, self.shard, index)?;
+            let place = leaf.map_or_else(|| format!("entry {index}"), |leaf| place(&leaf.header));
+            self.wrong(
+                &place,
+                &format!("what is stored is not what was recorded: it was changed afterwards; {ADVICE}"),
+            );
+        }
+        Ok(())
+    }
+}

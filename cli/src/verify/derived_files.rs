@@ -1,0 +1,103 @@
+//! What lies beside an export's lines, and people look at first: files, e-mails, pages, RSMF, names, and what each line says has become of it.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use anyhow::Result;
+use hansard_domain::ShardId;
+use hansard_export::formats;
+use hansard_export::people::{Directory, NAME, People, named_in};
+use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
+
+use super::report::Report;
+use crate::export::changes::{self, Due};
+
+/// Compares it with the lines. `directory`: whom the cluster's own record knows, as far as it is there.
+pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, report: &mut Report) -> Result<()> {
+    // Where lines are wrong, all that is made of them is, too.
+    if !report.wrong.is_empty() {
+        return Ok(());
+    }
+    let shards: Vec<ShardId> = manifest.shards.keys().map(|shard| shard.parse()).collect::<Result<_, _>>()?;
+    let of_rooms = || shards.iter().copied().filter(|shard| *shard != ShardId::META);
+    for shard in of_rooms() {
+        states(folder, manifest, shard, report)?;
+    }
+    let (mut present, mut wrong) = (BTreeMap::new(), Vec::new());
+    for shard in of_rooms() {
+        let (there, mut other) = attached::there(folder, shard)?;
+        present.insert(shard, there);
+        wrong.append(&mut other);
+    }
+    let is_ours = !manifest.release.is_empty();
+    if is_ours {
+        wrong.extend(sums::check(folder, &manifest.sums)?);
+        report.signed.push(format!("SHA-256 of {}, which speaks of all files: {}", sums::NAME, manifest.sums));
+    }
+    let people = People::open(folder)?;
+    if let Some(people) = people.as_ref().filter(|_| wrong.is_empty()) {
+        let mut named = named_in(folder, shards.iter().copied())?;
+        named.extend(manifest.members.values().flatten().map(|spell| spell.person.clone()));
+        let is_other = manifest.is_whole() && directory.people(Some(&named)) != *people;
+        if is_other || people.newest() != manifest.people {
+            wrong.push(format!("{NAME} does not say what the lines say of people"));
+        } else if !manifest.is_whole() {
+            let what = "the names of people, and who was in rooms that are not here as a whole, are the cluster's word, and not proved";
+            report.unchecked.push(what.to_owned());
+            if manifest.numbers.is_some() || !manifest.remarks.is_empty() {
+                let what = "numbers, notes and tags are those of whoever exported it, and not proved";
+                report.unchecked.push(what.to_owned());
+            }
+        }
+        if manifest.release == RELEASE {
+            wrong.extend(formats::compare(folder, manifest, people, &present)?);
+        }
+    }
+    if manifest.release != RELEASE && ["eml", "html", "rsmf"].iter().any(|name| folder.join(name).exists()) {
+        let what =
+            "e-mails, pages and RSMF are of another release and were not compared with the lines: rely on the lines";
+        report.unchecked.push(what.to_owned());
+    }
+    if !is_ours && folder.join("files").exists() {
+        report
+            .unchecked
+            .push("files that are there are those of their messages; whether some are missing is not known".to_owned());
+    }
+    report.wrong.extend(wrong.into_iter().map(|what| format!("{what}: have the export sent again")));
+    Ok(())
+}
+
+/// Compares what lines say has become of their entries with the entries that changed them.
+fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Report) -> Result<()> {
+    let (mut gone, mut earlier) = (0, 0);
+    for differs in changes::compare(&file_of(folder, shard), manifest.has_whole_rooms())? {
+        let place = format!("{shard}.jsonl, seq {} of room {}", differs.seq, differs.room);
+        match differs.due {
+            Due::Text if manifest.has_whole_rooms() => report.wrong.push(format!(
+                "{place}: its text is missing, and no entry says that it was erased: it was taken out. Have the export sent again"
+            )),
+            Due::Text => gone += 1,
+            // Earlier releases went on with an export, and left lines as they were.
+            Due::State { was_so: true, .. } if manifest.release.is_empty() => earlier += 1,
+            Due::State { due, .. } => {
+                let by = |seq| if seq > 0 { format!(" by {seq}") } else { String::new() };
+                report.wrong.push(format!(
+                    "{place}: it says that it is {}{}, and by the other lines it is {}{}: have the export sent again",
+                    differs.stated.state,
+                    by(differs.stated.changed_by),
+                    due.state,
+                    by(due.changed_by),
+                ));
+            }
+        }
+    }
+    if gone > 0 {
+        let what = "texts are missing, and said to be erased. This choice does not hold the entries that would show it";
+        report.unchecked.push(format!("shard {shard}: {gone} {what}: ask for the whole rooms"));
+    }
+    if earlier > 0 {
+        let what = "lines do not say yet that their entries were changed: lines further down do";
+        report.unchecked.push(format!("shard {shard}: {earlier} {what}"));
+    }
+    Ok(())
+}

@@ -1,0 +1,86 @@
+//! The file of `hansard audit proof`: that a single entry is in a record that the nodes have signed.
+
+use std::collections::BTreeSet;
+use std::fs;
+use std::path::Path;
+
+use anyhow::{Context, Result};
+use hansard_domain::record::leaf_hashes;
+use hansard_evidence::{TlogProof, Verifier};
+
+use super::entry::{self, Said};
+use super::lines::place;
+use super::trusted::Known;
+use crate::exit::{Exit, Failure};
+use crate::output::{print, render};
+
+/// What such a file adds for whoever checks it: the entry's line, and the keys of the nodes that keep its record.
+pub(crate) fn extra(line: &str, keys: &[Verifier]) -> String {
+    let keys: String = keys.iter().map(|key| format!("{key}\n")).collect();
+    format!("{}\n{keys}", line.trim_end())
+}
+
+/// Checks one. `line`: the file with the entry's line, where the proof does not hold it.
+pub(super) fn verify(path: &Path, line: Option<&Path>, known: &Known) -> Result<Exit> {
+    let shown = path.display();
+    let text = fs::read_to_string(path).with_context(|| format!("reading {shown}"))?;
+    let proof = TlogProof::parse(&text).map_err(|error| {
+        Failure::usage(format!(
+            "{shown} is no file of `hansard audit proof` ({error}), and no folder that can be checked"
+        ))
+    })?;
+    let extra = proof.extra.clone().unwrap_or_default();
+    let (held, keys) = extra.split_once('\n').unwrap_or((&extra, ""));
+    let told = match line {
+        Some(line) => fs::read_to_string(line).with_context(|| format!("reading {}", line.display()))?,
+        None => held.to_owned(),
+    };
+    if told.trim().is_empty() {
+        let what =
+            "does not hold the entry that it proves: name the line that `hansard audit proof` printed with --line FILE";
+        return Err(Failure::usage(format!("{shown} {what}")).into());
+    }
+    let wrong = |what: String| Failure::refused(format!("{shown} does not prove this entry: {what}"));
+    let Said { header, body, blackened, .. } = entry::read(told.trim_end().as_bytes()).map_err(wrong)?;
+    if !blackened.is_empty() {
+        let what = "passages of its line are blackened, so that nothing proves the rest: name the line that `hansard audit proof` printed";
+        return Err(wrong(what.to_owned()).into());
+    }
+    let leaf = leaf_hashes([(header, &body)].into_iter())[0];
+    let found = proof.leads_to(&leaf).map_err(|error| wrong(error.to_string()))?;
+    let Some((note, checkpoint)) =
+        found.filter(|(_, checkpoint)| (checkpoint.origin.shard, proof.index) == (header.shard, header.index))
+    else {
+        return Err(wrong("it is not in the record that was signed, or was changed afterwards".to_owned()).into());
+    };
+
+    // Who votes is the word of whoever made the proof. At least as many have signed.
+    let voters: BTreeSet<Verifier> = keys.lines().map(str::parse).collect::<Result<_, _>>()?;
+    let (history, most) = (&known.history, voters.len().max(note.signatures.len()));
+    let candidates: BTreeSet<Verifier> = if history.has_keys() { history.keys().collect() } else { voters };
+    let signers: Vec<&Verifier> = candidates.iter().filter(|key| note.is_signed_by(key)).collect();
+    if candidates.is_empty() {
+        let what =
+            "does not say what it was signed with: name the keys, which `hansard audit keys` prints, with --known FILE";
+        return Err(Failure::usage(format!("{shown} {what}")).into());
+    }
+    if signers.len() <= most / 2 {
+        let with = if history.has_keys() { "keys that you know" } else { "their keys" };
+        return Err(wrong(format!("{} of {most} nodes have signed with {with}", signers.len())).into());
+    }
+    print::line(told.trim_end())?;
+    print::line(if history.has_keys() {
+        "signed with these keys, which you know"
+    } else {
+        "signed with these keys, which you did not name: compare them, or name those that you know with --known"
+    })?;
+    signers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
+    print::line(&format!(
+        "{shown} proves this entry: {}, of {}, in the record of {} entries that {} of {most} nodes have signed. What became of it later it does not show",
+        place(&header),
+        render::utc_time(header.time_us),
+        checkpoint.size,
+        signers.len(),
+    ))?;
+    Ok(Exit::Ok)
+}

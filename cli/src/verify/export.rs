@@ -1,0 +1,357 @@
+//! An export: its lines, what has signed them, and what is known of them from elsewhere.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail};
+use hansard_domain::meta::MetaAction;
+use hansard_domain::tree::Hash;
+use hansard_domain::{Body, ClusterId, Header, Kind, PersonId, RequestId, RoomId, ShardId};
+use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
+use hansard_export::people::Directory;
+use hansard_export::{Manifest, file_of, proofs};
+
+use super::copies::{Shown, ends_before, ends_early, written_anew};
+use super::entry::Said;
+use super::lines::{self, Checked, Wanted, place};
+use super::report::Report;
+use super::trusted::{Known, strangers};
+use super::{derived_files, restored};
+use crate::output::render;
+
+/// All records of an export are read up to where they end within this time, microseconds.
+const APART_US: i64 = 60_000_000;
+
+/// What an export has of a record, where it has not all.
+#[derive(Default)]
+struct Chosen {
+    leaves: BTreeMap<u64, Hash>,
+    messages: BTreeSet<(RoomId, u64)>,
+}
+
+/// A record that was read.
+struct Read {
+    shard: ShardId,
+    signed: Option<Checkpoint>,
+    checked: Checked,
+    chosen: Chosen,
+}
+
+/// An export as far as it was read.
+struct Export<'a> {
+    folder: &'a Path,
+    manifest: Manifest,
+    cluster: ClusterId,
+    known: &'a Known,
+    ledger: Ledger,
+    directory: Directory,
+    /// When the cluster noted it.
+    noted_us: Option<i64>,
+    report: Report,
+}
+
+/// Checks an export. `until_us`: it is to have all until then; none: until it was made.
+pub(super) fn check(folder: &Path, known: &Known, until_us: Option<i64>) -> Result<Report> {
+    let manifest = Manifest::read(folder)?;
+    if !manifest.complete {
+        bail!("{} is not complete: run the export again with the same folder", folder.display());
+    }
+    let read_to = manifest.shards.iter().map(|(shard, part)| Ok((shard.parse()?, part.read_to)));
+    let read_to: BTreeMap<ShardId, u64> =
+        read_to.collect::<Result<_>>().context("manifest.json names what is no shard")?;
+    let choice = chosen(&manifest);
+    let mut report =
+        Report { records: manifest.shards.len(), rooms: manifest.last_seqs.len(), choice, ..Report::default() };
+    match manifest.clone().counted(folder, &read_to) {
+        Ok(counted) if counted == manifest => {}
+        Ok(_) => {
+            report.wrong.push("manifest.json does not say what the files hold: have the export sent again".to_owned())
+        }
+        Err(error) => report.wrong.push(format!("{error:#}: have the export sent again")),
+    }
+    let cluster = manifest.cluster.parse()?;
+    let (ledger, directory) = (Ledger::default(), Directory::default());
+    let mut export = Export { folder, manifest, cluster, known, ledger, directory, noted_us: None, report };
+    let (mut clusters, mut records) = (vec![cluster], Vec::new());
+    // First what says who may sign.
+    let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
+    shards.sort_by_key(|shard| *shard != ShardId::META);
+    for shard in shards {
+        records.extend(export.record(shard)?);
+    }
+    let due_us = until_us.unwrap_or_else(|| export.made_us());
+    for read in &records {
+        clusters.extend(read.checked.restored.iter().map(|statement| statement.cluster));
+        export.meet(read, due_us)?;
+    }
+    for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
+        export.report.wrong.push(format!("the record of shard {shard} is missing: have the export sent again"));
+    }
+    strangers(&mut export.report, known, &clusters);
+    let Export { manifest, directory, mut report, .. } = export;
+    derived_files::check(folder, &manifest, &directory, &mut report)?;
+    Ok(report)
+}
+
+/// What an export holds that is not everything.
+fn chosen(manifest: &Manifest) -> Option<String> {
+    let named = |person: &String| manifest.people.get(person).map_or_else(String::new, |name| format!("{name}, "));
+    if let Some(collection) = &manifest.collection {
+        Some(format!("the collection {collection:?}"))
+    } else if let Some(person) = &manifest.person {
+        Some(format!("what one person ({}{person}) did, what was done to them, and their direct talks", named(person)))
+    } else if !manifest.rooms.is_empty() {
+        let rooms: Vec<&str> = manifest.rooms.iter().map(String::as_str).collect();
+        Some(format!("the rooms {}", rooms.join(", ")))
+    } else {
+        None
+    }
+}
+
+impl Export<'_> {
+    /// Until when an export has everything, by its own entries: the cluster noted it before it was read, and no record ends long before another.
+    fn made_us(&self) -> i64 {
+        self.noted_us.max(self.report.until_us.map(|newest| newest - APART_US)).unwrap_or(i64::MIN)
+    }
+
+    /// Checks a record; none: it has nothing of it.
+    fn record(&mut self, shard: ShardId) -> Result<Option<Read>> {
+        let (whole, has_lines) = (self.manifest.is_whole(), self.manifest.shards[&shard.to_string()].lines > 0);
+        let signed = self.checkpoint(shard)?;
+        let is_ledger = shard == ShardId::META && !whole;
+        let path = if is_ledger { proofs::ledger_file(self.folder) } else { file_of(self.folder, shard) };
+        if !whole && (signed.is_none() || !path.exists()) && !has_lines {
+            return Ok(None);
+        }
+        let (mut chosen, keeps) = (Chosen::default(), !whole && (is_ledger || !self.known.copies.is_empty()));
+        let (ledger, directory, noted_us) = (&mut self.ledger, &mut self.directory, &mut self.noted_us);
+        let noted: Option<RequestId> = self.manifest.noted.parse().ok().filter(|_| shard == ShardId::META);
+        let (blackened, may) = (&mut self.report.blackened, self.manifest.collection.is_some());
+        let mut visit = |said: &Said| {
+            if !said.blackened.is_empty() {
+                if !may {
+                    return Err("a part of its text was taken out, which is done in collections alone".to_owned());
+                }
+                blackened.push(format!("{}: {}", place(&said.header), said.blackened.join(", ")));
+            }
+            if noted == Some(said.header.request) {
+                *noted_us = Some(said.header.time_us);
+            }
+            if keeps {
+                chosen.leaves.insert(said.header.index, said.leaf);
+                let message = said.header.room.zip(said.header.seq).filter(|_| said.header.kind.is_message());
+                chosen.messages.extend(message);
+            }
+            learn(ledger, directory, said)
+        };
+        let mut checked = lines::check(Wanted {
+            path,
+            shard,
+            whole_rooms: self.manifest.has_whole_rooms() && shard != ShardId::META,
+            checkpoint: signed.as_ref().map(|(_, checkpoint)| *checkpoint),
+            fill: fill(self.folder, shard)?,
+            known: self.known.of_shard(shard),
+            visit: &mut visit,
+        })?;
+        self.report.entries += checked.entries;
+        self.report.until_us = self.report.until_us.max(checked.last_us);
+        self.report.signed.extend(checked.restored.iter().map(|statement| restored::told(shard, statement)));
+        match &signed {
+            None if checked.entries > 0 => self.report.wrong.push(format!(
+                "no checkpoint proves the record of shard {shard}: have it exported again, from a cluster whose nodes sign"
+            )),
+            None => {}
+            Some((_, checkpoint)) if checkpoint.origin.shard != shard => {
+                let other = checkpoint.origin.shard;
+                let what = format!("the checkpoint of shard {shard} is that of shard {other}: it was put in");
+                self.report.wrong.push(what);
+            }
+            Some((note, checkpoint)) => self.sign(note, checkpoint, checked.last_us),
+        }
+        self.report.wrong.append(&mut checked.wrong);
+        if is_ledger {
+            let found = of_ledger(file_of(self.folder, shard), &chosen.leaves)?;
+            self.report.wrong.extend(found);
+        }
+        Ok(Some(Read { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, chosen }))
+    }
+
+    /// How a record was signed. A checkpoint that was there once and is gone is a finding.
+    fn checkpoint(&mut self, shard: ShardId) -> Result<Option<(Note, Checkpoint)>> {
+        if !self.manifest.proved.contains(&shard.to_string()) {
+            return Ok(None);
+        }
+        let path = proofs::checkpoint_file(self.folder, shard);
+        if !path.exists() {
+            self.report.wrong.push(format!("proof/{shard}.checkpoint is missing: have the export sent again"));
+            return Ok(None);
+        }
+        let note = Note::parse(&fs::read_to_string(&path).with_context(|| format!("reading {}", path.display()))?);
+        let read = note.and_then(|note| Ok((Checkpoint::parse(&note.text)?, note)));
+        match read {
+            Ok((checkpoint, note)) => Ok(Some((note, checkpoint))),
+            Err(error) => {
+                self.report.wrong.push(format!("proof/{shard}.checkpoint: {error}: have the export sent again"));
+                Ok(None)
+            }
+        }
+    }
+
+    /// Checks who has signed a checkpoint.
+    fn sign(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
+        let history = &self.known.history;
+        let knows = |key: &Verifier| history.knows(key);
+        let counted = history.has_keys().then_some(&knows as &dyn Fn(&Verifier) -> bool);
+        let Checkpoint { origin, size, .. } = checkpoint;
+        match self.ledger.check(note, checkpoint, counted) {
+            Ok(by) => {
+                let keys = by.iter().filter_map(|node| self.ledger.verifier(*node)).map(|key| key.to_string());
+                let keys = BTreeSet::from_iter(keys);
+                if counted.is_none() {
+                    self.report.strangers.extend(keys.iter().cloned());
+                }
+                self.report.keys.extend(keys);
+                self.report.checkpoints.push(checkpoint.to_string().trim_end().replace('\n', " "));
+                let names: Vec<String> = by.into_iter().map(|node| self.ledger.name(node)).collect();
+                // Of a choice the last entry says nothing of the record's end.
+                let until = last_us.filter(|_| self.manifest.is_whole());
+                let until = until.map_or_else(String::new, |until| format!(" until {}", render::utc_time(until)));
+                let told = format!("shard {}: {size} entries{until}, signed by {}", origin.shard, names.join(", "));
+                self.report.signed.push(told);
+            }
+            Err(error) => self.report.wrong.push(format!("the checkpoint of shard {}: {error}", origin.shard)),
+        }
+    }
+
+    /// Judges a record by what is known of it from elsewhere, or of the one that it goes on from after a restore. `due_us`: it is to go so far.
+    fn meet(&mut self, read: &Read, due_us: i64) -> Result<()> {
+        let Read { shard, signed, checked, chosen } = read;
+        let (shard, signed) = (*shard, *signed);
+        let (origin, whole) = (Origin { cluster: self.cluster, shard }, self.manifest.is_whole());
+        let end = signed.map_or(checked.entries, |signed| signed.size);
+        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin) {
+            let shown = Shown {
+                origin,
+                end,
+                root: signed.map(|signed| signed.root),
+                chosen: (!whole).then_some(&chosen.leaves),
+                wants: &|header| wants(&self.manifest, header, chosen),
+                due_us,
+            };
+            let compared = copy.compare(&shown)?;
+            self.report.wrong.extend(compared.wrong);
+            self.report.unchecked.extend(compared.later);
+        }
+        let mut is_told = false;
+        for before in self.known.of_shard(shard) {
+            let restored = checked.restored.iter().find(|statement| statement.cluster == before.origin.cluster);
+            let lost = restored.map_or(0, |statement| restored::lost(statement, &before));
+            if lost > 0 {
+                let told = format!("the last {lost} of {} entries that you know were lost by the restore", before.size);
+                self.report.signed.push(format!("shard {shard}: {told}"));
+                break;
+            }
+            if restored.is_none() && before.origin != origin {
+                continue;
+            }
+            let now = signed.filter(|now| now.size == before.size).map(|now| now.root == before.root);
+            match now.or_else(|| checked.met.iter().find(|(met, _)| *met == before).map(|(_, same)| *same)) {
+                Some(true) => break,
+                Some(false) => {
+                    self.report.wrong.push(written_anew(shard, before.size));
+                    break;
+                }
+                // Who knows each entry has compared them already.
+                None if self.known.copies.iter().any(|copy| copy.origin == origin && copy.size >= before.size) => {}
+                // The longest says most; shorter ones may still be compared.
+                None if is_told => {}
+                None if before.size > end && whole => {
+                    is_told = true;
+                    self.judge_shorter(origin, (end, before.size), due_us);
+                }
+                None => {
+                    is_told = true;
+                    let what = format!("what you know of shard {shard} has {} entries", before.size);
+                    self.report.unchecked.push(format!("{what}: this choice can't be compared with it"));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Of what is known of a record, and not here, only the number is known, and of watchers the time of the newest.
+    fn judge_shorter(&mut self, origin: Origin, (end, known): (u64, u64), due_us: i64) {
+        let newest = self.known.watched.get(&origin);
+        // The cluster's own work goes on after every export.
+        if newest.is_some_and(|newest| newest.size <= end) {
+            return;
+        }
+        let missing = format!("{} entries that you know are not here", known - end);
+        if newest.is_some_and(|newest| newest.time_us <= due_us) {
+            self.report.wrong.push(ends_early(origin.shard, end, &missing));
+        } else {
+            self.report.unchecked.push(ends_before(origin.shard, end, &missing));
+        }
+    }
+}
+
+/// Whether an entry would have to be in an export.
+fn wants(manifest: &Manifest, header: &Header, chosen: &Chosen) -> bool {
+    if manifest.is_whole() {
+        return true;
+    }
+    let Manifest { rooms, person, collection, .. } = manifest;
+    let in_room = rooms.is_empty() || header.room.is_some_and(|room| rooms.contains(&room.to_string()));
+    if let Some(person) = person {
+        let is_one = |one: PersonId| one.to_string() == *person;
+        // Of their direct talks it has also what the other one wrote.
+        let talks = |room: RoomId| manifest.titles.get(&room.to_string()).is_some_and(|title| title.is_direct);
+        in_room && (is_one(header.actor) || header.person.is_some_and(is_one) || header.room.is_some_and(talks))
+    } else if collection.is_some() {
+        // It has messages with all that has become of them.
+        let changes = matches!(header.kind, Kind::Edit | Kind::Redaction);
+        changes && header.room.zip(header.target).is_some_and(|target| chosen.messages.contains(&target))
+    } else {
+        in_room
+    }
+}
+
+/// The hashes that stand for what is not there of a record.
+fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
+    let path = proofs::hashes_file(folder, shard);
+    if !path.exists() {
+        return Ok(Vec::new());
+    }
+    Ok(fs::read(&path).with_context(|| format!("reading {}", path.display()))?.as_chunks().0.to_vec())
+}
+
+/// What is wrong with the chosen entries of the cluster's own record: they must be among those that its checkpoint proves.
+fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
+    let mut visit = |said: &Said| match proved.get(&said.header.index) {
+        Some(leaf) if *leaf == said.leaf => Ok(()),
+        _ => Err("no checkpoint proves it".to_owned()),
+    };
+    let (shard, checkpoint) = (ShardId::META, None);
+    let wanted = Wanted { path, shard, whole_rooms: false, checkpoint, fill: vec![], known: vec![], visit: &mut visit };
+    Ok(lines::check(wanted)?.wrong)
+}
+
+/// Entries of `meta` say who may sign, and who people are.
+fn learn(ledger: &mut Ledger, directory: &mut Directory, said: &Said) -> Result<(), String> {
+    if said.header.shard != ShardId::META {
+        return Ok(());
+    }
+    let is_told = Ledger::is_told_by(said.header.kind);
+    let Body::Kept { content, .. } = &said.body else {
+        let what = "it says who votes and signs, and its content was taken out";
+        return if is_told { Err(what.to_owned()) } else { Ok(()) };
+    };
+    if is_told {
+        return ledger.take(said.header.kind, &content.open()).map_err(|error| error.to_string());
+    }
+    if let Ok(action) = MetaAction::of_entry(said.header.kind, &content.open()) {
+        directory.take(action, said.header.time_us);
+    }
+    Ok(())
+}

@@ -1,0 +1,36 @@
+//! `hansard audit keys`.
+
+use anyhow::Result;
+use hansard_domain::ShardId;
+use hansard_evidence::Ledger;
+use hansard_record::Record;
+
+use crate::exit::{Exit, Failure};
+use crate::output::print;
+use crate::worker::Common;
+
+pub(crate) async fn run(common: &Common) -> Result<Exit> {
+    let (record, _) = common.connect()?;
+    let keys = ledger(&record).await?.keys();
+    if keys.is_empty() {
+        let what = "no node has said yet what it signs with: the cluster must be at feature level 2 (`hansard cluster upgrade`)";
+        return Err(Failure::refused(what).into());
+    }
+    keys.iter().try_for_each(|key| print::line(&key.to_string()))?;
+    Ok(Exit::Ok)
+}
+
+/// What the record of `meta` says of keys and voters up to now.
+pub(crate) async fn ledger(record: &Record) -> Result<Ledger> {
+    let (size, mut next) = (record.size(ShardId::META).await?, 0);
+    let (mut follow, mut ledger) = (record.follow(ShardId::META, 0), Ledger::default());
+    while next < size {
+        for entry in follow.next().await? {
+            next += 1;
+            if Ledger::is_told_by(entry.header.kind) {
+                ledger.take(entry.header.kind, &entry.content().unwrap_or_default())?;
+            }
+        }
+    }
+    Ok(ledger)
+}

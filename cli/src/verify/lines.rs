@@ -1,0 +1,218 @@
+//! A file of an export, entry by entry: each must be what was hashed, in its place, and all of them what the nodes have signed.
+
+use std::collections::HashMap;
+use std::fs::File;
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::restored::Statement;
+use hansard_domain::tree::Hash;
+use hansard_domain::{Body, Header, Kind, RoomId, ShardId};
+use hansard_evidence::{Checkpoint, SparseTree};
+
+use super::entry::{self, Said};
+use super::restored;
+
+/// Lines whose hashes are computed together.
+const TOGETHER: usize = 1_000;
+
+/// What a file is to be.
+pub(super) struct Wanted<'a> {
+    pub(super) path: PathBuf,
+    pub(super) shard: ShardId,
+    /// All entries of rooms are there, so that seqs have no holes.
+    pub(super) whole_rooms: bool,
+    /// How the record stood when it was exported.
+    pub(super) checkpoint: Option<Checkpoint>,
+    /// The hashes that stand for what is not there.
+    pub(super) fill: Vec<Hash>,
+    /// How it stood at times before, by what is known from elsewhere; the longest first.
+    pub(super) known: Vec<Checkpoint>,
+    /// Is told of each entry that is what was hashed.
+    pub(super) visit: &'a mut dyn FnMut(&Said) -> Result<(), String>,
+}
+
+/// What came of it.
+#[derive(Default)]
+pub(super) struct Checked {
+    pub(super) entries: u64,
+    pub(super) rooms: usize,
+    /// The time of the last entry, microseconds UTC.
+    pub(super) last_us: Option<i64>,
+    pub(super) wrong: Vec<String>,
+    /// What is known from elsewhere and was met, and whether the record was that one.
+    pub(super) met: Vec<(Checkpoint, bool)>,
+    /// Where it goes on after restores.
+    pub(super) restored: Vec<Statement>,
+}
+
+struct Pass<'a, 'b> {
+    wanted: &'b mut Wanted<'a>,
+    tree: SparseTree<std::vec::IntoIter<Hash>>,
+    rooms: HashMap<RoomId, u64>,
+    last_us: i64,
+    next: u64,
+    checked: Checked,
+}
+
+/// Checks a file.
+///
+/// # Errors
+/// It can't be read at all.
+pub(super) fn check(mut wanted: Wanted<'_>) -> Result<Checked> {
+    let path = wanted.path.clone();
+    let mut file =
+        BufReader::with_capacity(1 << 20, File::open(&path).with_context(|| format!("opening {}", path.display()))?);
+    let fill = std::mem::take(&mut wanted.fill).into_iter();
+    let mut pass = Pass {
+        wanted: &mut wanted,
+        tree: SparseTree::new(fill),
+        rooms: HashMap::new(),
+        last_us: i64::MIN,
+        next: 0,
+        checked: Checked::default(),
+    };
+    let (mut lines, mut text, mut first) = (Vec::new(), Vec::new(), 1);
+    loop {
+        text.clear();
+        let ended = file.read_until(b'\n', &mut text).with_context(|| format!("reading {}", path.display()))? == 0;
+        if !ended {
+            lines.push(entry::read(&text));
+        }
+        if lines.len() == TOGETHER || ended && !lines.is_empty() {
+            let count = lines.len() as u64;
+            if !pass.take(first, std::mem::take(&mut lines)) {
+                return Ok(pass.checked);
+            }
+            first += count;
+        }
+        if ended {
+            return Ok(pass.finish());
+        }
+    }
+}
+
+impl Pass<'_, '_> {
+    fn wrong(&mut self, place: &str, what: &str) {
+        self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.wanted.path)));
+    }
+
+    /// Takes lines from this one on. False: there is no point in going on.
+    fn take(&mut self, first: u64, lines: Vec<Result<Said, String>>) -> bool {
+        let mut all = Vec::with_capacity(lines.len());
+        for (line, number) in lines.into_iter().zip(first..) {
+            match line {
+                Ok(said) => all.push(said),
+                Err(what) => {
+                    self.wrong(&format!("line {number}"), &format!("{what}. Have the export sent again"));
+                    return false;
+                }
+            }
+        }
+        let leaves = leaf_hashes(all.iter().map(|said| (said.header, &said.body)));
+        for ((said, leaf), number) in all.iter().zip(&leaves).zip(first..) {
+            let wrong = self.look(said, leaf);
+            let wrong = wrong.or_else(|| (self.wanted.visit)(said).err());
+            if let Some(what) = wrong {
+                self.wrong(&format!("line {number} ({})", place(&said.header)), &what);
+                return false;
+            }
+            self.grow(said.header.index, *leaf);
+        }
+        true
+    }
+
+    /// What is wrong with an entry where it stands.
+    fn look(&mut self, said: &Said, leaf: &Hash) -> Option<String> {
+        let header = &said.header;
+        if header.shard != self.wanted.shard {
+            return Some(format!("it is of the record of shard {}: it was put in here", header.shard));
+        }
+        if header.index < self.next {
+            return Some(format!("entry {} or a later one was to come: entries were swapped or doubled", self.next));
+        }
+        if *leaf != said.leaf {
+            return Some("what it says is not what was recorded: it was changed afterwards".to_owned());
+        }
+        if header.time_us <= self.last_us {
+            return Some("it is older than the entry before it".to_owned());
+        }
+        if let Some((room, seq)) = header.room.zip(header.seq).filter(|_| self.wanted.whole_rooms) {
+            let next = self.rooms.entry(room).or_insert(1);
+            if !header.follows(*next - 1) {
+                return Some(format!(
+                    "seq {next} of its room was to come: {} entries are missing",
+                    seq.abs_diff(*next)
+                ));
+            }
+            *next = seq + 1;
+        }
+        if header.kind == Kind::Restored {
+            let content = if let Body::Kept { content, .. } = &said.body { content.open() } else { Default::default() };
+            let statement = restored::statement(header, &content);
+            // Of a part of a record it can't be known.
+            let fits = |said: &Statement| {
+                said.size <= header.index && (self.tree.size() != said.size || self.tree.root() == said.root)
+            };
+            let Some(statement) = statement.filter(fits) else {
+                let what = "it says that the record goes on from other entries than those before it: what was restored is not what it was";
+                return Some(what.to_owned());
+            };
+            self.checked.restored.push(statement);
+        }
+        (self.next, self.last_us) = (header.index + 1, header.time_us);
+        (self.checked.entries, self.checked.last_us) = (self.checked.entries + 1, Some(header.time_us));
+        None
+    }
+
+    fn grow(&mut self, index: u64, leaf: Hash) {
+        // That hashes are missing shows in the root.
+        self.tree.push(index, &mut vec![leaf]);
+        self.meet();
+    }
+
+    /// Compares the tree with what is known of it, when it has come so far.
+    fn meet(&mut self) {
+        let size = self.tree.size();
+        while let Some(known) = self.wanted.known.pop_if(|known| known.size <= size) {
+            if known.size == size {
+                self.checked.met.push((known, known.root == self.tree.root()));
+            }
+        }
+    }
+
+    fn finish(mut self) -> Checked {
+        self.checked.rooms = self.rooms.len();
+        let Some(checkpoint) = self.wanted.checkpoint else { return self.checked };
+        let size = checkpoint.size;
+        if self.next > size {
+            self.wrong(
+                &format!("entry {}", self.next - 1),
+                "the nodes have signed fewer entries: it was added afterwards",
+            );
+            return self.checked;
+        }
+        let tree = std::mem::replace(&mut self.tree, SparseTree::new(Vec::new().into_iter()));
+        if tree.finish(size) != Some(checkpoint.root) {
+            let what = "they are not what the nodes have signed: entries were left out at the end, or changed together with their hashes. \
+                        Have the export sent again, and compare both";
+            self.wrong(&format!("entries up to {size}"), what);
+        }
+        self.checked
+    }
+}
+
+/// A file's name, without the folder's.
+pub(super) fn name(path: &Path) -> String {
+    path.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// Where an entry is.
+pub(super) fn place(header: &Header) -> String {
+    match header.room.zip(header.seq) {
+        Some((room, seq)) => format!("entry {}, seq {seq} of room {room}", header.index),
+        None => format!("entry {}", header.index),
+    }
+}

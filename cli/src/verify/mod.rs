@@ -1,0 +1,24 @@
+//! Verifies exports, proofs, witnesses, data directories and running clusters without trusting the cluster.
+
+mod certificate;
+pub(crate) mod command;
+mod copies;
+mod data_directory;
+mod derived_files;
+mod entry;
+mod entry_proof;
+mod export;
+pub(crate) mod keys;
+mod lines;
+mod report;
+mod restored;
+#[cfg(test)]
+mod tests;
+mod tiles;
+mod trusted;
+pub(crate) mod watch;
+
+pub(crate) use self::entry_proof::extra;
+pub(crate) use self::keys::ledger;
+pub(crate) use self::trusted::learn;
+pub(crate) use self::watch::prove;

@@ -1,0 +1,291 @@
+//! Exports that somebody has tampered with, in each way that there is.
+
+mod sample;
+mod tampers;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use bytes::Bytes;
+use hansard_domain::meta::{MetaAction, NodeInfo};
+use hansard_domain::read::RecordEntry;
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::restored::Statement;
+use hansard_domain::tree::Frontier;
+use hansard_domain::{
+    Body, ClusterId, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId,
+};
+use hansard_evidence::{Checkpoint, Note, Origin, Signer, node_name};
+use hansard_export::{Manifest, file_of, line, proofs};
+
+use super::export as exports;
+use super::report::Report;
+use super::trusted::{self, Known};
+
+const CLUSTER: ClusterId = ClusterId::from_bytes([8; 16]);
+const SHARD: ShardId = ShardId::from_bytes([1; 16]);
+const ROOM: RoomId = RoomId::from_bytes([5; 16]);
+
+fn entry(shard: ShardId, index: u64, kind: Kind, content: Bytes) -> RecordEntry {
+    let (actor, request) = (PersonId::from_bytes([3; 16]), RequestId::from_bytes([index as u8; 16]));
+    let mut header = Header::new(shard, index, 1_790_000_000_000_000 + index as i64, kind, actor, request);
+    if shard != ShardId::META {
+        (header.room, header.seq, header.rule, header.level) = (Some(ROOM), Some(index + 1), 3, 2);
+    }
+    let body = Body::Kept { salt: Salt([index as u8; 32]), content: Sealed::clear(content) };
+    RecordEntry { header, state: ContentState::Shown, changed_by: 0, body }
+}
+
+fn signer(cluster: ClusterId, node: u8) -> Signer {
+    Signer::new(node_name(cluster, node.into()), &[node; 32])
+}
+
+type Records = [(ShardId, Vec<RecordEntry>); 2];
+
+/// The records of a cluster of three nodes.
+fn records(cluster: ClusterId, texts: &[&str]) -> Records {
+    let node = |id| NodeInfo { id, name: format!("node{id}"), address: "h:1".into(), ..NodeInfo::default() };
+    let voters = vec![1, 2, 3];
+    let founded = MetaAction::Found {
+        cluster,
+        nodes: voters.iter().copied().map(node).collect(),
+        meta: voters.clone(),
+        shards: vec![(SHARD, voters)],
+    };
+    let actions = [founded, key(cluster, 1), key(cluster, 2), key(cluster, 3)];
+    let meta =
+        actions.iter().zip(0..).map(|(action, index)| entry(ShardId::META, index, action.kind(), action.content()));
+    let said = texts.iter().zip(0..).map(|(text, index)| entry(SHARD, index, Kind::Message, Content::text_bytes(text)));
+    [(ShardId::META, meta.collect()), (SHARD, said.collect())]
+}
+
+fn key(cluster: ClusterId, id: u8) -> MetaAction {
+    MetaAction::SetNodeKey { node: id.into(), key: signer(cluster, id).verifier().key, signature: None }
+}
+
+/// An export as a cluster of three nodes gives it, whose first two have signed.
+fn export(folder: &Path, cluster: ClusterId, texts: &[&str]) {
+    write(folder, cluster, &records(cluster, texts), &[1, 2]);
+}
+
+fn tree(entries: &[RecordEntry]) -> Frontier {
+    let mut tree = Frontier::default();
+    tree.extend(&mut leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body))));
+    tree
+}
+
+fn write(folder: &Path, cluster: ClusterId, records: &Records, signers: &[u8]) {
+    let begun = Manifest::begin(folder, &cluster.to_string(), &BTreeSet::new(), None).unwrap();
+    fs::create_dir_all(folder.join("proof")).unwrap();
+    for (shard, entries) in records {
+        let mut text = Vec::new();
+        line::write_all(entries, |_| true, &mut text).unwrap();
+        fs::write(file_of(folder, *shard), text).unwrap();
+        let tree = tree(entries);
+        let origin = Origin { cluster, shard: *shard };
+        let text = Checkpoint { origin, size: tree.size(), root: tree.root() }.to_string();
+        let sign = |node: &u8| signer(cluster, *node).verifier().line(&signer(cluster, *node).sign(&text));
+        let note = Note { signatures: signers.iter().map(sign).collect(), text };
+        fs::write(proofs::checkpoint_file(folder, *shard), note.to_string()).unwrap();
+    }
+    complete(begun, folder, &[0, 1].map(|at| (records[at].0, records[at].1.len() as u64)));
+}
+
+fn complete(begun: Manifest, folder: &Path, ends: &[(ShardId, u64)]) {
+    let proved = ends.iter().map(|(shard, _)| *shard).collect();
+    begun.counted(folder, &BTreeMap::from_iter(ends.iter().copied())).unwrap().finish(folder, &proved).unwrap();
+}
+
+fn checked(folder: &Path, known: &Known) -> Report {
+    exports::check(folder, known, None).unwrap()
+}
+
+/// What is found to be wrong.
+fn wrong(folder: &Path, known: &Known) -> String {
+    checked(folder, known).wrong.join("\n")
+}
+
+const TEXTS: [&str; 4] = ["one", "=two\"\n\u{202e}", "three", "four"];
+
+fn edit(folder: &Path, change: impl FnOnce(Vec<String>) -> Vec<String>) {
+    let path = file_of(folder, SHARD);
+    let lines = fs::read_to_string(&path).unwrap().lines().map(|line| format!("{line}\n")).collect();
+    fs::write(path, change(lines).concat()).unwrap();
+}
+
+#[test]
+fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
+    let none = Known::default();
+    let tampered = |change: &dyn Fn(Vec<String>) -> Vec<String>| {
+        let folder = tempfile::tempdir().unwrap();
+        export(folder.path(), CLUSTER, &TEXTS);
+        assert_eq!(wrong(folder.path(), &none), "");
+        edit(folder.path(), change);
+        wrong(folder.path(), &none)
+    };
+    let changed = tampered(&|lines| lines.into_iter().map(|line| line.replace("three", "threx")).collect());
+    assert!(changed.contains("line 3 (entry 2, seq 3 of room 0505"), "{changed}");
+    assert!(changed.contains("changed afterwards"), "{changed}");
+    let swapped = tampered(&|mut lines| {
+        lines.swap(1, 2);
+        lines
+    });
+    assert!(swapped.contains("entry 2 stands where 1 was to come"), "{swapped}");
+    let cut = tampered(&|mut lines| {
+        let last = lines.pop().unwrap();
+        lines.push(last[..40].to_owned());
+        lines
+    });
+    assert!(cut.contains("line 4") && cut.contains("sent again"), "{cut}");
+    let time = tampered(&|lines| lines.into_iter().map(|line| line.replace("000003Z", "000009Z")).collect());
+    assert!(time.contains("line 4"), "{time}");
+}
+
+#[test]
+fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
+    let folder = tempfile::tempdir().unwrap();
+    let [_, (_, said)] = records(CLUSTER, &TEXTS);
+    let commitment = data_encoding::HEXLOWER.encode(&said[2].body.commitment().0);
+    let (text, forged) = ("\"content\":{\"text\":\"three\"}", "\"content\":{\"text\":\"never\"}");
+    let salt = format!("\"salt\":\"{}\"", "02".repeat(32));
+    for (what, with) in [
+        (text, "\"content\":{\"text\":\"never\",\"text\":\"three\"}".to_owned()),
+        (text, format!("{forged},\"content_hex\":\"01057468726565\"")),
+        (&salt, format!("\"commitment\":\"{commitment}\"")),
+    ] {
+        export(folder.path(), CLUSTER, &TEXTS);
+        edit(folder.path(), |lines| lines.iter().map(|line| line.replace(what, &with)).collect());
+        let found = wrong(folder.path(), &Known::default());
+        assert!(found.contains("line 3"), "{with}: {found}");
+    }
+
+    // The cluster's own record, with a whole one beside it.
+    export(folder.path(), CLUSTER, &TEXTS);
+    let meta = file_of(folder.path(), ShardId::META);
+    let lines = fs::read_to_string(&meta).unwrap();
+    fs::write(folder.path().join("proof/meta.jsonl"), &lines).unwrap();
+    fs::write(&meta, lines.replace("000003Z", "000009Z")).unwrap();
+    assert!(wrong(folder.path(), &Known::default()).contains("line 4"));
+    fs::write(&meta, lines).unwrap();
+
+    // A record without its checkpoint, and one that is not there at all.
+    let complete = |ends: &[(ShardId, u64)]| {
+        let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
+        let ends = BTreeMap::from_iter(ends.iter().copied());
+        begun.counted(folder.path(), &ends).unwrap().finish(folder.path(), &BTreeSet::from([ShardId::META])).unwrap();
+        let mut known = Known::default();
+        (1..=3).for_each(|node| known.history.trust(signer(CLUSTER, node).verifier()));
+        wrong(folder.path(), &known)
+    };
+    assert!(complete(&[(ShardId::META, 4), (SHARD, 4)]).contains("no checkpoint proves the record of shard 01"));
+    assert!(
+        complete(&[(ShardId::META, 4)]).contains("the record of shard 01010101010101010101010101010101 is missing")
+    );
+}
+
+#[test]
+fn an_export_whose_end_is_gone_is_not_what_was_signed() {
+    let folder = tempfile::tempdir().unwrap();
+    export(folder.path(), CLUSTER, &TEXTS);
+    edit(folder.path(), |lines| lines[..3].to_vec());
+    // The manifest was made anew, too, and says that there are no more.
+    let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
+    complete(begun, folder.path(), &[(ShardId::META, 4), (SHARD, 3)]);
+    let found = wrong(folder.path(), &Known::default());
+    assert!(found.contains("entries were left out at the end"), "{found}");
+}
+
+#[test]
+fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpoint() {
+    let (before, now, other) =
+        (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    export(before.path(), CLUSTER, &TEXTS[..3]);
+    export(now.path(), CLUSTER, &TEXTS);
+    let known = trusted::read(&[before.path().to_owned()]).unwrap();
+    assert_eq!(wrong(now.path(), &known), "", "it only went on");
+    export(other.path(), CLUSTER, &["one", "never said", "three", "four"]);
+    assert_eq!(wrong(other.path(), &Known::default()), "", "all of its hashes are right");
+    let found = wrong(other.path(), &known);
+    assert!(found.contains("entries 0 to 2") && found.contains("written anew"), "{found}");
+}
+
+#[test]
+fn strangers_keys_and_strangers_checkpoints_are_named() {
+    let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    export(ours.path(), CLUSTER, &TEXTS);
+    let stranger = ClusterId::from_bytes([9; 16]);
+    export(theirs.path(), stranger, &TEXTS);
+    let found = wrong(ours.path(), &trusted::read(&[theirs.path().to_owned()]).unwrap());
+    assert!(found.contains(&stranger.to_string()) && found.contains("--known"), "{found}");
+    let keys = ours.path().join("keys");
+    let with = |nodes: &[u8]| {
+        let keys_of = |node: &u8| format!("{}\n", signer(CLUSTER, *node).verifier());
+        fs::write(&keys, nodes.iter().map(keys_of).collect::<String>()).unwrap();
+        wrong(ours.path(), &trusted::read(std::slice::from_ref(&keys)).unwrap())
+    };
+    assert_eq!(with(&[1, 2, 3]), "");
+    assert!(
+        with(&[3, 7])
+            .contains("0 of the 3 nodes that keep this record have signed the checkpoint with a key that you know")
+    );
+}
+
+/// The records of a cluster that was restored from the first `kept` texts of another one.
+fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
+    let [(_, mut meta), (_, mut said)] = records(CLUSTER, texts);
+    said.truncate(kept);
+    let statement = |entries: &[RecordEntry]| Statement {
+        cluster: CLUSTER,
+        size: entries.len() as u64,
+        root: tree(entries).root(),
+        until_us: 1_790_000_000_000_000,
+        source: "backup 7".to_owned(),
+        by: ["Ann Smith".to_owned(), "Bob Jones".to_owned()],
+    };
+    let node = NodeInfo { id: 7, name: "node7".into(), address: "h:1".into(), ..NodeInfo::default() };
+    let restore = MetaAction::Restore { cluster, node, statement: statement(&meta).to_string() };
+    for action in [restore, key(cluster, 7)] {
+        meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
+    }
+    let reason = Content { reason: Some(statement(&said).to_string()), ..Content::default() };
+    let begins = entry(SHARD, kept as u64, Kind::Restored, reason.encode());
+    said.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
+    let goes_on = [
+        (Kind::RoomRestored, 1_000, Some(kept as u64), Bytes::new()),
+        (Kind::Message, 1_001, None, Content::text_bytes("new")),
+    ];
+    for (kind, seq, target, content) in goes_on {
+        let next = entry(SHARD, said.len() as u64, kind, content);
+        said.push(RecordEntry { header: Header { seq: Some(seq), target, ..next.header }, ..next });
+    }
+    [(ShardId::META, meta), (SHARD, said)]
+}
+
+#[test]
+fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
+    let (now, after) = (tempfile::tempdir().unwrap(), ClusterId::from_bytes([9; 16]));
+    write(now.path(), after, &restored(after, &TEXTS, 3), &[7]);
+    let report = |texts: &[&str]| {
+        let before = tempfile::tempdir().unwrap();
+        export(before.path(), CLUSTER, texts);
+        checked(now.path(), &checkpoints(before.path()))
+    };
+    let shorter = report(&TEXTS[..2]);
+    assert!(shorter.wrong.is_empty(), "{:?}", shorter.wrong);
+    assert!(shorter.signed.iter().any(|line| line.contains("goes on from 3 entries") && line.contains("Bob Jones")));
+    let longer = report(&TEXTS);
+    assert!(longer.wrong.is_empty(), "{:?}", longer.wrong);
+    assert!(longer.signed.iter().any(|line| line.contains("the last 1 of 4 entries")), "{:?}", longer.signed);
+    let another = report(&["one", "never said"]);
+    assert!(another.wrong.concat().contains("written anew"), "{:?}", another.wrong);
+}
+
+/// What an export's checkpoints say, without its keys.
+fn checkpoints(folder: &Path) -> Known {
+    let mut known = Known::default();
+    for shard in [ShardId::META, SHARD] {
+        known.learn(&fs::read_to_string(proofs::checkpoint_file(folder, shard)).unwrap()).unwrap();
+    }
+    known
+}

@@ -1,0 +1,416 @@
+//! Each way to tamper with an export, tried on one small export: `audit verify` finds it, or says of what it speaks; and so does the reader in another
+//! language, which shares no code.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use hansard_export::RELEASE;
+
+use super::sample::{self, ALL, ANN, EARLIER, OTHER_ROOM, noted_after};
+use super::*;
+use crate::verify::watch::Newest;
+
+const PRICE: &str = "I can offer 1.42";
+/// Those that the nodes have: two of three sign.
+const OWN: [(u8, u8); 2] = [(1, 1), (2, 2)];
+
+fn everything() -> Manifest {
+    let noted = noted_after(ALL).to_string();
+    Manifest { cluster: CLUSTER.to_string(), release: RELEASE.to_owned(), noted, ..Manifest::default() }
+}
+
+fn copy(from: &Path, to: &Path) {
+    fs::create_dir_all(to).unwrap();
+    for entry in fs::read_dir(from).unwrap().map(Result::unwrap) {
+        let to = to.join(entry.file_name());
+        if entry.file_type().unwrap().is_dir() {
+            copy(&entry.path(), &to);
+        } else {
+            fs::copy(entry.path(), to).unwrap();
+        }
+    }
+}
+
+/// Changes the text of a file.
+fn change(path: PathBuf, change: impl Fn(String) -> String) {
+    let before = fs::read_to_string(&path).unwrap();
+    let after = change(before.clone());
+    assert!(after != before, "{} is changed", path.display());
+    fs::write(path, after).unwrap();
+}
+
+/// Changes a line of the room's record; an empty one is left out.
+fn line_of(folder: &Path, has: &str, with: impl Fn(&str) -> String) {
+    let changed = |line: &str| if line.contains(has) { with(line) } else { line.to_owned() };
+    change(file_of(folder, SHARD), |text| {
+        text.lines().map(changed).filter(|line| !line.is_empty()).map(|line| line + "\n").collect()
+    });
+}
+
+/// Makes all that is made of the lines anew, as whoever knows how it is done would.
+fn made_anew(folder: &Path) {
+    let manifest = Manifest::read(folder).unwrap();
+    let ends = manifest.shards.iter().map(|(shard, part)| (shard.parse().unwrap(), part.read_to)).collect();
+    sample::finish(folder, Manifest { sums: String::new(), ..manifest }, &ends);
+}
+
+fn sums_anew(folder: &Path) {
+    let manifest = Manifest::read(folder).unwrap();
+    let proved = manifest.proved.iter().map(|shard| shard.parse().unwrap()).collect();
+    manifest.finish(folder, &proved).unwrap();
+}
+
+/// What the reader in another language says of each folder: whether it finds nothing wrong.
+fn reads(folders: &[PathBuf], known: &[PathBuf]) -> Vec<bool> {
+    let reader = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap().join("tests/reader/export.py");
+    let mut command = Command::new("python3");
+    command.arg("-B").arg(reader).args(folders);
+    if !known.is_empty() {
+        command.arg("--known").args(known);
+    }
+    let read = command.output().expect("python3");
+    let (good, bad) = (String::from_utf8(read.stdout).unwrap(), String::from_utf8(read.stderr).unwrap());
+    let says = |text: &str, folder: &PathBuf| text.contains(&format!("{}: ", folder.display()));
+    folders
+        .iter()
+        .map(|folder| {
+            assert!(says(&good, folder) != says(&bad, folder), "{}\n{good}{bad}", folder.display());
+            says(&good, folder)
+        })
+        .collect()
+}
+
+type Tamper = (&'static str, &'static dyn Fn(&Path), &'static str);
+
+/// Without anything that is known from elsewhere.
+const TAMPERS: &[Tamper] = &[
+    ("a line is dropped", &|at| line_of(at, "goodbye", |_| String::new()), "left out at the end"),
+    (
+        "two lines are swapped",
+        &|at| {
+            change(file_of(at, SHARD), |text| {
+                let mut lines: Vec<&str> = text.lines().collect();
+                lines.swap(2, 3);
+                lines.join("\n") + "\n"
+            });
+        },
+        "stands where",
+    ),
+    (
+        "a time is changed",
+        &|at| line_of(at, "goodbye", |line| line.replace("\"time\":\"20", "\"time\":\"21")),
+        "changed afterwards",
+    ),
+    ("a text is changed", &|at| line_of(at, PRICE, |line| line.replace("1.42", "1.24")), "changed afterwards"),
+    (
+        "a shard is left out",
+        &|at| {
+            fs::remove_file(file_of(at, SHARD)).unwrap();
+            change(at.join("manifest.json"), |text| text.replace(&SHARD.to_string(), &ShardId::META.to_string()));
+        },
+        "",
+    ),
+    (
+        "members are changed",
+        &|at| change(at.join("manifest.json"), |text| text.replacen("\"owner\"", "\"guest\"", 1)),
+        "manifest.json",
+    ),
+    ("an edit is dropped", &|at| line_of(at, "\"kind\":\"edit\"", |_| String::new()), "was to come"),
+    (
+        "a room's last seq is changed",
+        &|at| {
+            let mut manifest = Manifest::read(at).unwrap();
+            manifest.last_seqs.values_mut().for_each(|seq| *seq -= 1);
+            fs::write(at.join("manifest.json"), serde_json::to_vec(&manifest).unwrap()).unwrap();
+        },
+        "manifest.json",
+    ),
+    (
+        "a key stands twice in a line",
+        &|at| {
+            line_of(at, PRICE, |line| line.replace("\"content\":{", "\"content\":{\"text\":\"never\","));
+        },
+        "twice",
+    ),
+    (
+        "a kind is changed in words",
+        &|at| line_of(at, PRICE, |line| line.replace("\"kind\":\"message\"", "\"kind\":\"topic\"")),
+        "its kind is written",
+    ),
+    (
+        "the reason of a refusal is changed in words",
+        &|at| {
+            line_of(at, "HELD_FOR_REVIEW", |line| line.replace("HELD_FOR_REVIEW", "RATE_LIMITED"));
+        },
+        "it was refused as",
+    ),
+    ("a room is left out, and it is everything", &|at| line_of(at, &OTHER_ROOM.to_string(), |_| String::new()), ""),
+    (
+        "a text is passed off as erased",
+        &|at| {
+            hide(at, "the bad one", "erased");
+            made_anew(at);
+        },
+        "no entry says that it was erased",
+    ),
+    (
+        "a text is passed off as blackened",
+        &|at| {
+            hide(at, PRICE, "edited");
+            blacken(at, 3, "I never offered");
+            made_anew(at);
+        },
+        "which is done in collections alone",
+    ),
+    ("a text is passed off as withheld", &|at| hide(at, PRICE, "withheld"), "which does not fit"),
+    (
+        "a state is changed",
+        &|at| {
+            line_of(at, "the bad one", |line| {
+                line.replace("\"state\":\"redacted\",\"changed_by_seq\":7", "\"state\":\"shown\"")
+            });
+            made_anew(at);
+        },
+        "by the other lines it is redacted by 7",
+    ),
+    (
+        "a field is added to a line",
+        &|at| line_of(at, PRICE, |line| line.replacen('{', "{\"approved_by\":\"alice\",", 1)),
+        "approved_by",
+    ),
+    (
+        "a file is swapped",
+        &|at| {
+            fs::write(prices(at), "apples;1.60\n").unwrap();
+            sums_anew(at);
+        },
+        "is not the file that came with message 4",
+    ),
+    ("a file is deleted", &|at| fs::remove_file(prices(at)).unwrap(), "000000004-1.csv is missing"),
+    (
+        "an e-mail is changed",
+        &|at| {
+            change(mail(at, 10), |text| text.replace("X-Hansard-Seq", "X-Hansard-Sea"));
+        },
+        "000000010.eml",
+    ),
+    ("a page is changed", &|at| change(page(at), |text| text.replace("1.42", "1.24")), ".html"),
+    (
+        "an e-mail is invented",
+        &|at| fs::copy(mail(at, 10), mail(at, 11)).map(drop).unwrap(),
+        "000000011.eml was put in",
+    ),
+    ("a day is deleted", &|at| fs::remove_dir_all(at.join("rsmf").join(ROOM.to_string())).unwrap(), ".rsmf is missing"),
+    ("the proof is removed", &|at| fs::remove_dir_all(at.join("proof")).unwrap(), "checkpoint is missing"),
+    (
+        "the proof is removed, and the manifest knows of none",
+        &|at| {
+            fs::remove_dir_all(at.join("proof")).unwrap();
+            let manifest = Manifest::read(at).unwrap();
+            manifest.finish(at, &BTreeSet::new()).unwrap();
+        },
+        "no checkpoint proves",
+    ),
+];
+
+fn hide(folder: &Path, text: &str, state: &str) {
+    let entries = sample::talk(PRICE, ALL);
+    let has = |entry: &&RecordEntry| {
+        entry.content().is_some_and(|content| content.windows(text.len()).any(|part| part == text.as_bytes()))
+    };
+    let commitment = data_encoding::HEXLOWER.encode(&entries.iter().find(has).unwrap().body.commitment().0);
+    line_of(folder, text, |line| {
+        let mut line: serde_json::Value = serde_json::from_str(line).unwrap();
+        let fields = line.as_object_mut().unwrap();
+        fields.remove("content");
+        fields.remove("salt");
+        fields.insert("commitment".into(), commitment.clone().into());
+        fields.insert("state".into(), state.into());
+        line.to_string()
+    });
+}
+
+/// Has a line without its text say something else, as if the rest was kept back.
+fn blacken(folder: &Path, seq: u64, text: &str) {
+    let with = format!("{{\"blackened\":[\"privilege\"],\"content\":{{\"text\":\"{text}\"}},");
+    line_of(folder, &format!("\"seq\":{seq},"), |line| match line.contains(&ROOM.to_string()) {
+        true => line.replacen('{', &with, 1),
+        false => line.to_owned(),
+    });
+}
+
+fn prices(folder: &Path) -> PathBuf {
+    folder.join("files").join(ROOM.to_string()).join("000000004-1.csv")
+}
+
+fn mail(folder: &Path, seq: u64) -> PathBuf {
+    folder.join("eml").join(ROOM.to_string()).join(format!("{seq:09}.eml"))
+}
+
+fn page(folder: &Path) -> PathBuf {
+    folder.join("html").join(format!("{ROOM}.html"))
+}
+
+#[test]
+fn nothing_that_was_done_to_an_export_passes_as_whole() {
+    let folders = tempfile::tempdir().unwrap();
+    let whole = folders.path().join("whole");
+    sample::export(&whole, everything(), &sample::talk(PRICE, ALL), &OWN, &|_| true);
+    let report = checked(&whole, &Known::default());
+    assert_eq!(report.wrong, [""; 0]);
+    assert!(
+        report.verdict().starts_with("is whole: 21 entries of 2 rooms in 2 records, until 2026-09-21"),
+        "{}",
+        report.verdict()
+    );
+    assert_eq!(report.strangers.len(), 2, "nobody named the keys");
+    let mut tampered = vec![whole.clone()];
+    for (at, (name, tamper, finds)) in TAMPERS.iter().enumerate() {
+        let folder = folders.path().join(format!("tamper{at}"));
+        copy(&whole, &folder);
+        tamper(&folder);
+        let found = exports::check(&folder, &Known::default(), None).map(|report| report.wrong.join("\n"));
+        let found = found.unwrap_or_else(|error| format!("{error:#}"));
+        assert!(!found.is_empty() && found.contains(finds), "{name}: {found}");
+        tampered.push(folder);
+    }
+    let read = reads(&tampered, &[]);
+    assert!(read[0], "the genuine one");
+    for ((name, ..), passes) in TAMPERS.iter().zip(&read[1..]) {
+        assert!(!passes, "the reader passes it: {name}");
+    }
+
+    // Whoever knows how sums are made makes them anew; what the lines say stays.
+    for (name, path) in [("mail", mail(&whole, 10)), ("page", page(&whole))] {
+        let folder = folders.path().join(name);
+        copy(&whole, &folder);
+        change(folder.join(path.strip_prefix(&whole).unwrap()), |text| {
+            text.replacen("Z29vZGJ5ZQ==", "eWVz", 1).replace("goodbye", "yes")
+        });
+        sums_anew(&folder);
+        assert!(wrong(&folder, &Known::default()).contains("does not say what the lines say"), "{name}");
+    }
+}
+
+#[test]
+fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
+    let folders = tempfile::tempdir().unwrap();
+    let made = |name: &str, price: &str, count: usize, signers: &[(u8, u8)]| {
+        let folder = folders.path().join(name);
+        let manifest = Manifest { noted: noted_after(count).to_string(), ..everything() };
+        sample::export(&folder, manifest, &sample::talk(price, count), signers, &|_| true);
+        folder
+    };
+    let (known, earlier) = (made("known", PRICE, ALL, &OWN), made("earlier", PRICE, EARLIER, &OWN));
+    let (equal, shorter) = (made("equal", "I agree", ALL, &OWN), made("shorter", "I agree", EARLIER, &OWN));
+    let mixed = folders.path().join("mixed");
+    copy(&known, &mixed);
+    for name in [format!("{SHARD}.jsonl"), format!("proof/{SHARD}.checkpoint")] {
+        fs::copy(earlier.join(&name), mixed.join(name)).unwrap();
+    }
+    let ends = BTreeMap::from([(ShardId::META, sample::of_cluster().len() as u64), (SHARD, EARLIER as u64)]);
+    sample::finish(&mixed, everything(), &ends);
+
+    let all = [&known, &earlier, &equal, &shorter, &mixed].map(PathBuf::from);
+    let knowing = known::read(std::slice::from_ref(&known)).unwrap();
+    let found = all.each_ref().map(|folder| (wrong(folder, &Known::default()), wrong(folder, &knowing)));
+    assert!(found.iter().all(|(alone, _)| alone.is_empty()), "{found:?}");
+    let [same, old, other, other_and_old, old_part] = found.map(|(_, knowing)| knowing);
+    assert_eq!(same, "");
+    assert!(other.contains("written anew") && other_and_old.contains("written anew"), "{other}\n{other_and_old}");
+    let missing = "5 entries that you know are not here, from entry 8, seq 7";
+    assert!(old_part.contains(&format!("ends after 8 entries: {missing}")), "{old_part}");
+    assert_eq!(reads(&all, std::slice::from_ref(&known)), [true, true, false, false, false]);
+
+    // One of before ends before what is known, and is told so. It is wrong if it is to have more.
+    assert_eq!(old, "");
+    let later = checked(&earlier, &knowing).unchecked.concat();
+    assert!(later.contains("you know of a later state") && later.contains(missing), "{later}");
+    let until = |at: usize| Some(sample::talk(PRICE, ALL)[at].header.time_us);
+    let found = |until| exports::check(&earlier, &knowing, until).unwrap().wrong.concat();
+    assert_eq!(found(until(EARLIER - 1)), "");
+    assert!(found(until(EARLIER)).contains("1 entries that you know are not here"));
+
+    // Of a watcher's file only numbers and the newest time are known.
+    let watched = |folder: &Path| {
+        let mut known = checkpoints(&known);
+        let time_us = until(ALL - 1).unwrap();
+        known.watched.insert(Origin { cluster: CLUSTER, shard: SHARD }, Newest { size: ALL as u64, time_us });
+        checked(folder, &known)
+    };
+    assert!(watched(&mixed).wrong.concat().contains("ends after 8 entries"));
+    let earlier = watched(&earlier);
+    assert_eq!((earlier.wrong.len(), earlier.unchecked.len()), (0, 1), "{earlier:?}");
+
+    // Keys that nobody has named.
+    let keys = folders.path().join("keys");
+    fs::write(&keys, (1..=3).map(|node| format!("{}\n", signer(CLUSTER, node).verifier())).collect::<String>())
+        .unwrap();
+    let knowing = known::read(std::slice::from_ref(&keys)).unwrap();
+    assert_eq!((wrong(&known, &knowing), checked(&known, &knowing).strangers.len()), (String::new(), 0));
+
+    // To whoever knows other keys as the cluster's, all of it was written anew, and signed by strangers.
+    let others = folders.path().join("other-keys");
+    let other =
+        |node: u8| hansard_evidence::Signer::new(hansard_evidence::node_name(CLUSTER, node.into()), &[node + 100; 32]);
+    fs::write(&others, (1..=3).map(|node| format!("{}\n", other(node).verifier())).collect::<String>()).unwrap();
+    let found = wrong(&equal, &known::read(std::slice::from_ref(&others)).unwrap());
+    assert!(!found.is_empty(), "a history that is sound in itself passes as the cluster's");
+    let both = [known.clone(), equal.clone()];
+    assert_eq!((reads(&both, &[keys]), reads(&both, &[others])), (vec![true; 2], vec![false; 2]));
+}
+
+#[test]
+fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
+    let folders = tempfile::tempdir().unwrap();
+    let talk = sample::talk(PRICE, ALL);
+    let whole = folders.path().join("whole");
+    sample::export(&whole, everything(), &talk, &OWN, &|_| true);
+    let knowing = known::read(std::slice::from_ref(&whole)).unwrap();
+    let made = |name: &str, chosen: Manifest, wants: &dyn Fn(&RecordEntry) -> bool| {
+        let folder = folders.path().join(name);
+        sample::export(&folder, chosen, &talk, &OWN, wants);
+        let (alone, known) = (checked(&folder, &Known::default()), checked(&folder, &knowing));
+        assert_eq!(alone.wrong, [""; 0], "{name}");
+        assert!(alone.verdict().starts_with("is a choice, and not everything"), "{name}: {}", alone.verdict());
+        (folder, known.wrong.join("\n"))
+    };
+    let in_room = |entry: &RecordEntry| entry.header.room == Some(ROOM);
+    let room = || Manifest { rooms: BTreeSet::from([ROOM.to_string()]), ..everything() };
+    let (one, found) = made("room", room(), &in_room);
+    assert_eq!(found, "");
+    let (two, found) = made("cut", room(), &|entry| in_room(entry) && entry.header.index < 11);
+    assert!(found.contains("2 entries that you know are not here") && found.contains("left out"), "{found}");
+    let collection = || Manifest { collection: Some("The price".into()), ..everything() };
+    let of_price =
+        |entry: &RecordEntry| in_room(entry) && (entry.header.seq == Some(3) || entry.header.target == Some(3));
+    let (three, found) = made("collection", collection(), &of_price);
+    assert_eq!(found, "");
+    let person = Manifest { person: Some(ANN.to_string()), ..everything() };
+    let (four, found) = made("person", person, &|entry| entry.header.actor == ANN);
+    assert_eq!(found, "");
+    assert_eq!(reads(&[one, two, three, four], &[]), [true; 4]);
+
+    // Of what is blackened it says what is proved, and what is not.
+    let folder = folders.path().join("blackened");
+    sample::export(&folder, collection(), &talk, &OWN, &of_price);
+    hide(&folder, PRICE, "edited");
+    blacken(&folder, 3, "I can offer [blackened: privilege]");
+    made_anew(&folder);
+    let report = checked(&folder, &knowing);
+    assert_eq!(report.wrong, [""; 0]);
+    assert!(report.verdict().contains("what is left of 1 texts with blackened passages"), "{}", report.verdict());
+    assert!(report.kept_back().concat().contains(&format!("seq 3 of room {ROOM}: privilege")), "{report:?}");
+    assert_eq!(reads(&[folder.clone(), whole.clone()], &[]), [true; 2]);
+    let page = fs::read_to_string(folder.join("html/index.html")).unwrap();
+    assert!(page.contains("<caption>Kept back</caption>") && page.contains("<td dir=\"auto\">privilege"), "{page}");
+
+    // Its line does not say either that the message was edited.
+    let mut unedited = talk.clone();
+    (unedited[2].state, unedited[2].changed_by) = (ContentState::Shown, 0);
+    let folder = folders.path().join("unedited");
+    sample::export(&folder, collection(), &unedited, &OWN, &|entry| in_room(entry) && entry.header.seq == Some(3));
+    assert_eq!(wrong(&folder, &Known::default()), "");
+    let found = wrong(&folder, &knowing);
+    assert!(found.contains("from entry 5, seq 5 of room"), "{found}");
+}

@@ -1,0 +1,140 @@
+//! The folder of a witness: tiles and entry bundles as C2SP's tlog-tiles has them, of each record.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use hansard_domain::ClusterId;
+use hansard_domain::tree::{Frontier, Hash, leaf_hash};
+use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
+
+use super::report::Report;
+use super::trusted::{Known, strangers};
+
+/// Folders below the one that is named: of clusters, and in them of shards.
+const DEPTH: usize = 3;
+/// What is to be done about a tile that is wrong.
+const ADVICE: &str = "let the witness write this record anew into another folder, and compare both";
+
+/// Checks all logs of a folder; none if there are none.
+pub(super) fn check(path: &Path, known: &Known) -> Result<Option<Report>> {
+    let mut logs = Vec::new();
+    find(path, 0, &mut logs)?;
+    if logs.is_empty() {
+        return Ok(None);
+    }
+    let mut report = Report { records: logs.len(), ..Report::default() };
+    let mut clusters = Vec::new();
+    for log in logs {
+        clusters.push(one(&log, known, &mut report)?);
+    }
+    strangers(&mut report, known, &clusters);
+    Ok(Some(report))
+}
+
+fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
+    if path.join("checkpoint").is_file() {
+        logs.push(path.to_owned());
+        return Ok(());
+    }
+    if depth == DEPTH || !path.is_dir() {
+        return Ok(());
+    }
+    let folders = fs::read_dir(path).with_context(|| format!("reading {}", path.display()))?;
+    let mut folders = folders.map(|entry| Ok(entry?.path())).collect::<Result<Vec<_>>>()?;
+    folders.sort();
+    folders.iter().try_for_each(|folder| find(folder, depth + 1, logs))
+}
+
+/// Checks a log; says of which cluster it is.
+fn one(log: &Path, known: &Known, report: &mut Report) -> Result<ClusterId> {
+    let read = |name: &str| {
+        fs::read_to_string(log.join(name)).with_context(|| format!("reading {}", log.join(name).display()))
+    };
+    let note = Note::parse(&read("checkpoint")?).with_context(|| format!("{}", log.display()))?;
+    let checkpoint = Checkpoint::parse(&note.text).with_context(|| format!("{}", log.display()))?;
+    let (origin, size) = (checkpoint.origin, checkpoint.size);
+    let keys = read("keys")?
+        .lines()
+        .map(str::parse)
+        .collect::<Result<Vec<Verifier>, _>>()
+        .with_context(|| format!("{}", log.display()))?;
+    let mut wrong = |place: &str, what: &str| report.wrong.push(format!("shard {}, {place}: {what}", origin.shard));
+    let counts = |key: &&Verifier| (!known.history.has_keys() || known.history.knows(key)) && note.is_signed_by(key);
+    let signed = keys.iter().filter(counts).count();
+    if signed <= keys.len() / 2 {
+        let with = if known.history.has_keys() { " with keys that you know" } else { "" };
+        wrong(
+            "the checkpoint",
+            &format!(
+                "{signed} of {} nodes have signed it{with}: it is forged, or the keys are others by now",
+                keys.len()
+            ),
+        );
+    }
+    let (mut tree, before) = (Frontier::default(), known.history.newest(&origin));
+    for index in 0..size.div_ceil(256) {
+        let tile = Tile { level: 0, index, width: (size - index * 256).min(256) };
+        let (Some(hashes), Some(bundle)) = (part(log, tile, Tile::path)?, part(log, tile, Tile::entries_path)?) else {
+            wrong(&format!("entries from {} on", index * 256), &format!("their tile or bundle is missing; {ADVICE}"));
+            return Ok(origin.cluster);
+        };
+        let (hashes, _) = hashes.as_chunks::<32>();
+        let mut leaves: Vec<Hash> = hashes.iter().take(tile.width as usize).copied().collect();
+        if let Some(at) = differs(&leaves, &bundle) {
+            wrong(&format!("entry {}", index * 256 + at), &format!("it is not what its hash was made of; {ADVICE}"));
+        }
+        if let Some(before) =
+            before.filter(|before| (tree.size() + 1..=tree.size() + tile.width).contains(&before.size))
+        {
+            let later = leaves.split_off((before.size - tree.size()) as usize);
+            tree.extend(&mut leaves);
+            if tree.root() != before.root {
+                let what =
+                    "they are others than those that were signed at an earlier time: the history was written anew";
+                wrong(&format!("entries 0 to {}", before.size - 1), what);
+            }
+            leaves = later;
+        }
+        tree.extend(&mut leaves);
+    }
+    if tree.root() != checkpoint.root {
+        wrong(&format!("entries up to {size}"), &format!("they are not what the nodes have signed; {ADVICE}"));
+    }
+    if let Some(before) = before.filter(|before| before.size > size) {
+        let what = "you know more of it: it is of an earlier time, or its end was cut off";
+        report.unchecked.push(format!(
+            "shard {}: {size} entries, and {} that {what}",
+            origin.shard,
+            before.size - size
+        ));
+    }
+    report.entries += size;
+    report.signed.push(format!("shard {}: {size} entries, signed by {signed} of {} nodes", origin.shard, keys.len()));
+    Ok(origin.cluster)
+}
+
+/// A tile or bundle; a full one has what a partial one had.
+pub(super) fn part(log: &Path, tile: Tile, path: fn(&Tile) -> String) -> Result<Option<Vec<u8>>> {
+    for tile in [tile, Tile { width: 256, ..tile }] {
+        let file = log.join(path(&tile));
+        if file.is_file() {
+            return fs::read(&file).map(Some).with_context(|| format!("reading {}", file.display()));
+        }
+    }
+    Ok(None)
+}
+
+/// The first leaf that is not the hash of its entry.
+fn differs(leaves: &[Hash], bundle: &[u8]) -> Option<u64> {
+    let mut rest = bundle;
+    for (leaf, at) in leaves.iter().zip(0..) {
+        let entry =
+            rest.split_first_chunk().and_then(|(len, rest)| rest.split_at_checked(u16::from_be_bytes(*len).into()));
+        match entry {
+            Some((entry, later)) if leaf_hash(&[entry]) == *leaf => rest = later,
+            _ => return Some(at),
+        }
+    }
+    None
+}

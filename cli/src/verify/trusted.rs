@@ -1,0 +1,170 @@
+//! What whoever checks knows from elsewhere: checkpoints of before, and keys.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result};
+use hansard_domain::{ClusterId, ShardId};
+use hansard_evidence::{Checkpoint, History, Note, Origin, Verifier};
+use serde::Deserialize;
+
+use super::copies::RecordCopy;
+use super::report::Report;
+use super::watch::Newest;
+use crate::exit::Failure;
+
+/// Folders below the one that is named.
+const DEPTH: usize = 6;
+/// Bytes of a file that is read as a whole; a room's history can be longer.
+const MOST: u64 = 64 << 20;
+
+/// What of a message can be read here: of a line of `hansard history --output json`, or of an export.
+#[derive(Deserialize)]
+struct Message {
+    #[serde(default)]
+    text: String,
+    #[serde(default)]
+    content: BTreeMap<String, String>,
+}
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Known {
+    /// The newest checkpoint of each record, and keys.
+    pub(super) history: History,
+    /// All checkpoints.
+    checkpoints: Vec<Checkpoint>,
+    /// Records of which each entry is known.
+    pub(super) copies: Vec<RecordCopy>,
+    /// Up to where a watcher has seen more than the cluster's own work.
+    pub(super) watched: BTreeMap<Origin, Newest>,
+}
+
+impl Known {
+    /// What is known of a shard, of whatever cluster; the longest first.
+    pub(super) fn of_shard(&self, shard: ShardId) -> Vec<Checkpoint> {
+        let mut known: Vec<_> = self.checkpoints.iter().copied().filter(|known| known.origin.shard == shard).collect();
+        known.sort_by_key(|known| std::cmp::Reverse(known.size));
+        known.dedup();
+        known
+    }
+
+    fn merge(&mut self, other: Self) {
+        self.history.merge(&other.history);
+        self.checkpoints.extend(other.checkpoints);
+        self.copies.extend(other.copies);
+        self.watched.extend(other.watched);
+    }
+
+    /// Takes over what a text says.
+    pub(super) fn learn(&mut self, text: &str) -> Result<()> {
+        learn(text, &mut self.history)?;
+        // Keys have no checkpoint.
+        let note = Note::parse(&format!("{}\n", text.trim_end())).ok();
+        self.checkpoints.extend(note.and_then(|note| Checkpoint::parse(&note.text).ok()));
+        Ok(())
+    }
+}
+
+/// Checkpoints of other clusters say nothing here, and whoever gave them thinks that they do. `clusters`: this one, and those that it was
+/// restored from.
+pub(super) fn strangers(report: &mut Report, known: &Known, clusters: &[ClusterId]) {
+    let mut others = known.history.checkpoints().map(|known| known.origin.cluster);
+    let first = others.next();
+    if let Some(other) =
+        first.filter(|first| !clusters.contains(first) && !others.any(|known| clusters.contains(&known)))
+    {
+        let advice = "name those of this cluster with --known, or ask why it has another name";
+        report.wrong.push(format!(
+            "the checkpoints that you know are of cluster {other}, and this is cluster {}: {advice}",
+            clusters[0]
+        ));
+    }
+}
+
+/// Reads all that these files and folders hold: what `hansard audit watch` keeps, checkpoints of witnesses and exports, lists of keys, and
+/// what a witness has posted in another cluster's room.
+pub(super) fn read(paths: &[PathBuf]) -> Result<Known> {
+    let mut known = Known::default();
+    for path in paths {
+        let mut found = Known::default();
+        if path.is_dir() {
+            folder(path, 0, &mut found)?;
+        } else {
+            file(path, &mut found)?;
+        }
+        if found.history == History::default() {
+            let what =
+                "holds no checkpoint and no key: name a witness's folder, an export, or a file of `hansard audit keys`";
+            return Err(Failure::usage(format!("{} {what}", path.display())).into());
+        }
+        known.merge(found);
+    }
+    Ok(known)
+}
+
+/// Takes over what a text says: a checkpoint, or keys, a line each.
+pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
+    if text.contains("\n\n\u{2014} ") {
+        // Who carries it in a message may have taken the last newline away.
+        return Ok(known.remember(&format!("{}\n", text.trim_end()))?);
+    }
+    let keys = text.lines().filter(|line| !line.trim().is_empty()).map(str::parse::<Verifier>);
+    for key in keys.collect::<Result<Vec<_>, _>>()? {
+        known.trust(&key);
+    }
+    Ok(())
+}
+
+fn folder(path: &Path, depth: usize, known: &mut Known) -> Result<()> {
+    if path.join("manifest.json").exists() {
+        known.copies.extend(RecordCopy::of_export(path)?);
+    }
+    if path.join("checkpoint").is_file() {
+        known.copies.extend(RecordCopy::of_witness(path)?);
+    }
+    for entry in fs::read_dir(path).with_context(|| format!("reading {}", path.display()))? {
+        let path = entry?.path();
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        if path.is_dir() {
+            // Tiles are many, and say nothing here.
+            if depth < DEPTH && name != "tile" {
+                folder(&path, depth + 1, known)?;
+            }
+        } else if name == "checkpoint" || name == "keys" || name.ends_with(".checkpoint") {
+            file(&path, known)?;
+        }
+    }
+    Ok(())
+}
+
+fn file(path: &Path, known: &mut Known) -> Result<()> {
+    let wrong = || {
+        let what =
+            "is no checkpoint, no list of keys, no file of `hansard audit watch` and no history of a witness's room";
+        format!("{} {what}", path.display())
+    };
+    let reading = || format!("reading {}", path.display());
+    if fs::metadata(path).with_context(reading)?.len() <= MOST {
+        let text = fs::read_to_string(path).with_context(wrong)?;
+        if !text.starts_with('{') {
+            return known.learn(&text).with_context(wrong);
+        }
+        if let Ok(kept) = serde_json::from_str::<super::watch::State>(&text) {
+            known.history.merge(&kept.history);
+            known.checkpoints.extend(kept.history.checkpoints());
+            known.watched.extend(kept.watched());
+            return Ok(());
+        }
+    }
+    for line in BufReader::new(fs::File::open(path).with_context(reading)?).lines() {
+        let Ok(Message { text, content }) = serde_json::from_str(&line.with_context(wrong)?) else { continue };
+        for text in [Some(&text), content.get("text")].into_iter().flatten() {
+            // Whatever else was said there is no concern of this.
+            let _ = known.learn(text);
+        }
+    }
+    Ok(())
+}

@@ -1,0 +1,370 @@
+//! `hansard audit watch`: computes the hashes of a running cluster's records, and compares them with what its nodes sign.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use data_encoding::HEXLOWER;
+use futures_util::future::try_join_all;
+use hansard_domain::read::RecordEntry;
+use hansard_domain::record::leaf_hashes;
+use hansard_domain::tree::{Frontier, Hash};
+use hansard_domain::{RoomId, ShardId};
+use hansard_evidence::{Checkpoint, History, Ledger, Note, Origin, Refused, consistency, is_consistent};
+use hansard_record::{Record, RecordError, Until, Worker, run_to};
+use hansard_runtime::{Clock, SystemClock};
+use serde::{Deserialize, Serialize};
+use tokio::time::{Instant, sleep};
+
+use super::copies::is_housekeeping;
+use super::lines::place;
+use crate::exit::{Exit, Failure};
+use crate::export::proofs;
+use crate::output::{print, render};
+use crate::worker::Common;
+
+/// Between two comparisons with what the nodes have signed.
+const ROUND: Duration = Duration::from_secs(5);
+
+/// Between two looks at a shard whose checkpoint lacks something: nodes sign what is new within a second.
+const AGAIN: Duration = Duration::from_millis(500);
+
+/// `audit watch`
+#[derive(Debug, Args)]
+pub(crate) struct WatchArgs {
+    /// Where it keeps what it has seen, on a machine that the cluster's administrators can't write to. Started again with the same file it goes
+    /// on there, and finds out a history that was written anew meanwhile.
+    #[arg(long, value_name = "FILE")]
+    state: PathBuf,
+    /// Check what is there by now, and end.
+    #[arg(long)]
+    once: bool,
+    /// The name under which the cluster keeps how far it is; those that run at the same time need different ones.
+    #[arg(long, default_value = "watch")]
+    name: String,
+    #[command(flatten)]
+    common: Common,
+}
+
+/// What it keeps.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(super) struct State {
+    pub(super) history: History,
+    #[serde(default)]
+    trees: BTreeMap<String, Tree>,
+}
+
+/// How far a record was read, and the tree over it.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+struct Tree {
+    size: u64,
+    nodes: Vec<String>,
+    /// None: of an earlier release's file, which can't tell.
+    said: Option<Newest>,
+}
+
+/// The newest entry of a record that is not the cluster's own work.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub(super) struct Newest {
+    /// How many entries there were with it.
+    pub(super) size: u64,
+    /// Its time, microseconds UTC.
+    pub(super) time_us: i64,
+}
+
+impl State {
+    /// Up to where each record has more than the cluster's own work.
+    pub(super) fn watched(&self) -> BTreeMap<Origin, Newest> {
+        let said = |known: Checkpoint| {
+            let tree = self.trees.get(&known.origin.shard.to_string())?;
+            Some((known.origin, tree.newest()))
+        };
+        self.history.checkpoints().filter_map(said).collect()
+    }
+}
+
+/// What is known of a record.
+#[derive(Default)]
+struct Seen {
+    tree: Frontier,
+    said: Newest,
+    last_us: i64,
+    rooms: HashMap<RoomId, u64>,
+}
+
+struct Watch {
+    name: String,
+    seen: Mutex<BTreeMap<ShardId, Seen>>,
+    ledger: Mutex<Ledger>,
+    history: Mutex<History>,
+}
+
+fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
+    let (record, _) = args.common.connect()?;
+    all_answer(&record, record.shards().await?).await?;
+    let State { history, trees } = read(&args.state)?;
+    let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
+    let mut seen: BTreeMap<ShardId, Seen> =
+        seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
+    // That of the cluster says who may sign: it is read from its beginning each time.
+    seen.remove(&ShardId::META);
+    // What was seen of another cluster is longer or shorter than this one's records: it would wait for entries that never come.
+    if let Some(note) = record.checkpoint(ShardId::META).await? {
+        let found = Checkpoint::parse(&Note::parse(&note)?.text)?;
+        history.is_of(&found.origin).map_err(|error| Failure::refused(error.to_string()))?;
+    }
+    let (seen, ledger, history) = (Mutex::new(seen), Mutex::default(), Mutex::new(history));
+    let watch = Arc::new(Watch { name: args.name, seen, ledger, history });
+    let ends: BTreeMap<ShardId, u64> =
+        proofs::ends(&record).await?.into_iter().map(|(shard, end)| (shard, end.size)).collect();
+    // Reading waits for nodes that are out of reach, however long that takes.
+    let reached = async {
+        loop {
+            sleep(ROUND).await;
+            all_answer(&record, ends.keys().copied()).await?;
+        }
+    };
+    tokio::select! {
+        read = run_to(&record, watch.clone(), &ends) => read.map_err(found)?,
+        silent = reached => return silent,
+    }
+    compare(&record, &watch).await?;
+    write(&args.state, &watch)?;
+    let entries: u64 = locked(&watch.seen).values().map(|seen| seen.tree.size()).sum();
+    print::line(&format!("{entries} entries of {} records fit to what the nodes have signed", ends.len()))?;
+    if args.once {
+        return Ok(Exit::Ok);
+    }
+    let compared = async {
+        loop {
+            sleep(ROUND).await;
+            compare(&record, &watch).await?;
+            write(&args.state, &watch)?;
+        }
+    };
+    tokio::select! {
+        ended = hansard_record::run(&record, watch.clone(), Until::Stopped) => ended.map(|_| Exit::Ok).map_err(found),
+        error = compared => error,
+        signal = hansard_runtime::stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    }
+}
+
+/// What is wrong with the record is a finding; all else is trouble on the way there.
+fn found(error: RecordError) -> anyhow::Error {
+    match error {
+        RecordError::Work(what) => Failure::refused(what).into(),
+        other => other.into(),
+    }
+}
+
+impl Worker for Watch {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
+        Ok(Some(locked(&self.seen).entry(shard).or_default().tree.size()))
+    }
+
+    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+        let mut leaves = leaf_hashes(entries.iter().map(|entry| (entry.header, &entry.body)));
+        let mut all = locked(&self.seen);
+        let seen = all.entry(shard).or_default();
+        for entry in &entries {
+            let wrong = |what: String| RecordError::Work(format!("shard {shard}, {}: {what}", place(&entry.header)));
+            if !is_housekeeping(entry.header.kind) {
+                seen.said = Newest { size: entry.header.index + 1, time_us: entry.header.time_us };
+            }
+            if entry.header.time_us <= std::mem::replace(&mut seen.last_us, entry.header.time_us) {
+                return Err(wrong("it is older than the entry before it".to_owned()));
+            }
+            if let Some((room, seq)) = entry.header.room.zip(entry.header.seq) {
+                let next = seen.rooms.insert(room, seq + 1).unwrap_or(seq);
+                if !entry.header.follows(next - 1) {
+                    return Err(wrong(format!("seq {next} of its room was to come: entries are missing")));
+                }
+            }
+            if shard == ShardId::META && Ledger::is_told_by(entry.header.kind) {
+                let content = entry.content().unwrap_or_default();
+                locked(&self.ledger).take(entry.header.kind, &content).map_err(|error| wrong(error.to_string()))?;
+            }
+        }
+        seen.tree.extend(&mut leaves);
+        Ok(())
+    }
+}
+
+/// Compares all trees with what the nodes sign now, and that with what they signed before.
+async fn compare(record: &Record, watch: &Watch) -> Result<()> {
+    let mut shards: BTreeSet<ShardId> = record.shards().await?.into_iter().collect();
+    // Whoever leaves a shard out has not ended it: none ever ends.
+    shards.extend(locked(&watch.ledger).shards());
+    try_join_all(shards.into_iter().map(|shard| covered(record, watch, shard))).await.map(drop)
+}
+
+/// Waits until a checkpoint covers all that was seen of a shard's record before the call, and fits to it.
+async fn covered(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
+    let seen = locked(&watch.seen).get(&shard).map_or(0, |seen| seen.tree.size());
+    heard(shard, record.patience(), async || look(record, watch, shard, seen).await).await
+}
+
+/// Waits until the leaders of these shards answer, whatever they say.
+async fn all_answer(record: &Record, shards: impl IntoIterator<Item = ShardId>) -> Result<()> {
+    try_join_all(shards.into_iter().map(|shard| answers(record, shard))).await.map(drop)
+}
+
+async fn answers(record: &Record, shard: ShardId) -> Result<()> {
+    heard(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
+}
+
+/// Looks at a shard until its checkpoint lacks nothing.
+///
+/// # Errors
+/// What the look found; or the shard was silent for as long as `patience`, and since when.
+async fn heard(shard: ShardId, patience: Duration, look: impl AsyncFn() -> Result<Option<String>>) -> Result<()> {
+    let (begun, since) = (Instant::now(), SystemClock.now_us() / 1_000_000);
+    let silent = || {
+        let since = render::local_time(since);
+        format!("shard {shard} has shown no checkpoint that can be verified since {since}")
+    };
+    loop {
+        match look().await {
+            Ok(None) => return Ok(()),
+            Ok(Some(lacking)) if begun.elapsed() >= patience => {
+                return Err(Failure::refused(format!("{}: {lacking}", silent())).into());
+            }
+            Ok(Some(_)) => sleep(AGAIN).await,
+            Err(error) if matches!(error.downcast_ref(), Some(RecordError::Unreachable { .. })) => {
+                return Err(error.context(silent()));
+            }
+            Err(error) => return Err(error),
+        }
+    }
+}
+
+/// Compares one tree; what its checkpoint lacks for now, if anything. `seen`: the entries that it must cover.
+async fn look(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Result<Option<String>> {
+    let Some(note) = record.checkpoint(shard).await? else {
+        // An empty record has nothing to be signed.
+        return Ok((seen > 0).then(|| format!("the nodes have not signed its {seen} entries")));
+    };
+    let signed = Checkpoint::parse(&Note::parse(&note)?.text)?;
+    if signed.size < seen {
+        return Ok(Some(format!("the nodes have signed {} of its {seen} entries", signed.size)));
+    }
+    let own = locked(&watch.seen).get(&shard).map(|seen| (seen.tree.root(), seen.tree.size()));
+    if let Some((root, size)) = own.filter(|(_, size)| *size > 0) {
+        let (old, new) = if size <= signed.size {
+            ((root, size), (signed.root, signed.size))
+        } else {
+            ((signed.root, signed.size), (root, size))
+        };
+        let proof = prove(record, shard, old.1, new.1).await?;
+        if !is_consistent((&old.0, old.1), (&new.0, new.1), &proof) {
+            let what = "what the nodes have signed is not what they tell: keep this file and all checkpoints, and have whoever runs the cluster explain it";
+            return Err(Failure::refused(format!("shard {shard}, entries 0 to {}: {what}", old.1)).into());
+        }
+    }
+    let before = locked(&watch.history).newest(&signed.origin).map_or(0, |known| known.size);
+    let proof = if before <= signed.size { prove(record, shard, before, signed.size).await? } else { Vec::new() };
+    let voters = locked(&watch.ledger).voters(shard);
+    let accepted = locked(&watch.history).accept(&note, &voters, &proof);
+    match accepted {
+        Ok(_) => Ok(None),
+        // For a moment so, where another node leads or votes.
+        Err(error @ (Refused::Older { .. } | Refused::Unsigned { .. })) => Ok(Some(error.to_string())),
+        Err(error) => Err(Failure::refused(error.to_string()).into()),
+    }
+}
+
+/// The proof of consistency between two sizes, of hashes that the cluster tells: it holds, or shows that they are wrong.
+pub(crate) async fn prove(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
+    let mut proof = Vec::new();
+    for range in consistency(old, size) {
+        let parts = hansard_evidence::cover(range.clone());
+        let runs: Vec<_> =
+            parts.iter().map(|at| hansard_record::Run { height: at.height, first: at.index, count: 1 }).collect();
+        let hashes = record.tree(shard, &runs).await?;
+        let told = |at| parts.iter().zip(&hashes).find(|(part, _)| **part == at).map(|(_, hash)| *hash);
+        proof.push(hansard_evidence::range_hash(range, |at| told(at).context("a node told too few hashes"))?);
+    }
+    Ok(proof)
+}
+
+impl Tree {
+    fn of(Seen { tree, said, .. }: &Seen) -> Self {
+        let nodes = tree.nodes().iter().map(|node| HEXLOWER.encode(node)).collect();
+        Self { size: tree.size(), nodes, said: Some(*said) }
+    }
+
+    fn seen(&self) -> Result<Seen> {
+        Ok(Seen { tree: self.read()?, said: self.newest(), ..Seen::default() })
+    }
+
+    fn newest(&self) -> Newest {
+        self.said.unwrap_or(Newest { size: self.size, time_us: i64::MAX })
+    }
+
+    fn read(&self) -> Result<Frontier> {
+        let node = |node: &String| HEXLOWER.decode(node.as_bytes())?.try_into().ok().context("a hash has 32 bytes");
+        let nodes = self.nodes.iter().map(node).collect::<Result<Vec<Hash>>>()?;
+        anyhow::ensure!(nodes.len() == self.size.count_ones() as usize, "its tree is none");
+        Ok(Frontier::from_parts(self.size, nodes))
+    }
+}
+
+fn read(path: &Path) -> Result<State> {
+    match fs::read(path) {
+        Ok(text) => {
+            serde_json::from_slice(&text).with_context(|| format!("{} was not written by this command", path.display()))
+        }
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(State::default()),
+        Err(error) => Err(error).with_context(|| format!("reading {}", path.display())),
+    }
+}
+
+fn write(path: &Path, watch: &Watch) -> Result<()> {
+    let trees = locked(&watch.seen).iter().map(|(shard, seen)| (shard.to_string(), Tree::of(seen))).collect();
+    let state = State { history: locked(&watch.history).clone(), trees };
+    let fresh = path.with_extension("new");
+    let written = fs::write(&fresh, serde_json::to_vec(&state)?).and_then(|()| fs::rename(&fresh, path));
+    written.with_context(|| format!("writing {}", path.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    const SHARD: ShardId = ShardId::from_bytes([7; 16]);
+
+    #[tokio::test(start_paused = true)]
+    async fn a_shard_that_stays_silent_is_named_and_one_that_speaks_again_is_not() {
+        let looks = Cell::new(0);
+        heard(SHARD, Duration::MAX, async || {
+            looks.set(looks.get() + 1);
+            Ok((looks.get() < 3).then(|| "not signed yet".to_owned()))
+        })
+        .await
+        .unwrap();
+        assert_eq!(looks.get(), 3);
+
+        let unsigned = heard(SHARD, Duration::ZERO, async || Ok(Some("not signed".to_owned()))).await.unwrap_err();
+        let away = || RecordError::Unreachable { waited_s: 60, why: "n1:7400 does not answer".to_owned() };
+        let away = heard(SHARD, Duration::MAX, async || Err(away().into())).await.unwrap_err();
+        for (error, exit, why) in [(unsigned, Exit::Refused, "not signed"), (away, Exit::Unreachable, "n1:7400")] {
+            let told = format!("{error:#}");
+            assert!(told.starts_with(&format!("shard {SHARD} ")) && told.contains(why), "{told}");
+            assert_eq!(Exit::of(&error), exit, "{told}");
+        }
+    }
+}

@@ -1,0 +1,229 @@
+//! `hansard worker figures`: how much is said, by office, department, where and hour, and by nobody's name. It is off until two people let it be
+//! counted for a case.
+
+mod parts;
+
+use std::collections::HashMap;
+
+use anyhow::Result;
+use aws_lc_rs::rand;
+use chrono::{DateTime, Months, NaiveDate, Timelike, Utc};
+use chrono_tz::Tz;
+use clap::Args;
+use hansard_domain::meta::accounts::{Attribute, Attributes};
+use hansard_domain::meta::book::Zone;
+use hansard_domain::read::RecordEntry;
+use hansard_domain::{Content, Kind, PersonId, RoomId, ShardId, Visibility};
+use hansard_export::people::Directory;
+use hansard_record::{ExportNote, Record};
+use hansard_runtime::telemetry;
+
+use self::parts::{SORTS, Said, parts};
+use super::Common;
+use crate::audit::cell;
+use crate::exit::Exit;
+use crate::export::directory;
+use crate::output::progress::telling;
+use crate::output::{print, render};
+
+/// As what it stands in the record: it hands something on, as exports do.
+const WORKER: &str = "export";
+
+/// `worker figures`
+#[derive(Debug, Args)]
+pub(crate) struct FiguresArgs {
+    /// Which month, by UTC, such as 2026-03. It has to be over: of a month that goes on one could tell who has just written.
+    #[arg(long, value_parser = month, value_name = "MONTH")]
+    month: Month,
+    /// The number of the case for which two people have let it be counted, by `hansard audit scope give --figures-alone`.
+    #[arg(long, value_name = "CASE")]
+    case: String,
+    /// What for. `hansard audit log` shows it.
+    #[arg(long, value_name = "WHY")]
+    reason: String,
+    /// Write it for spreadsheets, with commas.
+    #[arg(long)]
+    csv: bool,
+    #[command(flatten)]
+    common: Common,
+}
+
+/// A month, microseconds UTC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+struct Month {
+    from_us: i64,
+    until_us: i64,
+}
+
+fn month(text: &str) -> Result<Month, String> {
+    let first = NaiveDate::parse_from_str(&format!("{text}-01"), "%Y-%m-%d").ok();
+    let next = first.and_then(|first| first.checked_add_months(Months::new(1)));
+    let begins = |day: NaiveDate| Some(day.and_hms_opt(0, 0, 0)?.and_utc().timestamp_micros());
+    let month = first.zip(next).and_then(|(first, next)| Some((begins(first)?, begins(next)?)));
+    let (from_us, until_us) = month.ok_or_else(|| format!("{text:?} is no month: write it like 2026-03"))?;
+    Ok(Month { from_us, until_us })
+}
+
+/// What was said in a month, as it is read.
+struct Counted<'a> {
+    month: Month,
+    /// As people were at the month's end: told again later, it is the same.
+    directory: &'a Directory,
+    /// Direct talks, with their two people.
+    talks: HashMap<RoomId, [PersonId; 2]>,
+    messages: HashMap<(PersonId, &'static str, u32), u64>,
+}
+
+impl Counted<'_> {
+    fn take(&mut self, entry: &RecordEntry) {
+        let header = &entry.header;
+        let Some(room) = header.room else { return };
+        if header.kind == Kind::RoomCreated && header.visibility == Some(Visibility::Direct) {
+            self.talks.extend(header.person.map(|person| (room, [header.actor, person])));
+        }
+        if !header.kind.is_message() || !(self.month.from_us..self.month.until_us).contains(&header.time_us) {
+            return;
+        }
+        let Some((writer, account)) = self.directory.account(header.actor) else { return };
+        let by_program = || entry.content().and_then(|content| Content::decode(&content).ok()?.automatic).is_some();
+        if account.has(Attribute::Bot) || by_program() {
+            return;
+        }
+        let zone: Tz = account.text(Attribute::TimeZone).parse().unwrap_or(Tz::UTC);
+        let hour =
+            DateTime::<Utc>::from_timestamp_micros(header.time_us).map_or(0, |at| at.with_timezone(&zone).hour());
+        *self.messages.entry((writer, self.place(room, header.actor, account), hour)).or_default() += 1;
+    }
+
+    /// Where somebody writes, and to whom as far as that is nobody in particular.
+    fn place(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
+        let Some(pair) = self.talks.get(&room) else { return "rooms" };
+        let other = pair.iter().find(|one| **one != writer).and_then(|other| self.directory.account(*other));
+        let Some((_, other)) = other else { return "direct talks" };
+        let is_same = |of| own.text(of) == other.text(of);
+        match other.number(Attribute::Zone) == Some(Zone::Outside as i64) {
+            true => "direct talks with people from outside",
+            false if is_same(Attribute::Office) && is_same(Attribute::Department) => "direct talks in the department",
+            false => "direct talks with others",
+        }
+    }
+
+    fn said(&self) -> Vec<Said> {
+        let said = |((writer, place, hour), messages): (&(PersonId, &'static str, u32), &u64)| {
+            let account = self.directory.account(*writer).map(|(_, account)| account);
+            let text = |of| account.map_or("", |account| account.text(of)).trim().to_owned();
+            let sorts =
+                [text(Attribute::Office), text(Attribute::Department), (*place).to_owned(), format!("{hour:02}")];
+            Said { writer: *writer, sorts, messages: *messages }
+        };
+        self.messages.iter().map(said).collect()
+    }
+}
+
+/// Counts, and prints what may be told.
+pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
+    let (record, telemetry) = args.common.connect()?;
+    let _telemetry = telemetry::init(&telemetry, "hansard-worker", "figures")?;
+    let FiguresArgs { month, case, reason, csv, .. } = args;
+    let mut request = [0; 16];
+    rand::fill(&mut request)?;
+    let of = DateTime::<Utc>::from_timestamp_micros(month.from_us).map(|from| from.format("%Y-%m").to_string());
+    let what = format!("figures of {}, without names", of.unwrap_or_default());
+    let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what };
+    record.note_figures(&note, month.from_us..month.until_us).await?;
+    let read = std::cell::Cell::new(0);
+    let said = telling(count(&record, month, &read), || format!("{} entries are read", read.get())).await?;
+    let rows = parts(&said).into_iter().map(|part| {
+        let counted = [part.messages.to_string(), format!("{} or more", part.people)];
+        part.sorts.into_iter().chain(counted).collect::<Vec<String>>()
+    });
+    let (rows, head) = (Vec::from_iter(rows), [&SORTS[..], &["messages", "people"]].concat());
+    if csv {
+        let lines = [head.into_iter().map(str::to_owned).collect()].into_iter().chain(rows);
+        lines
+            .map(|cells: Vec<String>| cells.iter().map(|text| cell(text)).collect::<Vec<_>>().join(","))
+            .try_for_each(|line| print::line(&line))?;
+    } else if rows.is_empty() {
+        print::line(
+            "nothing may be told: fewer than ten people have written in this month, or one of them most of it",
+        )?;
+    } else {
+        render::table(&head, rows)?;
+    }
+    Ok(Exit::Ok)
+}
+
+async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<Said>> {
+    let directory = directory::read_until(record, month.until_us).await?;
+    let mut counted = Counted { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
+    for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+        let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
+        while next < size {
+            for entry in follow.next().await? {
+                next = if entry.header.time_us < month.until_us { entry.header.index + 1 } else { size };
+                counted.take(&entry);
+                read.set(read.get() + 1);
+            }
+        }
+    }
+    Ok(counted.said())
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+    use hansard_domain::meta::MetaAction;
+    use hansard_domain::meta::accounts::AccountAction;
+    use hansard_domain::{Body, ContentState, Header, RequestId, Salt, Sealed};
+
+    use super::*;
+
+    const TALK: RoomId = RoomId::from_bytes([5; 16]);
+    const ROOM: RoomId = RoomId::from_bytes([6; 16]);
+
+    fn entry(room: RoomId, writer: u8, kind: Kind, time_us: i64, content: Bytes) -> RecordEntry {
+        let (actor, request) = (PersonId::from_bytes([writer; 16]), RequestId::from_bytes([0; 16]));
+        let header = Header::new(ShardId::from_bytes([1; 16]), 0, time_us, kind, actor, request);
+        let body = Body::Kept { salt: Salt([0; 32]), content: Sealed::clear(content) };
+        RecordEntry { header: Header { room: Some(room), ..header }, state: ContentState::Shown, changed_by: 0, body }
+    }
+
+    #[test]
+    fn messages_count_by_office_department_place_and_the_hour_of_who_writes() {
+        let month = month("2026-03").unwrap();
+        assert!(super::month("2026-13").is_err() && super::month("March").is_err());
+        let mut directory = Directory::default();
+        for (person, office, zone) in
+            [(1, "Pune", "Asia/Kolkata"), (2, "Boston", "America/New_York"), (3, "Boston", "")]
+        {
+            let attributes = Attributes::default().with(Attribute::Office, office).with(Attribute::TimeZone, zone);
+            let mut attributes = attributes;
+            attributes.set_flag(Attribute::Bot, person == 3);
+            let (person, subject) = (PersonId::from_bytes([person; 16]), person.to_string());
+            let make = AccountAction::MakeAccount { person, issuer: "i".into(), subject, attributes };
+            directory.take(MetaAction::Account(make), 0);
+        }
+        let mut counted = Counted { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
+        let mut opened = entry(TALK, 1, Kind::RoomCreated, 0, Bytes::new());
+        (opened.header.person, opened.header.visibility) =
+            (Some(PersonId::from_bytes([2; 16])), Some(Visibility::Direct));
+        counted.take(&opened);
+        let text = || Content::text_bytes("hello");
+        let away = Content { automatic: Some(String::new()), ..Content::text("away") }.encode();
+        let said = [
+            (TALK, 1, 0, text()),
+            (ROOM, 2, 0, text()),
+            (ROOM, 2, 1, text()),
+            (ROOM, 3, 0, text()),
+            (TALK, 2, 0, away),
+        ];
+        for (room, writer, after_us, content) in said {
+            counted.take(&entry(room, writer, Kind::Message, month.from_us + after_us, content));
+        }
+        counted.take(&entry(ROOM, 2, Kind::Message, month.until_us, text()));
+        let mut found: Vec<_> = counted.said().into_iter().map(|said| (said.sorts.join(" "), said.messages)).collect();
+        found.sort();
+        let wanted = [("Boston  rooms 19", 2), ("Pune  direct talks with others 05", 1)];
+        assert_eq!(found, wanted.map(|(sorts, messages)| (sorts.to_owned(), messages)));
+    }
+}

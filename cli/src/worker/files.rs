@@ -1,0 +1,145 @@
+//! `hansard worker files`: keeps the store of files as the record has it, alone in a process or beside a node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use hansard_domain::file::NO_SCANNER;
+use hansard_domain::read::RecordEntry;
+use hansard_domain::{Content, FileState, Kind, ShardId, Verdict, content};
+use hansard_files::{Files, FilesError};
+use hansard_record::{Record, RecordError, Until, Worker};
+use hansard_runtime::telemetry::{self, TelemetryConfig};
+use hansard_runtime::{Clock, SystemClock, stop_signal};
+
+use super::{AGAIN, unsent};
+use crate::exit::Exit;
+
+/// How often it is looked for files that are in no message.
+const SWEEP: Duration = Duration::from_secs(3_600);
+/// How soon after the start: a process that never lives for an hour looks, too.
+const FIRST_SWEEP: Duration = Duration::from_secs(5);
+/// How soon after a look that failed, doubled with each further one: the cluster may only have been starting.
+const SWEEP_RETRY: Duration = Duration::from_secs(10);
+
+/// See the module.
+pub(crate) struct Keeper {
+    name: String,
+    files: Files,
+    /// Nobody looks into files, and the operator has said so: each is opened, and its verdict says why.
+    unscanned: bool,
+}
+
+impl Keeper {
+    /// Of a store. `scan`: `none`, or nothing where a scanner gives the verdicts.
+    pub(crate) fn new(name: String, place: &str, scan: Option<&str>) -> Result<Self> {
+        let unscanned = match scan {
+            None | Some("") => false,
+            Some(NO_SCANNER) => true,
+            Some(other) => {
+                bail!("bad configuration: scan is {other:?}; write none, or leave it out and run hansard worker scan")
+            }
+        };
+        Ok(Self { name, files: Files::open(place).context("bad configuration: files")?, unscanned })
+    }
+
+    async fn take_one(&self, record: &Record, shard: ShardId, entry: &RecordEntry) -> Result<(), RecordError> {
+        let header = &entry.header;
+        let (Some(room), Some(seq)) = (header.room, header.seq) else { return Ok(()) };
+        let content = || entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
+        if matches!(header.kind, Kind::Erased | Kind::Expired) {
+            for gone in content::seqs(content().gone.as_deref().unwrap_or_default()).unwrap_or_default() {
+                self.files.erase(room.as_bytes(), gone).await.map_err(failed)?;
+            }
+        }
+        let files = if header.kind.is_message() { content().attached() } else { Vec::new() };
+        if files.is_empty() {
+            return Ok(());
+        }
+        let ids = files.iter().map(|file| *file.id.as_bytes());
+        let was_held = content().is_released();
+        self.files.keep(room.as_bytes(), seq, header.actor.as_bytes(), was_held, ids).await.map_err(failed)?;
+        for file in (1..=files.len()).filter(|_| self.unscanned) {
+            let (state, scanner) = (FileState::Clean, NO_SCANNER.to_owned());
+            let verdict = Verdict { file, state, signatures_s: 0, scanner, found: String::new() };
+            record.judge_file(&self.name, shard, (room, seq), &verdict).await?;
+        }
+        Ok(())
+    }
+}
+
+fn failed(error: FilesError) -> RecordError {
+    RecordError::Work(format!("the store of files fails: {error}"))
+}
+
+/// A keeper at work on a record.
+struct AtWork {
+    keeper: Keeper,
+    record: Record,
+}
+
+impl Worker for AtWork {
+    fn name(&self) -> &str {
+        &self.keeper.name
+    }
+
+    async fn begin(&self, _shard: ShardId) -> Result<Option<u64>, RecordError> {
+        Ok(None)
+    }
+
+    async fn take(&self, shard: ShardId, entries: Vec<RecordEntry>) -> Result<(), RecordError> {
+        for entry in &entries {
+            self.keeper.take_one(&self.record, shard, entry).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn keep(record: Record, keeper: Keeper) -> Result<()> {
+    let at_work = Arc::new(AtWork { keeper, record: record.clone() });
+    let sweeping = async {
+        tokio::time::sleep(FIRST_SWEEP).await;
+        let mut retry = SWEEP_RETRY;
+        loop {
+            let now_s = SystemClock.now_us().div_euclid(1_000_000);
+            let pause = match unsent::sweep(&at_work.keeper.files, &record, now_s).await {
+                Ok(()) => {
+                    retry = SWEEP_RETRY;
+                    SWEEP
+                }
+                Err(error) => {
+                    tracing::warn!(error = format!("{error:#}"), "files that are in no message stay for now");
+                    let doubled = (retry * 2).min(SWEEP);
+                    std::mem::replace(&mut retry, doubled)
+                }
+            };
+            tokio::time::sleep(pause).await;
+        }
+    };
+    tokio::select! {
+        worked = hansard_record::run(&record, at_work.clone(), Until::Stopped) => worked.map(drop)?,
+        () = sweeping => {}
+    }
+    Ok(())
+}
+
+/// Runs it alone until it is told to stop.
+pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Keeper) -> Result<Exit> {
+    let _telemetry = telemetry::init(telemetry, "hansard-worker", &keeper.name)?;
+    tokio::select! {
+        ended = keep(record, keeper) => ended?,
+        signal = stop_signal() => drop(signal?),
+    }
+    Ok(Exit::Ok)
+}
+
+/// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+pub(crate) async fn host(record: Record, keeper: Keeper) {
+    loop {
+        let again = Keeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
+        if let Err(error) = keep(record.clone(), again).await {
+            tracing::error!(worker = keeper.name, error = format!("{error:#}"), "the keeper of files begins again");
+        }
+        tokio::time::sleep(AGAIN).await;
+    }
+}

@@ -1,0 +1,32 @@
+//! An index for searches, alone in a process or beside a node.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use anyhow::Result;
+use hansard_record::Record;
+use hansard_runtime::telemetry::{self, TelemetryConfig};
+use hansard_runtime::{SystemClock, stop_signal};
+
+use super::AGAIN;
+use crate::exit::Exit;
+
+/// Runs it alone until it is told to stop.
+pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, name: &str, folder: &Path) -> Result<Exit> {
+    let _telemetry = telemetry::init(telemetry, "hansard-worker", name)?;
+    tokio::select! {
+        ended = hansard_search::run(record, name, folder, Arc::new(SystemClock)) => ended?,
+        signal = stop_signal() => drop(signal?),
+    }
+    Ok(Exit::Ok)
+}
+
+/// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
+    loop {
+        if let Err(error) = hansard_search::run(record.clone(), &name, &folder, Arc::new(SystemClock)).await {
+            tracing::error!(worker = name, %error, "the search index has ended, and begins again");
+        }
+        tokio::time::sleep(AGAIN).await;
+    }
+}

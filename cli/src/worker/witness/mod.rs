@@ -1,0 +1,179 @@
+//! `hansard worker witness`: keeps the records' hashes and checkpoints where the cluster's administrators can't change them.
+
+mod folder;
+mod room;
+mod silences;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::{Duration, Instant};
+
+use anyhow::Result;
+use clap::Args;
+use hansard_domain::ShardId;
+use hansard_evidence::{Accepted, Checkpoint, History, Note, Origin, Refused, Verifier};
+use hansard_objects::Location;
+use hansard_record::Record;
+use hansard_runtime::stop_signal;
+use hansard_runtime::telemetry;
+
+use self::folder::Folder;
+use self::room::Room;
+use self::silences::Silences;
+use super::Common;
+use crate::connect::ConnectArgs;
+use crate::exit::{Exit, Failure};
+use crate::output::print;
+use crate::verify::{ledger, prove};
+
+/// Between two looks of whoever looks once, at a record that is shorter than it was.
+const AGAIN: Duration = Duration::from_millis(500);
+
+/// `worker witness`
+#[derive(Debug, Args)]
+pub(crate) struct WitnessArgs {
+    /// Where it is written: a folder, or a bucket such as s3://BUCKET/PREFIX?region=eu-central-1, best one that lets nobody delete.
+    #[arg(long, value_name = "DIR|URL", required_unless_present = "room", conflicts_with = "room")]
+    folder: Option<Location>,
+    /// Or a room of another cluster, by its id or name, into which it posts checkpoints: one where nobody else writes. How to come there, --router
+    /// and --token say.
+    #[arg(long, value_name = "ROOM")]
+    room: Option<String>,
+    /// Seconds between two rounds [default: 10; with --room 3600].
+    #[arg(long, value_name = "SECONDS")]
+    every: Option<u64>,
+    /// Write what is there by now, and end.
+    #[arg(long)]
+    once: bool,
+    #[command(flatten)]
+    common: Common,
+    #[command(flatten, next_help_heading = "The other cluster")]
+    other: ConnectArgs,
+}
+
+/// Runs it.
+pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
+    let (record, telemetry) = args.common.connect()?;
+    let _telemetry = telemetry::init(&telemetry, "hansard-worker", "witness")?;
+    let (place, named, every) = match (&args.folder, &args.room) {
+        (Some(folder), _) => (Place::Folder(Folder::open(folder)?), folder.to_string(), 10),
+        (None, room) => {
+            let room = room.as_deref().unwrap_or_default();
+            (Place::Room(Room::open(args.other.connect().await?, room).await?), format!("room {room}"), 3_600)
+        }
+    };
+    let mut witness = Witness { place, record, behind: BTreeMap::new() };
+    let every = Duration::from_secs(args.every.unwrap_or(every));
+    let mut silences = Silences::new(if args.once { Duration::ZERO } else { witness.record.patience() });
+    let work = async {
+        loop {
+            let kept = witness.round(&mut silences).await?;
+            if args.once && !witness.behind.is_empty() {
+                tokio::time::sleep(AGAIN).await;
+                continue;
+            }
+            if args.once {
+                let entries: u64 = kept.values().sum();
+                print::line(&format!("{entries} entries of {} records are witnessed in {named}", kept.len()))?;
+                return Ok(Exit::Ok);
+            }
+            tokio::time::sleep(every).await;
+        }
+    };
+    tokio::select! {
+        ended = work => ended,
+        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    }
+}
+
+fn refused(error: &Refused) -> anyhow::Error {
+    Failure::refused(format!("{error}. Nothing of it was taken over")).into()
+}
+
+/// Where a witness keeps what it has accepted.
+enum Place {
+    Folder(Folder),
+    Room(Room),
+}
+
+/// What is new of a record, and fits to what was there.
+struct Grown<'a> {
+    origin: Origin,
+    /// Entries that it had before.
+    old: u64,
+    /// Entries that it has.
+    size: u64,
+    keys: &'a [Verifier],
+    /// The checkpoint as it was signed.
+    note: &'a str,
+}
+
+impl Place {
+    /// What is known of a record.
+    async fn known(&self, origin: &Origin) -> Result<History> {
+        match self {
+            Self::Folder(folder) => folder.known(origin).await,
+            Self::Room(room) => Ok(room.known(origin)),
+        }
+    }
+
+    async fn keep(&mut self, record: &Record, grown: &Grown<'_>) -> Result<()> {
+        match self {
+            Self::Folder(folder) => folder.keep(record, grown).await,
+            Self::Room(room) => room.keep(grown).await,
+        }
+    }
+}
+
+struct Witness {
+    place: Place,
+    record: Record,
+    /// Records that are shorter than what was witnessed of them, and since when.
+    behind: BTreeMap<ShardId, Instant>,
+}
+
+impl Witness {
+    /// Takes over what is new of each record; how many entries it has then.
+    async fn round(&mut self, silences: &mut Silences) -> Result<BTreeMap<ShardId, u64>> {
+        let (ledger, mut kept) = (ledger(&self.record).await?, BTreeMap::new());
+        let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
+        // Whoever leaves a shard out has not ended it: none ever ends.
+        shards.extend(ledger.shards());
+        for shard in shards {
+            let entries = self.record.size(shard).await?;
+            if let Some(note) = self.record.checkpoint(shard).await? {
+                let keys = ledger.voters(shard);
+                kept.insert(shard, self.take(shard, &note, &keys).await?);
+            }
+            silences.look(shard, kept.get(&shard).copied().unwrap_or(0), entries);
+        }
+        Ok(kept)
+    }
+
+    async fn take(&mut self, shard: ShardId, note: &str, keys: &[Verifier]) -> Result<u64> {
+        let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(note)?.text)?;
+        if origin.shard != shard {
+            let what =
+                format!("shard {shard} shows the checkpoint of shard {}. Nothing of it was taken over", origin.shard);
+            return Err(Failure::refused(what).into());
+        }
+        let mut history = self.place.known(&origin).await?;
+        let old = history.newest(&origin).map_or(0, |before| before.size);
+        if old > size {
+            // For a moment so, where the leader is another one. It stays so where the cluster was put back to an earlier state.
+            let since = *self.behind.entry(shard).or_insert_with(Instant::now);
+            return match history.accept(note, keys, &[]) {
+                Err(error) if since.elapsed() >= self.record.patience() => Err(refused(&error)),
+                _ => Ok(old),
+            };
+        }
+        self.behind.remove(&shard);
+        match history.accept(note, keys, &prove(&self.record, shard, old, size).await?) {
+            Ok(Accepted::Grown(0)) => return Ok(size),
+            Ok(_) => {}
+            // Those who know the new ones sign in the next round.
+            Err(Refused::Unsigned { .. }) if old > 0 => return Ok(old),
+            Err(error) => return Err(refused(&error)),
+        }
+        self.place.keep(&self.record, &Grown { origin, old, size, keys, note }).await.map(|()| size)
+    }
+}

@@ -1,0 +1,56 @@
+//! Checkpoints as messages in a room of another cluster: its record keeps them, and proves itself in turn.
+
+use anyhow::Result;
+use hansard_client::Client;
+use hansard_evidence::{History, Origin, Verifier};
+
+use super::Grown;
+use crate::lookup::rooms::room_id;
+use crate::verify::learn;
+
+/// The most events that a page may hold.
+const PAGE: i32 = 1_000;
+
+pub(super) struct Room {
+    client: Client,
+    /// Its id.
+    id: String,
+    /// What is there by now.
+    posted: History,
+}
+
+impl Room {
+    /// Goes on after what the same account has posted there before.
+    pub(super) async fn open(client: Client, room: &str) -> Result<Self> {
+        let id = room_id(&client, room).await?;
+        let (me, mut posted, mut after) = (client.person(), History::default(), 0);
+        loop {
+            let page = client.history(&id, after, 0, PAGE).await?;
+            for message in page.events.iter().filter(|event| event.kind == "message" && event.sender == me) {
+                // It may have posted something else, too.
+                let _ = learn(&message.text, &mut posted);
+            }
+            if page.to_seq <= after || page.to_seq >= page.head_seq {
+                return Ok(Self { client, id, posted });
+            }
+            after = page.to_seq;
+        }
+    }
+
+    pub(super) fn known(&self, origin: &Origin) -> History {
+        self.posted.of(origin)
+    }
+
+    pub(super) async fn keep(&mut self, grown: &Grown<'_>) -> Result<()> {
+        let new: Vec<&Verifier> = grown.keys.iter().filter(|key| !self.posted.knows(key)).collect();
+        if !new.is_empty() {
+            self.post(&new.iter().map(|key| format!("{key}\n")).collect::<String>()).await?;
+        }
+        self.post(grown.note).await
+    }
+
+    async fn post(&mut self, text: &str) -> Result<()> {
+        self.client.send(&self.id, text.trim_end()).await?;
+        learn(text, &mut self.posted)
+    }
+}
