@@ -5,27 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use clap::{Args, ValueEnum};
+use clap::Args;
 use hansard_client::{Client, Config, RequestId, Token, TokenFuture};
 use hansard_runtime::text;
 
 use crate::exit::Failure;
+use crate::output::Output;
 
 /// How long a command waits for a router where nobody listens: one that is started anew is back by then.
 const ABSENT: Duration = Duration::from_secs(1);
 
 /// Where help lists what all commands take: their own options come first.
 const CONNECTION: &str = "Options of all commands";
-
-/// How results are written.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
-pub(crate) enum Output {
-    /// For people.
-    #[default]
-    Table,
-    /// ProtoJSON, an object a line.
-    Json,
-}
 
 /// Where the cluster is, and who asks.
 #[derive(Debug, Clone, Args)]

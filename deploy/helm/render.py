@@ -63,7 +63,7 @@ def written(objects: typing.Iterable[Json]) -> str:
 
 def settings_schema(program: str) -> Json:
     """All settings of a program that a variable can hold."""
-    table = (DEPLOY.parent / "cli/src/serve" / f"{program}.rs").read_text(encoding="utf-8")
+    table = (DEPLOY.parent / "cli/src/settings" / f"{program}.rs").read_text(encoding="utf-8")
     keys = re.findall(r'^        (\w+): ([^"]+), "', table, re.MULTILINE)
     names = [name for name, kind in keys if kind != "Rates"]
     names += [f"{name}_file" for name, kind in keys if kind == "Hidden"] + ["config"]

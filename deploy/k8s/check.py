@@ -7,7 +7,7 @@ import sys
 
 import yaml
 
-SERVE = pathlib.Path(__file__).parents[2] / "cli/src/serve"
+SETTINGS_TABLES = pathlib.Path(__file__).parents[2] / "cli/src/settings"
 PORTS = {"node": {"rpc", "health"}, "router": {"grpc", "ws", "health"}, "scan": {"health"}, "digest": {"health"}}
 # What others have made, and these workers, speak no gRPC.
 OTHERS = {"clamd", "freshclam", "files", "search"}
@@ -32,9 +32,9 @@ FORBIDDEN = {METADATA: ("169.254.169.254", 80), "a DNS of the internet": ("8.8.8
 
 def settings(role):
     """The environment variables that `hansard node`, `hansard router` or a worker takes; it refuses all others."""
-    table = (SERVE / f"{role}.rs").read_text(encoding="utf-8")
+    table = (SETTINGS_TABLES / f"{role}.rs").read_text(encoding="utf-8")
     keys = re.findall(r'^        (\w+): [^"]+, "', table, re.MULTILINE)
-    assert len(keys) > 10, f"{SERVE}/{role}.rs does not list its settings as it used to"
+    assert len(keys) > 10, f"{SETTINGS_TABLES}/{role}.rs does not list its settings as it used to"
     keys += [f"{secret}_file" for secret in re.findall(r"^        (\w+): Hidden, ", table, re.MULTILINE)]
     # A table, which only a file can hold.
     return {f"HANSARD_{key.upper()}" for key in keys} - {"HANSARD_RATES"}

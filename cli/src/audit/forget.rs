@@ -9,10 +9,10 @@ use hansard_client::v1::{EraseMessagesResponse, ErasePersonRequest};
 use serde_json::json;
 
 use super::show::seqs;
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Exit;
 use crate::lookup::people::person_id;
-use crate::output::print;
+use crate::output::{Output, print};
 
 /// `audit forget PERSON`
 #[derive(Debug, Args)]

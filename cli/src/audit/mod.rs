@@ -15,12 +15,11 @@ use anyhow::Result;
 use clap::Subcommand;
 
 use self::args::KeepingCommand;
-pub(crate) use self::report::cell;
 pub(crate) use self::show::{at_least, keep_less};
 use crate::exit::Exit;
+use crate::settings::worker::Common;
 use crate::verify::command::{self, VerifyArgs};
 use crate::verify::{keys, watch};
-use crate::worker::Common;
 
 /// What can be checked.
 #[derive(Debug, Subcommand)]

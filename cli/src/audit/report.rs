@@ -12,9 +12,10 @@ use serde_json::{Value, json};
 
 use super::args::LookArgs;
 use super::queue::{all, why};
-use crate::connect::{ConnectArgs, Output};
+use crate::connect::ConnectArgs;
 use crate::lookup::people::Names;
-use crate::output::{print, render};
+use crate::output::csv::cell;
+use crate::output::{Output, print, render};
 use crate::parse::duration;
 use crate::parse::timestamp::time;
 
@@ -159,12 +160,6 @@ fn span(seconds: i64) -> String {
         (0, _) => format!("{hours} h {minutes} min"),
         _ => format!("{days} d {hours} h"),
     }
-}
-
-/// Text as a cell: no spreadsheet takes it for a formula.
-pub(crate) fn cell(text: &str) -> String {
-    let guard = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
-    format!("\"{guard}{}\"", text.replace('"', "\"\""))
 }
 
 #[cfg(test)]

@@ -9,10 +9,10 @@ use hansard_client::v1::{
 use hansard_client::{Client, Message, Name};
 use prost_types::{Duration, Timestamp};
 
-use crate::connect::{ConnectArgs, Output};
+use crate::connect::ConnectArgs;
 use crate::exit::Exit;
 use crate::lookup::people::{Names, is_id};
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// Within what time a look at all shards is noted by them, seconds.
 const TOGETHER_S: u64 = 10;

@@ -19,7 +19,7 @@ use super::{Operators, doubt_clock, said_next};
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
 use crate::output::{print, render};
-use crate::serve::OwnNode;
+use crate::settings::node::OwnNode;
 
 /// See the module.
 #[derive(Debug, Args)]

@@ -7,9 +7,9 @@ use hansard_client::Client;
 use hansard_client::v1::SentInRoom;
 
 use super::busiest::{self, BusiestArgs};
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::{Names, person_id};
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 use crate::parse::duration;
 
 /// A day: who notices a stolen account mostly does so within one.

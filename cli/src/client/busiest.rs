@@ -5,9 +5,9 @@ use std::time::{Duration, SystemTime};
 use clap::Args;
 use serde_json::json;
 
-use crate::connect::{ConnectArgs, Output};
+use crate::connect::ConnectArgs;
 use crate::lookup::people::Names;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 use crate::parse::duration;
 
 /// Whom to show.

@@ -9,9 +9,9 @@ use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
 use super::forecast;
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// Runs a cluster command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: ClusterCommand) -> anyhow::Result<()> {

@@ -6,9 +6,8 @@ use hansard_client::v1::ShardMeasures;
 use hansard_files::Size;
 use serde_json::{Value, json};
 
-use crate::connect::Output;
-use crate::output::{print, render};
-use crate::worker::store_of;
+use crate::output::{Output, print, render};
+use crate::settings::worker::store_of;
 
 /// Seconds of a year.
 const YEAR: f64 = 365.0 * 86_400.0;

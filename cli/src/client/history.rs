@@ -10,11 +10,10 @@ use hansard_client::{
 
 use super::args::HistoryArgs;
 use super::tail::Printer;
-use crate::connect::Output;
 use crate::lookup::people::Names;
 use crate::lookup::rooms::room_id;
 use crate::output::print::{self, word};
-use crate::output::render;
+use crate::output::{Output, render};
 
 /// The most that a page may hold.
 const PAGE: usize = 1_000;

@@ -10,11 +10,11 @@ use tokio::io::{AsyncBufReadExt, BufReader};
 use super::args::{EditArgs, ReactArgs, ReadArgs, RedactArgs, SendArgs, UnreadArgs};
 use super::files;
 use super::rooms::show_commit;
-use crate::connect::{ConnectArgs, Output};
+use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
-use crate::output::render;
+use crate::output::{Output, render};
 
 /// Says something, or each line of standard input, one after the other so that their order is kept.
 pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {

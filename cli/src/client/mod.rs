@@ -62,7 +62,7 @@ mod tests {
 
     use super::args::{ClientCommand, TailFrom};
     use super::room_args::RoomCommand;
-    use crate::connect::Output;
+    use crate::output::Output;
 
     #[derive(Parser)]
     struct Cli {

@@ -9,11 +9,11 @@ use hansard_client::v1::{Act, ActState, deed::Deed};
 
 use super::abuse::{self, HarmCommand};
 use crate::audit;
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::local_node::requests;
 use crate::lookup::people::{Names, person_id};
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// `operator …`
 #[derive(Debug, Args)]

@@ -9,9 +9,9 @@ use hansard_client::{
 };
 use prost_types::Timestamp;
 
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::person_id;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 use crate::parse::timestamp::time;
 
 /// How many people a page asks for.

@@ -10,11 +10,11 @@ use hansard_client::v1::{AskState, ContentRuleNote, EndingRule, Meeting};
 use hansard_runtime::text;
 
 use super::{operator, rehearse};
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::lookup::people::{Names, person_id};
-use crate::output::{print, render};
-use crate::worker::Common;
+use crate::output::{Output, print, render};
+use crate::settings::worker::Common;
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 

@@ -12,9 +12,8 @@ use hansard_policy::book::{Draft, Present, Screen, who_leaves};
 use hansard_record::Record;
 
 use super::policy;
-use crate::connect::Output;
 use crate::exit::Failure;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 

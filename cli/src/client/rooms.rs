@@ -10,10 +10,10 @@ use serde_json::Value;
 
 use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::{Names, new_person_id, person_id};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// How many entries a page asks for.
 const PAGE: i32 = 1_000;

@@ -4,10 +4,9 @@ use chrono::Local;
 use hansard_client::v1::{RoomFilter, SearchHit, SearchMessagesRequest, SearchOrder};
 
 use super::args::SearchArgs;
-use crate::connect::Output;
 use crate::lookup::people::Names;
 use crate::lookup::rooms::{rooms, titles};
-use crate::output::render;
+use crate::output::{Output, render};
 
 /// The most that a page may hold.
 const PAGE: usize = 100;

@@ -7,10 +7,9 @@ use hansard_client::{
 use serde_json::Value;
 
 use super::args::{TailArgs, TailFrom};
-use crate::connect::Output;
 use crate::lookup::people::Names;
 use crate::lookup::rooms::room_id;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 
 /// How many items are printed with names from one call.
 const BATCH: usize = 256;

@@ -9,10 +9,10 @@ use super::args::{MentionArgs, MentionsArgs, PinArgs, PinsArgs, ReplyArgs, Threa
 use super::messages::say;
 use super::rooms::show_commit;
 use super::tail::Printer;
-use crate::connect::{ConnectArgs, Output};
+use crate::connect::ConnectArgs;
 use crate::lookup::people::{Names, person_id};
 use crate::lookup::rooms::{room_id, rooms, titles};
-use crate::output::render;
+use crate::output::{Output, render};
 
 /// The most that a page may hold.
 const PAGE: u32 = 1_000;

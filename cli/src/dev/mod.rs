@@ -18,9 +18,8 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 pub(crate) use layout::Layout;
 
-use crate::connect::Output;
 use crate::exit::Exit;
-use crate::output::print;
+use crate::output::{Output, print};
 
 #[derive(Debug, Args)]
 #[command(args_conflicts_with_subcommands = true)]

@@ -14,8 +14,7 @@ use crate::exit::Failure;
 use crate::lookup::people::composed;
 use crate::os::files;
 use crate::output::print::word;
-use crate::signing::{Grant, SigningKey, issue, now_s};
-use crate::token::{AUDIENCE, DEV_ISSUER, check_subject};
+use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 /// Who gets a token at every start, and whether they are operators.
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];

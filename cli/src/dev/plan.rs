@@ -11,7 +11,7 @@ use super::ca::Ca;
 use super::layout::Layout;
 use super::{people, ports};
 use crate::os::files;
-use crate::token::{AUDIENCE, DEV_ISSUER};
+use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 /// Where nodes stand, in turn.
 const NODE_SITES: [&str; 3] = ["boston", "denver", "bangalore"];

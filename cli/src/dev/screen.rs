@@ -13,7 +13,7 @@ use super::people;
 use super::plan::Plan;
 use super::ready::ROOM;
 use super::supervisor::ChildStatus;
-use crate::connect::Output;
+use crate::output::Output;
 use crate::output::print::word;
 
 /// Text with emphasis, where the terminal shows any.

@@ -1,5 +1,18 @@
 //! What commands write to the terminal: lines, tables, JSON and progress.
 
+pub(crate) mod csv;
 pub(crate) mod print;
 pub(crate) mod progress;
 pub(crate) mod render;
+
+use clap::ValueEnum;
+
+/// How results are written.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, ValueEnum)]
+pub(crate) enum Output {
+    /// For people.
+    #[default]
+    Table,
+    /// ProtoJSON, an object a line.
+    Json,
+}

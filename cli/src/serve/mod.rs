@@ -6,5 +6,5 @@ pub(crate) mod node;
 mod node_commands;
 pub(crate) mod router;
 
-pub(crate) use node::{NodeArgs, OwnNode};
+pub(crate) use node::NodeArgs;
 pub(crate) use router::RouterArgs;

@@ -8,10 +8,9 @@ use hansard_client::v1::GetClusterStatusResponse;
 use serde_json::Value;
 
 use crate::client::show_status;
-use crate::connect::Output;
 use crate::exit::Exit;
 use crate::local_node::{requests, status};
-use crate::output::print;
+use crate::output::{Output, print};
 
 /// What to ask a node on this machine.
 #[derive(Debug, Subcommand)]

@@ -5,12 +5,12 @@ use std::path::Path;
 
 use hansard_runtime::config::Kind;
 
+use super::digest::DigestSettings;
+use super::node::NodeSettings;
+use super::router::RouterSettings;
+use super::scan::ScanSettings;
 use super::table::{Setting, Table};
-use crate::serve::node::NodeSettings;
-use crate::serve::router::RouterSettings;
-use crate::worker::WorkerSettings;
-use crate::worker::digest::DigestSettings;
-use crate::worker::scan::ScanSettings;
+use super::worker::WorkerSettings;
 
 const HEAD: &str = "# Settings
 

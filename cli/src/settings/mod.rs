@@ -1,8 +1,13 @@
 //! What both kinds of server share in their settings.
 
+pub(crate) mod digest;
 #[cfg(test)]
 mod manual;
+pub(crate) mod node;
+pub(crate) mod router;
+pub(crate) mod scan;
 pub(crate) mod table;
+pub(crate) mod worker;
 
 use std::path::{Path, PathBuf};
 

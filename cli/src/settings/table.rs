@@ -51,7 +51,7 @@ macro_rules! settings {
         #[derive(Debug, serde::Serialize, serde::Deserialize)]
         #[serde(deny_unknown_fields, default)]
         $visible struct $table {
-            $($name: $form,)*
+            $(pub(crate) $name: $form,)*
         }
 
         impl $crate::settings::table::Table for $table {

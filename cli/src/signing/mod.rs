@@ -3,5 +3,23 @@
 mod issue;
 mod key;
 
-pub(crate) use issue::{Grant, issue, now_s};
-pub(crate) use key::SigningKey;
+use anyhow::Result;
+use hansard_router::is_visible;
+
+pub(crate) use self::issue::{Grant, issue, now_s};
+pub(crate) use self::key::SigningKey;
+use crate::exit::Failure;
+
+/// Who issues the tokens of a development cluster.
+pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
+
+pub(crate) const AUDIENCE: &str = "hansard";
+
+/// Refuses a subject that would look like another, or like none.
+pub(crate) fn check_subject(subject: &str) -> Result<()> {
+    if is_visible(subject) {
+        return Ok(());
+    }
+    let wanted = "it must have no control characters, and no blanks or invisible ones at its ends";
+    Err(Failure::usage(format!("nobody can be called {subject:?}: {wanted}")).into())
+}

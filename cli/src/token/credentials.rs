@@ -6,9 +6,9 @@ use anyhow::Result;
 use clap::Args;
 use hansard_client::v1::CredentialKind;
 
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::person_id;
-use crate::output::{print, render};
+use crate::output::{Output, print, render};
 use crate::parse::duration;
 
 /// `token create`

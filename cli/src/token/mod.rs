@@ -8,20 +8,14 @@ use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
 use hansard_proto::convert::timestamp;
-use hansard_router::is_visible;
 
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
 use crate::lookup::people::{new_person_id, person_id};
-use crate::output::print;
+use crate::output::{Output, print};
 use crate::parse::duration;
-use crate::signing::{Grant, SigningKey, issue, now_s};
-
-/// Who issues the tokens of a development cluster.
-pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
-/// What tokens are for, unless somebody says otherwise.
-pub(crate) const AUDIENCE: &str = "hansard";
+use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
@@ -139,15 +133,6 @@ fn issue_token(args: &IssueArgs) -> Result<()> {
             print::line(&object.to_string())
         }
     }
-}
-
-/// Refuses a subject that would look like another, or like none.
-pub(crate) fn check_subject(subject: &str) -> Result<()> {
-    if is_visible(subject) {
-        return Ok(());
-    }
-    let wanted = "it must have no control characters, and no blanks or invisible ones at its ends";
-    Err(Failure::usage(format!("nobody can be called {subject:?}: {wanted}")).into())
 }
 
 async fn revoke(args: RevokeArgs) -> Result<()> {

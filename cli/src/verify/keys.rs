@@ -7,7 +7,7 @@ use hansard_record::Record;
 
 use crate::exit::{Exit, Failure};
 use crate::output::print;
-use crate::worker::Common;
+use crate::settings::worker::Common;
 
 pub(crate) async fn run(common: &Common) -> Result<Exit> {
     let (record, _) = common.connect()?;

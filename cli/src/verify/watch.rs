@@ -25,7 +25,7 @@ use super::lines::place;
 use crate::exit::{Exit, Failure};
 use crate::export::proofs;
 use crate::output::{print, render};
-use crate::worker::Common;
+use crate::settings::worker::Common;
 
 /// Between two comparisons with what the nodes have signed.
 const ROUND: Duration = Duration::from_secs(5);

@@ -19,12 +19,12 @@ use hansard_record::{ExportNote, Record};
 use hansard_runtime::telemetry;
 
 use self::parts::{SORTS, Said, parts};
-use super::Common;
-use crate::audit::cell;
 use crate::exit::Exit;
 use crate::export::directory;
+use crate::output::csv::cell;
 use crate::output::progress::telling;
 use crate::output::{print, render};
+use crate::settings::worker::Common;
 
 /// As what it stands in the record: it hands something on, as exports do.
 const WORKER: &str = "export";

@@ -19,10 +19,10 @@ use hansard_runtime::telemetry;
 use self::folder::Folder;
 use self::room::Room;
 use self::silences::Silences;
-use super::Common;
 use crate::connect::ConnectArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::print;
+use crate::settings::worker::Common;
 use crate::verify::{ledger, prove};
 
 /// Between two looks of whoever looks once, at a record that is shorter than it was.

@@ -1,0 +1,7 @@
+//! CSV for spreadsheets.
+
+/// Text as a cell: no spreadsheet takes it for a formula.
+pub(crate) fn cell(text: &str) -> String {
+    let guard = if text.starts_with(['=', '+', '-', '@', '\t', '\r']) { "'" } else { "" };
+    format!("\"{guard}{}\"", text.replace('"', "\"\""))
+}

@@ -1,0 +1,65 @@
+//! The settings of every command that reads the record from the nodes with a worker's certificate.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use hansard_files::Files;
+use hansard_objects::Location;
+use hansard_record::{Record, RecordConfig};
+use hansard_runtime::net::{Role, TcpTransport};
+use hansard_runtime::telemetry::TelemetryConfig;
+
+use super::table::{Flags, settings};
+use crate::exit::Failure;
+use crate::settings;
+
+/// How a worker reaches the cluster.
+#[derive(Debug, Args)]
+pub(crate) struct Common {
+    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, tls_cert.
+    #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
+    config: Option<PathBuf>,
+    #[command(flatten)]
+    flags: Flags<WorkerSettings>,
+}
+
+settings! {
+    /// What a worker can be told.
+    pub(crate) WorkerSettings {
+        nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Some of the cluster's nodes, where they listen for nodes and routers, separated by commas";
+        site: String, "SITE", "default", "The site where the worker stands; replicas there are read first";
+        tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
+        tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
+        tls_ca: Option<PathBuf>, "FILE", "", "The authorities that the nodes' certificates come from, PEM";
+        patience_seconds: u64, "SECONDS", "60", "How long nodes may be out of reach before it gives up";
+        log: String, "FILTER", "warn", "What to log, such as info or info,hansard_record=debug";
+    }
+}
+
+impl Common {
+    pub(crate) fn connect(&self) -> Result<(Record, TelemetryConfig)> {
+        let settings = settings::load(self.config.as_deref(), &self.flags)?;
+        let WorkerSettings { nodes, site, tls_cert, tls_key, tls_ca, patience_seconds, log } = settings;
+        let tls = settings::mutual_tls(&tls_cert, &tls_key, &tls_ca)?;
+        if let Some(tls) = &tls {
+            tls.check(Role::Worker).context("bad configuration")?;
+        }
+        let config = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience_seconds) };
+        let telemetry = TelemetryConfig { log: Some(log), otlp_endpoint: None };
+        Ok((Record::new(config, Arc::new(TcpTransport))?, telemetry))
+    }
+}
+
+/// The store of files that routers have. A directory must be there: one that is made now would hold none of them.
+pub(crate) fn store_of(place: &str) -> Result<Files> {
+    if let Ok(Location::Directory(path)) = place.parse()
+        && !path.is_dir()
+    {
+        let what = format!("{} is no directory: name the one that routers have as files", path.display());
+        return Err(Failure::usage(what).into());
+    }
+    Files::open(place).context("bad configuration: files")
+}
