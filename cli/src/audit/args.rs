@@ -20,7 +20,7 @@ use crate::parse::timestamp::time;
 /// What to do with the record. A PERSON is an id, a user name, or the subject of the person's tokens; rooms are given by id. Times are
 /// written 2026-03-01, "2026-03-01 12:30" or as RFC 3339.
 #[derive(Debug, Subcommand)]
-pub(crate) enum KeepingCommand {
+pub(crate) enum ComplianceCommand {
     /// Say who are the records officers, by two operators.
     Officer(With<OfficerCommand>),
     /// Open, close and list cases.

@@ -11,7 +11,7 @@ use hansard_client::v1::{
 use hansard_client::{Client, RequestId, accept_notice, read_notice};
 use prost_types::Timestamp;
 
-use super::args::{Case, ExtentArgs, Hold, KeepingCommand, Notice, Officer, Scope};
+use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Scope};
 use super::show::{self, Show};
 use super::{collect, exports, forget, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RepeatArgs};
@@ -40,9 +40,9 @@ macro_rules! pages {
 pub(super) use pages;
 
 /// Runs a command.
-pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
+pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
     match command {
-        KeepingCommand::Officer(with) => {
+        ComplianceCommand::Officer(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             let (person, officer) = match with.what.command {
                 Officer::Add { person } => (person, true),
@@ -51,12 +51,12 @@ pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
             let act = client.ask_officer(&person_id(&client, &person).await?, officer).await?;
             Show::new(&client, &with.options).act(Some(act))?;
         }
-        KeepingCommand::Confirm(with) => {
+        ComplianceCommand::Confirm(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             let act = client.confirm_act(&with.what.act).await?;
             Show::new(&client, &with.options).act(Some(act))?;
         }
-        KeepingCommand::Case(with) => {
+        ComplianceCommand::Case(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             let cases = match with.what.command {
                 Case::List => pages!(client.cases(ListCasesRequest {}).cases),
@@ -65,17 +65,17 @@ pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
             };
             Show::new(&client, &with.options).cases(cases).await?;
         }
-        KeepingCommand::Scope(with) => {
+        ComplianceCommand::Scope(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             scope(&client, Show::new(&client, &with.options), with.what.command).await?;
         }
-        KeepingCommand::Rooms(with) => {
+        ComplianceCommand::Rooms(with) => {
             let client = with.options.connect().await?;
             let look = with.what.look;
             let rooms = pages!(client.scoped_rooms(ListScopedRoomsRequest { look: look.look() }).rooms);
             Show::new(&client, &with.options).rooms(rooms).await?;
         }
-        KeepingCommand::Read(with) => {
+        ComplianceCommand::Read(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
             let request = ListTalkRequest {
                 look: args.look.look(),
@@ -90,29 +90,29 @@ pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
             let page = client.talk(&request).await?;
             Show::new(&client, &with.options).talk(page).await?;
         }
-        KeepingCommand::Versions(with) => {
+        ComplianceCommand::Versions(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
             let request = ListVersionsRequest { look: args.look.look(), room: args.room, seq: args.seq };
             let versions = client.versions(&request).await?;
             Show::new(&client, &with.options).entries(&versions.entries).await?;
         }
-        KeepingCommand::Search(with) => {
+        ComplianceCommand::Search(with) => {
             let client = with.options.connect().await?;
             collect::search(&client, Show::new(&client, &with.options), with.what).await?;
         }
-        KeepingCommand::Collection(with) => {
+        ComplianceCommand::Collection(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             collect::run(&client, Show::new(&client, &with.options), with.what.command).await?;
         }
-        KeepingCommand::Export(with) => {
+        ComplianceCommand::Export(with) => {
             exports::collection(&with.options.connect().await?, &with.what).await?;
         }
-        KeepingCommand::Proof(with) => exports::proof(&with.options.connect().await?, with.what).await?,
-        KeepingCommand::Queue(with) => {
+        ComplianceCommand::Proof(with) => exports::proof(&with.options.connect().await?, with.what).await?,
+        ComplianceCommand::Queue(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             queue::run(&client, &with.options, with.what.command).await?;
         }
-        KeepingCommand::Log(with) => {
+        ComplianceCommand::Log(with) => {
             let (client, args) = (with.options.connect().await?, with.what);
             let person = if args.person.is_empty() { String::new() } else { person_id(&client, &args.person).await? };
             let (mut all, mut page_token, limit) = (Vec::new(), String::new(), args.limit as usize);
@@ -128,15 +128,15 @@ pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
             }
             Show::new(&client, &with.options).deeds(all).await?;
         }
-        KeepingCommand::Hold(with) => {
+        ComplianceCommand::Hold(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             hold(&client, Show::new(&client, &with.options), with.what.command).await?;
         }
-        KeepingCommand::Retention(with) => {
+        ComplianceCommand::Retention(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             return retention::run(&client, &Show::new(&client, &with.options), with.what.command).await;
         }
-        KeepingCommand::Erase(with) => {
+        ComplianceCommand::Erase(with) => {
             let client = with.repeat.with(with.options.connect().await?);
             let args = with.what;
             let person = match &args.person {
@@ -167,10 +167,10 @@ pub(crate) async fn run(command: KeepingCommand) -> Result<Exit> {
                 return Ok(Exit::Refused);
             }
         }
-        KeepingCommand::Forget(with) => return forget::run(&with.options, &with.repeat, with.what).await,
-        KeepingCommand::Quarantine(with) => quarantine::list(&with.options).await?,
-        KeepingCommand::Release(with) => quarantine::release(&with.options, &with.repeat, with.what).await?,
-        KeepingCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
+        ComplianceCommand::Forget(with) => return forget::run(&with.options, &with.repeat, with.what).await,
+        ComplianceCommand::Quarantine(with) => quarantine::list(&with.options).await?,
+        ComplianceCommand::Release(with) => quarantine::release(&with.options, &with.repeat, with.what).await?,
+        ComplianceCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
     }
     Ok(Exit::Ok)
 }

@@ -22,7 +22,7 @@ use super::args::{ExportArgs, ProofArgs};
 use crate::exit::Failure;
 use crate::export::format::formats;
 use crate::output::print;
-use crate::verify::extra;
+use crate::verify::proof_extra;
 
 /// The cluster, as a client reaches it.
 struct ByClient<'a>(&'a Client);
@@ -133,7 +133,7 @@ pub(super) async fn proof(client: &Client, args: ProofArgs) -> Result<()> {
     let (line, meta) =
         (String::from_utf8(lines([&entry], None)?)?, ends.get(&ShardId::META).map_or(0, |end| end.checkpoint.size));
     let (_, ledger) = signers(cluster, meta).await?;
-    let extra = Some(extra(&line, &ledger.voters(shard)));
+    let extra = Some(proof_extra(&line, &ledger.voters(shard)));
     let proof = TlogProof { extra, index, hashes: proof, note };
     std::fs::write(&file, proof.to_string()).with_context(|| format!("writing {}", file.display()))?;
     eprintln!("{} proves this entry, to `hansard audit verify`:", file.display());

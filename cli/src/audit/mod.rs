@@ -14,10 +14,10 @@ mod show;
 use anyhow::Result;
 use clap::Subcommand;
 
-use self::args::KeepingCommand;
+use self::args::ComplianceCommand;
 pub(crate) use self::show::{at_least, keep_less};
 use crate::exit::Exit;
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 use crate::verify::command::{self, VerifyArgs};
 use crate::verify::{keys, watch};
 
@@ -35,9 +35,9 @@ pub(crate) enum AuditCommand {
     /// It ends as well when a shard shows no checkpoint that can be verified for as long as --patience-seconds, and says which.
     Watch(Box<watch::WatchArgs>),
     /// Print what the nodes sign with, to be handed to those who will verify exports.
-    Keys(Box<Common>),
+    Keys(Box<WorkerArgs>),
     #[command(flatten)]
-    Keeping(Box<KeepingCommand>),
+    Compliance(Box<ComplianceCommand>),
 }
 
 /// Runs what was asked for.
@@ -46,6 +46,6 @@ pub(crate) async fn run(command: AuditCommand) -> Result<Exit> {
         AuditCommand::Verify(args) => tokio::task::block_in_place(|| command::run(&args)),
         AuditCommand::Watch(args) => watch::run(*args).await,
         AuditCommand::Keys(common) => keys::run(&common).await,
-        AuditCommand::Keeping(command) => compliance::run(*command).await,
+        AuditCommand::Compliance(command) => compliance::run(*command).await,
     }
 }

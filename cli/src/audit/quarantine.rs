@@ -7,7 +7,7 @@ use hansard_client::v1::{FileState, ListQuarantineRequest, QuarantinedFile, Rele
 use super::compliance::PAGE;
 use super::show::{Show, time};
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 
 /// `audit quarantine`
 #[derive(Debug, Args)]
@@ -40,7 +40,7 @@ pub(super) async fn list(options: &ConnectArgs) -> Result<()> {
             break;
         }
     }
-    let row = |of: &QuarantinedFile, names: &Names| {
+    let row = |of: &QuarantinedFile, names: &NameCache| {
         let (what, verdict) = (of.what.clone().unwrap_or_default(), of.verdict.clone().unwrap_or_default());
         let state = if verdict.state() == FileState::Infected { "infected" } else { "unscannable" };
         let (room, seq, file) = (of.room.clone(), of.seq.to_string(), of.file.to_string());

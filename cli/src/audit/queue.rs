@@ -9,7 +9,7 @@ use super::args::LookArgs;
 use super::report::{self, ReportArgs};
 use super::show::{Show, time};
 use crate::connect::ConnectArgs;
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 
 /// What a page asks for.
 const PAGE: usize = 1_000;
@@ -96,7 +96,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, command: Queue) 
     show.decided(&done)
 }
 
-fn row(item: &ReviewItem, names: &Names) -> Vec<String> {
+fn row(item: &ReviewItem, names: &NameCache) -> Vec<String> {
     let decided = match item.decision() {
         ReviewDecision::Unspecified => String::new(),
         decision => {

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use super::args::LookArgs;
 use super::queue::{all, why};
 use crate::connect::ConnectArgs;
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 use crate::output::csv::cell;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
@@ -59,7 +59,7 @@ pub(super) async fn run(client: &Client, options: &ConnectArgs, args: ReportArgs
         from.is_none_or(|from| written(item) >= from.seconds) && until.is_none_or(|until| written(item) < until.seconds)
     });
     items.sort_by_cached_key(|item| (written(item), item.id.clone()));
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     let people = items.iter().flat_map(|item| [&*item.writer, &*item.decided_by]);
     names.learn(client, people.filter(|id| !id.is_empty())).await;
 
@@ -129,7 +129,7 @@ fn count<'a>(items: impl Iterator<Item = &'a ReviewItem>, now_s: i64, within_s: 
     counted
 }
 
-fn row(item: &ReviewItem, names: &Names, now_s: i64) -> [String; 12] {
+fn row(item: &ReviewItem, names: &NameCache, now_s: i64) -> [String; 12] {
     let at = |at: Option<&Timestamp>| at.map_or_else(String::new, |at| line::time(at.seconds * 1_000_000));
     let decision = match item.decision() {
         ReviewDecision::Unspecified => "waits".to_owned(),
@@ -187,7 +187,7 @@ mod tests {
 
     #[test]
     fn what_people_wrote_is_no_formula() {
-        let cells = row(&item(0, Some(60)), &Names::default(), 0);
+        let cells = row(&item(0, Some(60)), &NameCache::default(), 0);
         assert_eq!((cells[4].as_str(), cells[7].as_str()), ("1970-01-01T00:00:00.000000Z", "seen"));
         assert_eq!(cell(&cells[11]), "\"'=HYPERLINK(\"\"x\"\")\"");
         assert_eq!(cell("fine"), "\"fine\"");

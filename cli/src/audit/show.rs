@@ -11,7 +11,7 @@ use prost_types::{Duration, Timestamp};
 
 use crate::connect::ConnectArgs;
 use crate::exit::Exit;
-use crate::lookup::people::{Names, is_id};
+use crate::lookup::people::{NameCache, is_id};
 use crate::output::{Output, print, render};
 
 /// Within what time a look at all shards is noted by them, seconds.
@@ -71,12 +71,12 @@ impl<'a> Show<'a> {
         items: Vec<T>,
         headers: &[&str],
         people: impl Fn(&T) -> Vec<String>,
-        row: impl Fn(&T, &Names) -> Vec<String>,
+        row: impl Fn(&T, &NameCache) -> Vec<String>,
     ) -> Result<()> {
         if self.json {
             return items.iter().try_for_each(render::message);
         }
-        let mut names = Names::default();
+        let mut names = NameCache::default();
         let ids: Vec<String> = items.iter().flat_map(people).collect();
         names.learn(self.client, ids.iter().map(String::as_str)).await;
         render::table(headers, items.iter().map(|item| row(item, &names)))
@@ -94,7 +94,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn cases(&self, cases: Vec<Case>) -> Result<()> {
-        let row = |case: &Case, names: &Names| {
+        let row = |case: &Case, names: &NameCache| {
             let people = case.people.iter().map(|id| names.show(id)).collect::<Vec<_>>().join(", ");
             let closed = time(case.closed.as_ref());
             vec![case.number.clone(), case.title.clone(), people, time(case.opened.as_ref()), closed]
@@ -104,7 +104,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn scopes(&self, scopes: Vec<AuditScope>) -> Result<()> {
-        let row = |scope: &AuditScope, names: &Names| {
+        let row = |scope: &AuditScope, names: &NameCache| {
             let state = match scope.state() {
                 ScopeState::Asked => "waits",
                 ScopeState::Given => "given",
@@ -129,7 +129,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn holds(&self, holds: Vec<Hold>) -> Result<()> {
-        let row = |hold: &Hold, names: &Names| {
+        let row = |hold: &Hold, names: &NameCache| {
             let extent = hold.extent.as_ref().map(|extent| words(extent, names)).unwrap_or_default();
             let (placed, lifted) = (time(hold.placed.as_ref()), time(hold.lifted.as_ref()));
             vec![hold.id.clone(), hold.case.clone(), hold.reason.clone(), extent, placed, lifted]
@@ -139,7 +139,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn rooms(&self, rooms: Vec<ScopedRoom>) -> Result<()> {
-        let row = |room: &ScopedRoom, names: &Names| {
+        let row = |room: &ScopedRoom, names: &NameCache| {
             let pair = room.pair.iter().map(|id| names.show(id)).collect::<Vec<_>>().join(" and ");
             let name = if pair.is_empty() { room.name.clone() } else { pair };
             let visibility = render::visibility(room.visibility).to_owned();
@@ -165,7 +165,7 @@ impl<'a> Show<'a> {
             print::line(&format!("({} to {} are not shown: {why})", gap.from_seq, gap.to_seq))?;
         }
         if page.people_count > 0 {
-            let mut names = Names::default();
+            let mut names = NameCache::default();
             names.learn(self.client, page.people.iter().map(|one| one.person.as_str())).await;
             let people = page.people.iter().map(|one| names.show(&one.person)).collect::<Vec<_>>().join(", ");
             print::line(&format!("in the room ({}): {}", page.people_count, render::printable(&people)))?;
@@ -178,7 +178,7 @@ impl<'a> Show<'a> {
             return entries.iter().try_for_each(render::message);
         }
         let events: Vec<_> = entries.iter().filter_map(|entry| entry.event.clone()).collect();
-        let mut names = Names::default();
+        let mut names = NameCache::default();
         names.learn_events(self.client, &events).await;
         for (entry, event) in entries.iter().zip(&events) {
             let (sender, person) = (names.show(&event.sender), names.show(&event.person));
@@ -194,7 +194,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn collections(&self, collections: Vec<Collection>) -> Result<()> {
-        let row = |of: &Collection, names: &Names| {
+        let row = |of: &Collection, names: &NameCache| {
             let (made_by, messages) = (names.show(&of.made_by).to_owned(), of.messages.to_string());
             vec![of.name.clone(), of.case.clone(), messages, made_by, time(of.made.as_ref()), of.note.clone()]
         };
@@ -204,7 +204,7 @@ impl<'a> Show<'a> {
 
     pub(super) async fn collected(&self, messages: Vec<CollectedMessage>) -> Result<()> {
         let event = |of: &CollectedMessage| of.entry.as_ref().and_then(|entry| entry.event.clone());
-        let row = |of: &CollectedMessage, names: &Names| {
+        let row = |of: &CollectedMessage, names: &NameCache| {
             let place = of.place.clone().unwrap_or_default();
             let said = event(of).map_or_else(|| "(not in your scopes, or erased)".to_owned(), |event| event.text);
             let sender = event(of).map_or_else(String::new, |event| names.show(&event.sender).to_owned());
@@ -217,7 +217,7 @@ impl<'a> Show<'a> {
     pub(super) async fn hits(&self, hits: Vec<RecordHit>) -> Result<()> {
         let event =
             |hit: &RecordHit| -> Event { hit.entry.as_ref().and_then(|entry| entry.event.clone()).unwrap_or_default() };
-        let row = |hit: &RecordHit, names: &Names| {
+        let row = |hit: &RecordHit, names: &NameCache| {
             let event = event(hit);
             let text = match hit.excerpt.is_empty() {
                 true => event.text,
@@ -239,7 +239,7 @@ impl<'a> Show<'a> {
             // A look at all rooms is an entry for each shard.
             deeds.dedup_by(|one, newer| is_one_look(one, newer));
         }
-        let row = |deed: &RecordDeed, names: &Names| {
+        let row = |deed: &RecordDeed, names: &NameCache| {
             let what = [in_words(&deed.what, names), deed.room.clone()].join(" ").trim().to_owned();
             let (at, who) = (time(deed.time.as_ref()), names.show(&deed.person).to_owned());
             // What holds keep stays: only the room's own entries say what is gone.
@@ -318,7 +318,7 @@ impl<'a> Show<'a> {
     }
 
     pub(super) async fn acceptances(&self, acceptances: Vec<Acceptance>) -> Result<()> {
-        let row = |one: &Acceptance, names: &Names| {
+        let row = |one: &Acceptance, names: &NameCache| {
             vec![
                 names.show(&one.person).to_owned(),
                 one.version.to_string(),
@@ -341,7 +341,7 @@ fn is_one_look(one: &RecordDeed, other: &RecordDeed) -> bool {
 }
 
 /// What was done, with people's names, and long times in days.
-fn in_words(what: &str, names: &Names) -> String {
+fn in_words(what: &str, names: &NameCache) -> String {
     let words = what.split(' ').map(|word| names.get(word).unwrap_or(word));
     let said = words.collect::<Vec<_>>().join(" ");
     let seconds = |said: &str| said.strip_suffix(" s")?.rsplit(' ').next()?.parse::<i64>().ok();
@@ -352,7 +352,7 @@ fn in_words(what: &str, names: &Names) -> String {
 }
 
 /// An extent in a cell.
-fn words(extent: &Extent, names: &Names) -> String {
+fn words(extent: &Extent, names: &NameCache) -> String {
     let mut parts = Vec::new();
     let mut say = |what: &str, of: Vec<String>| {
         if !of.is_empty() {

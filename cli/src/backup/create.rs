@@ -19,7 +19,7 @@ use tokio::sync::{Mutex, watch};
 
 use super::erasures;
 use super::manifest::{Manifest, Shard};
-use super::pack::{Pace, Packing, Part};
+use super::pack::{PackWriter, Part, Throttle};
 use super::repository::Repository;
 use crate::exit::Failure;
 
@@ -36,16 +36,16 @@ const FOLLOWING: Duration = Duration::from_secs(5);
 const TRIES: usize = 5;
 
 /// See the module.
-pub(super) struct Taking<'a> {
+pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
-    pub(super) pace: Pace,
+    pub(super) pace: Throttle,
     /// After so long the next backup is a full one.
     pub(super) full_every: Duration,
 }
 
 /// Up to where the backups of a place say what was erased.
-enum Told<'a> {
+enum ErasureBaseline<'a> {
     /// There are none.
     Nothing,
     /// This is the newest.
@@ -55,15 +55,15 @@ enum Told<'a> {
 }
 
 /// A shard that is copied.
-struct Copying {
+struct ShardCopy {
     shard: ShardId,
     rows: Vec<Part>,
     /// The newest entry that is there.
     index: u64,
-    log: Packing,
+    log: PackWriter,
 }
 
-impl Taking<'_> {
+impl BackupJob<'_> {
     /// Goes on from the newest backup, or takes a full one: if that is wanted, if it is time, or if nothing can be gone on from. `last`: the
     /// newest one, if it is known to be whole; the store is searched otherwise, which takes long where there are many.
     pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
@@ -75,12 +75,12 @@ impl Taking<'_> {
                 // A damaged one is no reason to take none.
                 Err(error) if !error.is::<ObjectsError>() => {
                     tracing::warn!(error = format!("{error:#}"), "the next backup is a full one");
-                    return self.full(cluster, &Told::Unknown, None).await;
+                    return self.full(cluster, &ErasureBaseline::Unknown, None).await;
                 }
                 found => found?,
             },
         };
-        let Some(newest) = newest else { return self.full(cluster, &Told::Nothing, None).await };
+        let Some(newest) = newest else { return self.full(cluster, &ErasureBaseline::Nothing, None).await };
         if newest.cluster != cluster {
             let what = format!(
                 "{} has backups of cluster {}, and this is {cluster}",
@@ -90,13 +90,13 @@ impl Taking<'_> {
             let advice = "give each cluster a place of its own; one that was restored is another cluster";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
-        let told = Told::Until(&newest);
+        let baseline = ErasureBaseline::Until(&newest);
         if full {
-            return self.full(cluster, &told, Some(&newest)).await;
+            return self.full(cluster, &baseline, Some(&newest)).await;
         }
         if !is_whole {
             // An increment of a chain with a hole would help nobody.
-            let lost = match self.repository.lacks(&newest).await {
+            let lost = match self.repository.first_missing_object(&newest).await {
                 Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
                 lost => lost?,
             };
@@ -106,7 +106,7 @@ impl Taking<'_> {
                     backup = newest.id,
                     "the newest backup can't be restored any more: the next one is a full one"
                 );
-                return self.full(cluster, &told, None).await;
+                return self.full(cluster, &baseline, None).await;
             }
         }
         let cut = self.record.cut().await?;
@@ -114,12 +114,12 @@ impl Taking<'_> {
         // By the nodes' clocks. If they were ahead when the chain began, it ends now.
         let age_us = first.ok().and_then(|first| u64::try_from(cut.at_us - first.until_us).ok());
         if age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every) {
-            return self.full(cluster, &told, Some(&newest)).await;
+            return self.full(cluster, &baseline, Some(&newest)).await;
         }
         match self.increment(&newest, &cut).await {
             Err(error) if is_purged(&error) => {
                 tracing::info!(%error, "the next backup is a full one");
-                self.full(cluster, &told, None).await
+                self.full(cluster, &baseline, None).await
             }
             taken => taken,
         }
@@ -140,15 +140,15 @@ impl Taking<'_> {
             let place = format!("{}/{id}", before.chain);
             async move {
                 let (rows, index) = (Vec::new(), before.shard(shard)?.index);
-                let mut copying = Copying { shard, rows, index, log: self.log(&place, shard) };
+                let mut copying = ShardCopy { shard, rows, index, log: self.log(&place, shard) };
                 let stand = cut.shards.get(&shard).with_context(|| format!("shard {shard} is gone"))?;
                 self.follow(&mut copying, stand.index).await?;
                 anyhow::Ok(copying)
             }
         });
-        let shards: Vec<Copying> = shards.buffer_unordered(LOGS_AT_ONCE).try_collect().await?;
+        let shards: Vec<ShardCopy> = shards.buffer_unordered(LOGS_AT_ONCE).try_collect().await?;
         for copying in shards {
-            let (shard, copied) = self.end(copying, cut, &Told::Until(before)).await?;
+            let (shard, copied) = self.end(copying, cut, &ErasureBaseline::Until(before)).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
@@ -156,9 +156,9 @@ impl Taking<'_> {
     }
 
     /// The rows of all shards, with their logs until a moment ago.
-    async fn all_rows(&self, id: &str) -> Result<Vec<Copying>> {
+    async fn all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
         let shards = self.record.shards().await?;
-        let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<Copying>::new()), watch::channel(false));
+        let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
         let copied = &all;
         let rows = async {
             let each = stream::iter(shards).map(|shard| async move {
@@ -189,7 +189,12 @@ impl Taking<'_> {
     }
 
     /// All of it. The chain before is brought to the same moment, so that none between is left out.
-    async fn full(&self, cluster: String, told: &Told<'_>, before: Option<&Manifest>) -> Result<Manifest> {
+    async fn full(
+        &self,
+        cluster: String,
+        baseline: &ErasureBaseline<'_>,
+        before: Option<&Manifest>,
+    ) -> Result<Manifest> {
         let id = self.repository.next_id(None).await?;
         let copied = self.all_rows(&id).await?;
         let cut = self.record.cut().await?;
@@ -197,7 +202,7 @@ impl Taking<'_> {
         for mut copying in copied {
             let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} is gone", copying.shard))?;
             self.follow(&mut copying, stand.index).await?;
-            let (shard, copied) = self.end(copying, &cut, told).await?;
+            let (shard, copied) = self.end(copying, &cut, baseline).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
@@ -209,11 +214,11 @@ impl Taking<'_> {
         Ok(manifest)
     }
 
-    fn log(&self, place: &str, shard: ShardId) -> Packing {
-        Packing::new(&self.repository.objects, format!("{place}/{shard}-log"))
+    fn log(&self, place: &str, shard: ShardId) -> PackWriter {
+        PackWriter::new(&self.repository.objects, format!("{place}/{shard}-log"))
     }
 
-    async fn follow_or_begin_anew(&self, id: &str, copying: &mut Copying) -> Result<()> {
+    async fn follow_or_begin_anew(&self, id: &str, copying: &mut ShardCopy) -> Result<()> {
         for anew in 1..TRIES {
             match self.follow(copying, 0).await {
                 Err(error) if is_purged(&error) => *copying = self.rows(id, copying.shard, anew).await?,
@@ -227,11 +232,11 @@ impl Taking<'_> {
     }
 
     /// Copies a shard's rows, and the log that has followed them until then. `anew`: how often they were copied before, in vain.
-    async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<Copying> {
+    async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<ShardCopy> {
         let mut tries = 0;
         loop {
             match self.rows_once(id, shard, (anew, tries)).await {
-                Err(error) if (is_for_now(&error) || is_purged(&error)) && tries + 1 < TRIES => {
+                Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < TRIES => {
                     tracing::info!(%shard, error = format!("{error:#}"), "a shard's rows are read elsewhere");
                     tries += 1;
                 }
@@ -240,13 +245,13 @@ impl Taking<'_> {
         }
     }
 
-    async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<Copying> {
+    async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<ShardCopy> {
         let packing =
-            |what: &str| Packing::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
+            |what: &str| PackWriter::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark = head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} came out of order"))?;
-        let mut copying = Copying { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
+        let mut copying = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
             let parts = self.all_chunks(shard, first, rows, packing("rows")).await?;
@@ -269,7 +274,7 @@ impl Taking<'_> {
         shard: ShardId,
         first: Bytes,
         mut rows: ShardRows,
-        mut packing: Packing,
+        mut packing: PackWriter,
     ) -> Result<Vec<Part>> {
         let (mut chunk, mut number) = (first, 0);
         loop {
@@ -292,7 +297,7 @@ impl Taking<'_> {
     }
 
     /// Adds a shard's log up to an entry; 0: up to the newest.
-    async fn follow(&self, copying: &mut Copying, to: u64) -> Result<()> {
+    async fn follow(&self, copying: &mut ShardCopy, to: u64) -> Result<()> {
         if to != 0 && to <= copying.index {
             return Ok(());
         }
@@ -311,29 +316,30 @@ impl Taking<'_> {
     }
 
     /// All of a shard is durable.
-    async fn end(&self, copying: Copying, cut: &Cut, told: &Told<'_>) -> Result<(String, Shard)> {
-        let Copying { shard, rows, index, log } = copying;
+    async fn end(&self, copying: ShardCopy, cut: &Cut, baseline: &ErasureBaseline<'_>) -> Result<(String, Shard)> {
+        let ShardCopy { shard, rows, index, log } = copying;
         let stand = &cut.shards[&shard];
         if index < stand.index {
             bail!("the log of shard {shard} ended at {index}, before the moment of the backup");
         }
         let (term, size) = (stand.term, stand.size);
-        let (gone, unsaid) = erasures::between(self.record, shard, self.told(told, shard, size).await?, size).await?;
+        let (gone, unsaid) =
+            erasures::between(self.record, shard, self.baseline_size(baseline, shard, size).await?, size).await?;
         let (root, log) = (HEXLOWER.encode(&stand.root), log.finish().await?);
         Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, rows, log }))
     }
 
     /// The size that a record had when backups said last what was erased from it, if it has this one now.
-    async fn told(&self, told: &Told<'_>, shard: ShardId, now: u64) -> Result<u64> {
-        Ok(match told {
+    async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, now: u64) -> Result<u64> {
+        Ok(match baseline {
             // Those in another place may have: of the cluster before it was restored, or before its backups moved.
-            Told::Nothing => {
+            ErasureBaseline::Nothing => {
                 let cursors = self.record.cursors().await?.into_iter();
                 let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));
                 reached.map(|cursor| cursor.index).min().unwrap_or(now)
             }
-            Told::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
-            Told::Unknown => 0,
+            ErasureBaseline::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
+            ErasureBaseline::Unknown => 0,
         })
     }
 }
@@ -346,6 +352,6 @@ fn is_purged(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Purged { .. }))
 }
 
-fn is_for_now(error: &anyhow::Error) -> bool {
+fn is_transient(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Unreachable { .. }))
 }

@@ -13,7 +13,7 @@ use hansard_node::rebuild::{self, Contents};
 use hansard_record::{Record, Run};
 use serde::{Deserialize, Serialize};
 
-use super::manifest::{Manifest, Shard, shown};
+use super::manifest::{Manifest, Shard, format_time};
 use super::repository::{Repository, begun_s};
 
 /// Manifests that are read at a time: there may be one for each minute of a month.
@@ -24,7 +24,8 @@ const LONGEST: Duration = Duration::from_secs(7 * 86_400);
 
 /// Contents that went together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Gone {
+#[serde(expecting = "struct Gone")]
+pub(super) struct ErasedMessages {
     /// The room.
     pub(super) room: String,
     /// Of these entries, as `3,7-12`.
@@ -36,17 +37,23 @@ pub(super) struct Gone {
 
 /// Texts that were held and never said, and went together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Unsaid {
+#[serde(expecting = "struct Unsaid")]
+pub(super) struct ErasedHeldTexts {
     /// Their numbers in the shard's review queue, each with the hash of its leaf in the record: a restored cluster gives some numbers once
     /// more, to other texts.
     pub(super) items: BTreeMap<u64, String>,
-    /// As of [`Gone`].
+    /// As of [`ErasedMessages`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ground: Option<String>,
 }
 
 /// What went of a shard's contents between two sizes of its record.
-pub(super) async fn between(record: &Record, shard: ShardId, from: u64, to: u64) -> Result<(Vec<Gone>, Vec<Unsaid>)> {
+pub(super) async fn between(
+    record: &Record,
+    shard: ShardId,
+    from: u64,
+    to: u64,
+) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
     let (mut gone, mut unsaid) = (Vec::new(), Vec::new());
     if shard == ShardId::META || from >= to {
         return Ok((gone, unsaid));
@@ -64,8 +71,8 @@ pub(super) async fn between(record: &Record, shard: ShardId, from: u64, to: u64)
             let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
             let (Some(seqs), ground) = (content.gone, content.reason) else { continue };
             match entry.header.room {
-                Some(room) => gone.push(Gone { room: room.to_string(), seqs, ground }),
-                None => unsaid.push(Unsaid { items: leaves(record, shard, &seqs).await?, ground }),
+                Some(room) => gone.push(ErasedMessages { room: room.to_string(), seqs, ground }),
+                None => unsaid.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
             }
         }
     }
@@ -114,7 +121,7 @@ pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_u
             let gone = gone_of(&shard, told).with_context(|| {
                 format!(
                     "backup {id}, of {}, says what was erased in words that make no sense",
-                    shown(manifest.until_us)
+                    format_time(manifest.until_us)
                 )
             })?;
             found.extend(gone);
@@ -126,12 +133,12 @@ pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_u
 /// What a manifest says of erasures in a shard; none if it makes no sense.
 fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Gone>> {
     let shard: ShardId = shard.parse().ok()?;
-    let gone = told.gone.into_iter().filter_map(|Gone { room, seqs, ground }| Some((room, seqs, ground?)));
+    let gone = told.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));
     let gone = gone.map(|(room, seqs, ground)| {
         let contents = Contents::Said(room.parse().ok()?, content::seqs(&seqs)?);
         Some(rebuild::Gone { contents, ground })
     });
-    let unsaid = told.unsaid.into_iter().filter_map(|Unsaid { items, ground }| Some((items, ground?)));
+    let unsaid = told.unsaid.into_iter().filter_map(|ErasedHeldTexts { items, ground }| Some((items, ground?)));
     let unsaid = unsaid.map(|(items, ground)| {
         let leaf = |hex: &str| -> Option<Hash> { HEXLOWER.decode(hex.as_bytes()).ok()?.try_into().ok() };
         let items = items.into_iter().map(|(item, hex)| Some((item, leaf(&hex)?)));

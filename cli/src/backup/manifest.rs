@@ -9,7 +9,7 @@ use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::erasures::{Gone, Unsaid};
+use super::erasures::{ErasedHeldTexts, ErasedMessages};
 use super::pack::Part;
 
 const VERSION: u32 = 1;
@@ -44,10 +44,10 @@ pub(super) struct Shard {
     pub(super) root: String,
     /// What was erased, or went as its time was over, since the backup before: earlier ones still have it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) gone: Vec<Gone>,
+    pub(super) gone: Vec<ErasedMessages>,
     /// The same of texts that were held and never said.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) unsaid: Vec<Unsaid>,
+    pub(super) unsaid: Vec<ErasedHeldTexts>,
     /// Its rows, in a full backup; they stand somewhere below the log that follows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) rows: Vec<Part>,
@@ -68,7 +68,7 @@ impl Manifest {
             after,
             cluster,
             level: cut.level,
-            until: shown(cut.at_us),
+            until: format_time(cut.at_us),
             until_us: cut.at_us,
             shards: BTreeMap::new(),
         }
@@ -96,7 +96,7 @@ impl Manifest {
         if Self::path(&manifest.chain, &manifest.id) != name {
             bail!("{name} is the manifest of {}: it was moved or copied; put it back", manifest.id);
         }
-        if shown(manifest.until_us) != manifest.until {
+        if format_time(manifest.until_us) != manifest.until {
             bail!(damaged());
         }
         Ok(manifest)
@@ -129,7 +129,7 @@ impl Manifest {
 }
 
 /// A time for people and scripts.
-pub(super) fn shown(us: i64) -> String {
+pub(super) fn format_time(us: i64) -> String {
     let time = DateTime::from_timestamp_micros(us);
     time.map_or_else(|| format!("{us} us"), |time| time.to_rfc3339_opts(SecondsFormat::Micros, true))
 }

@@ -22,17 +22,17 @@ use hansard_node::NodeConfig;
 use hansard_node::rebuild::Told;
 use hansard_runtime::telemetry;
 
-use self::create::Taking;
-use self::manifest::{moment, shown};
-use self::pack::Pace;
+use self::create::BackupJob;
+use self::manifest::{format_time, moment};
+use self::pack::Throttle;
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 use self::repository::Repository;
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
-use crate::settings::node::OwnNode;
-use crate::settings::worker::Common;
+use crate::settings::node::OfflineNodeArgs;
+use crate::settings::worker::WorkerArgs;
 
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
@@ -44,7 +44,7 @@ pub(crate) enum BackupCommand {
     /// List the backups that are there.
     List {
         #[command(flatten)]
-        place: Place,
+        place: StoreArgs,
         /// How results are written.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
@@ -60,7 +60,7 @@ pub(crate) enum BackupCommand {
 
 /// Where backups are.
 #[derive(Debug, Args)]
-pub(crate) struct Place {
+pub(crate) struct StoreArgs {
     /// Where the backups are: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. Keys of a bucket come from AWS_ACCESS_KEY_ID
     /// and AWS_SECRET_ACCESS_KEY, or from AWS_SHARED_CREDENTIALS_FILE.
     #[arg(long, value_name = "PLACE")]
@@ -70,7 +70,7 @@ pub(crate) struct Place {
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Copy everything, whatever was copied before.
     #[arg(long)]
     full: bool,
@@ -81,13 +81,13 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "TIME", value_parser = duration::parse)]
     keep: Option<Duration>,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Which backup [default: the newest].
     #[arg(value_name = "ID")]
     id: Option<String>,
@@ -99,7 +99,7 @@ pub(crate) struct VerifyArgs {
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Which backup [default: the newest].
     #[arg(long, value_name = "ID", conflicts_with = "moment")]
     id: Option<String>,
@@ -113,7 +113,7 @@ pub(crate) struct RestoreArgs {
     #[command(flatten)]
     by: Operators,
     #[command(flatten)]
-    node: OwnNode,
+    node: OfflineNodeArgs,
 }
 
 /// Who has it done. A cluster that is down can't ask them, so they say it themselves.
@@ -158,7 +158,7 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
 }
 
 /// By how much clocks may differ that are right.
-const RIGHT: Duration = Duration::from_secs(60);
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
 /// Until when a chain goes on if nobody says otherwise.
 const FULL_EVERY: Duration = Duration::from_secs(86_400);
@@ -167,12 +167,12 @@ async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
     let repository = Repository::open(&args.place.store)?;
-    let taking =
-        Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: FULL_EVERY };
-    let taken = taking.take(args.full, None).await?;
+    let job =
+        BackupJob { record: &record, repository: &repository, pace: Throttle::new(args.pace), full_every: FULL_EVERY };
+    let taken = job.take(args.full, None).await?;
     print::line(&format!("{} has all that was acknowledged until {}", taken.id, taken.until))?;
     if let Some(keep) = args.keep {
-        taking.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
+        job.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
     }
     Ok(Exit::Ok)
 }
@@ -218,7 +218,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let target = repository.find(args.id.as_deref(), args.moment).await?;
     let until_us = args.moment.unwrap_or(target.until_us);
     let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
-    doubt_clock(until_us);
+    warn_if_in_future(until_us);
     let mut gone = erasures::since(&repository, &target, until_us).await?;
     for place in &args.erased_in {
         gone.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
@@ -229,25 +229,25 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let lacks_decisions = true;
     let told = Told { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
     let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
-    print::line(&format!("{} entries of the record are there, until {}", restored.entries, shown(until_us)))?;
-    said_next(&restored.cluster.unwrap_or_default(), &config)?;
+    print::line(&format!("{} entries of the record are there, until {}", restored.entries, format_time(until_us)))?;
+    print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;
     Ok(Exit::Ok)
 }
 
 /// Tells of a state that seems to be of the future. The clock of that time may have been ahead, so it is no reason to refuse it.
-fn doubt_clock(until_us: i64) {
+fn warn_if_in_future(until_us: i64) {
     let now_us = Utc::now().timestamp_micros();
-    if until_us > now_us + RIGHT.as_micros() as i64 {
+    if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {
         eprintln!(
             "note: what is restored is dated until {}, and this machine's clock says {}. If it is this clock that is wrong, set it right and \
              begin anew: tokens of before would count on",
-            shown(until_us),
-            shown(now_us)
+            format_time(until_us),
+            format_time(now_us)
         );
     }
 }
 
-fn said_next(cluster: &str, config: &NodeConfig) -> Result<()> {
+fn print_next_steps(cluster: &str, config: &NodeConfig) -> Result<()> {
     print::line(&format!(
         "{} is the first node of cluster {cluster}. Start it, then the others with empty data directories; restart all routers.",
         config.name

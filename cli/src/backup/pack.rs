@@ -57,14 +57,14 @@ pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
 
 /// Keeps to so many bytes a second.
 #[derive(Debug)]
-pub(super) struct Pace {
+pub(super) struct Throttle {
     /// None: as fast as it goes.
     bytes_per_second: Option<u64>,
     /// When what was let through is due.
     due: tokio::sync::Mutex<Instant>,
 }
 
-impl Pace {
+impl Throttle {
     pub(super) fn new(mib_per_second: Option<u64>) -> Self {
         let bytes_per_second = mib_per_second.map(|mib| mib.clamp(1, 1 << 20) << 20);
         Self { bytes_per_second, due: tokio::sync::Mutex::new(Instant::now()) }
@@ -88,7 +88,7 @@ impl Pace {
 }
 
 /// Writes frames into objects whose names begin alike.
-pub(super) struct Packing {
+pub(super) struct PackWriter {
     objects: Objects,
     name: String,
     parts: Vec<Part>,
@@ -96,12 +96,12 @@ pub(super) struct Packing {
     under_way: Vec<JoinHandle<Result<()>>>,
 }
 
-impl Packing {
+impl PackWriter {
     pub(super) fn new(objects: &Objects, name: String) -> Self {
         Self { objects: objects.clone(), name, parts: Vec::new(), filling: Vec::new(), under_way: Vec::new() }
     }
 
-    pub(super) async fn add(&mut self, frame: &[u8], pace: &Pace) -> Result<()> {
+    pub(super) async fn add(&mut self, frame: &[u8], pace: &Throttle) -> Result<()> {
         pace.pass(frame.len()).await;
         if self.filling.is_empty() {
             self.filling.reserve(FULL + frame.len());
@@ -154,10 +154,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().to_str().unwrap().parse().unwrap();
         let objects = Objects::open(&place, || panic!("no credentials")).unwrap();
-        let mut packing = Packing::new(&objects, "b/rows".to_owned());
+        let mut packing = PackWriter::new(&objects, "b/rows".to_owned());
         let frames: Vec<Vec<u8>> = (0..20_u8).map(|n| vec![n; 1 << 20]).collect();
         for frame in &frames {
-            packing.add(frame, &Pace::new(None)).await.unwrap();
+            packing.add(frame, &Throttle::new(None)).await.unwrap();
         }
         let parts = packing.finish().await.unwrap();
         let mut found = Vec::new();

@@ -13,13 +13,13 @@ use hansard_node::rebuild::{Left, Rebuild, Remains, Told};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
-use super::manifest::shown;
+use super::manifest::format_time;
 use super::restore::give_up;
-use super::{Operators, doubt_clock, said_next};
+use super::{Operators, print_next_steps, warn_if_in_future};
 use crate::exit::{Exit, Failure};
 use crate::os::descriptors;
 use crate::output::{print, render};
-use crate::settings::node::OwnNode;
+use crate::settings::node::OfflineNodeArgs;
 
 /// See the module.
 #[derive(Debug, Args)]
@@ -33,7 +33,7 @@ pub(crate) struct RecoverArgs {
     #[command(flatten)]
     by: Operators,
     #[command(flatten)]
-    node: Box<OwnNode>,
+    node: Box<OfflineNodeArgs>,
 }
 
 /// Says what is left and what will be missing; with the word, acts.
@@ -50,7 +50,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     descriptors::raise();
     let remains = block_in_place(|| Remains::open(&args.left, config.keys.as_ref()))?;
     let lost = lost(&remains);
-    tell(&remains, &args.left)?;
+    print_remains(&remains, &args.left)?;
     if !lost.is_empty() {
         let what = format!(
             "nothing is left of {}: add the data directory of another node, or restore a backup",
@@ -58,7 +58,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         );
         return Err(Failure::refused(what).into());
     }
-    doubt_clock(remains.shards.values().filter_map(|left| left.newest_us).max().unwrap_or_default());
+    warn_if_in_future(remains.shards.values().filter_map(|left| left.newest_us).max().unwrap_or_default());
     let bytes = remains.bytes()?;
     let word = word(&remains);
     if args.accept.as_deref() != Some(&word) {
@@ -103,7 +103,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         let told = Told { source, by, until_us: None, now_us, end_tokens, gone: Vec::new(), lacks_decisions };
         rebuild.finish(&told, &OsEntropy)
     })?;
-    said_next(&cluster.to_string(), &config)?;
+    print_next_steps(&cluster.to_string(), &config)?;
     Ok(Exit::Ok)
 }
 
@@ -125,11 +125,11 @@ fn lost(remains: &Remains) -> Vec<String> {
     places.filter(|shard| !remains.shards.contains_key(shard)).map(|shard| shard_name(&remains.view, shard)).collect()
 }
 
-fn tell(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
+fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
     let missing = |left: &Left| match left.whole {
         true => "nothing".to_owned(),
         false => match left.newest_us {
-            Some(newest_us) => format!("what was acknowledged after {}, if anything was", shown(newest_us)),
+            Some(newest_us) => format!("what was acknowledged after {}, if anything was", format_time(newest_us)),
             None => "perhaps the newest entries".to_owned(),
         },
     };

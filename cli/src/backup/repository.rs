@@ -10,7 +10,7 @@ use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_objects::{Credentials, Found, Objects, ObjectsError};
 use hansard_runtime::{Entropy, OsEntropy};
 
-use super::manifest::{Manifest, shown};
+use super::manifest::{Manifest, format_time};
 use super::pack::create;
 use crate::exit::Failure;
 
@@ -30,7 +30,7 @@ pub(crate) struct Repository {
 
 /// A backup, as the names of its objects tell.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(super) struct Listed {
+pub(super) struct ListedBackup {
     pub(super) bytes: u64,
     pub(super) whole: bool,
     /// When the last of them was written, seconds since 1970, by the store's clock.
@@ -38,7 +38,7 @@ pub(super) struct Listed {
 }
 
 /// Chains, and in each its backups; both by time.
-pub(super) type Chains = BTreeMap<String, BTreeMap<String, Listed>>;
+pub(super) type Chains = BTreeMap<String, BTreeMap<String, ListedBackup>>;
 
 /// Manifests that are read at a time.
 const READ_AT_ONCE: usize = 32;
@@ -167,7 +167,7 @@ impl Repository {
     }
 
     /// What is missing of a backup, or of one that it needs; none if all objects are there.
-    pub(super) async fn lacks(&self, newest: &Manifest) -> Result<Option<String>> {
+    pub(super) async fn first_missing_object(&self, newest: &Manifest) -> Result<Option<String>> {
         let there: HashMap<String, u64> =
             self.objects.list(&newest.chain).await?.into_iter().map(|found| (found.name, found.bytes)).collect();
         let chain = self.in_order(&newest.chain).await?;
@@ -230,8 +230,9 @@ impl Repository {
                 return Ok(found.clone());
             }
             let end = all.last().unwrap_or(&full);
-            let later = next.map(|next| format!(", the next one at {}", shown(next.until_us))).unwrap_or_default();
-            let what = format!("nothing leads to that moment: a backup ends at {}{later}", shown(end.until_us));
+            let later =
+                next.map(|next| format!(", the next one at {}", format_time(next.until_us))).unwrap_or_default();
+            let what = format!("nothing leads to that moment: a backup ends at {}{later}", format_time(end.until_us));
             return Err(Failure::not_found(format!("{what}; choose one of these, or an earlier moment")).into());
         }
         let next = next.ok_or_else(none)?;
@@ -278,7 +279,7 @@ fn leads_to(chain: &[Manifest], moment_us: i64) -> Option<&Manifest> {
 
 /// The folders that are not to be kept any more: `CHAIN`, or `CHAIN/ID`.
 fn too_old(chains: &Chains, now_s: i64, keep: Duration) -> BTreeSet<String> {
-    let older = |backup: &Listed, than: Duration| backup.written_s + (than.as_secs() as i64) < now_s;
+    let older = |backup: &ListedBackup, than: Duration| backup.written_s + (than.as_secs() as i64) < now_s;
     let newest = chains.iter().rev().find(|(chain, backups)| backups.get(*chain).is_some_and(|full| full.whole));
     let newest = newest.map(|(chain, _)| chain);
     let mut gone = BTreeSet::new();
@@ -299,7 +300,7 @@ mod tests {
     use hansard_record::Cut;
 
     use super::*;
-    use crate::backup::erasures::{self, Gone};
+    use crate::backup::erasures::{self, ErasedMessages};
     use crate::backup::manifest::Shard;
     use crate::backup::pack::Part;
 
@@ -417,12 +418,12 @@ mod tests {
         let (one, two, three) = (id_after(None, Utc::now()), id_after(None, Utc::now()), id_after(None, Utc::now()));
         let (folder, repository) = place(&[(&one, &one, 1, 1), (&one, &two, 2, 2), (&one, &three, 3, 3)]).await;
         let newest = repository.read(&one, &three).await.unwrap();
-        assert_eq!(repository.lacks(&newest).await.unwrap(), None);
+        assert_eq!(repository.first_missing_object(&newest).await.unwrap(), None);
         let lost = format!("{one}/{two}/log-000001");
         std::fs::remove_file(folder.path().join(&lost)).unwrap();
-        assert_eq!(repository.lacks(&newest).await.unwrap(), Some(lost));
+        assert_eq!(repository.first_missing_object(&newest).await.unwrap(), Some(lost));
         std::fs::remove_file(folder.path().join(Manifest::path(&one, &two))).unwrap();
-        assert_eq!(repository.lacks(&newest).await.unwrap(), Some(Manifest::path(&one, &two)));
+        assert_eq!(repository.first_missing_object(&newest).await.unwrap(), Some(Manifest::path(&one, &two)));
     }
 
     #[tokio::test]
@@ -447,7 +448,7 @@ mod tests {
         let (room, ground) = (RoomId::from_bytes([1; 16]).to_string(), Some("law".to_owned()));
         let erased = Shard {
             index: 2,
-            gone: vec![Gone { room, seqs: "3".into(), ground }],
+            gone: vec![ErasedMessages { room, seqs: "3".into(), ground }],
             ..ahead.shard(SHARD).unwrap().clone()
         };
         let cut = Cut { at_us: now.timestamp_micros(), level: 2, shards: BTreeMap::new() };

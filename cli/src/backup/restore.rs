@@ -17,7 +17,7 @@ use super::manifest::Manifest;
 use super::pack::{Part, open};
 use super::repository::Repository;
 use crate::exit::Failure;
-use crate::output::progress::telling;
+use crate::output::progress::with_progress;
 
 /// Shards that are made at a time: what applies logs is one thread for each.
 const AT_ONCE: usize = 2;
@@ -48,8 +48,8 @@ pub(super) async fn restore(
     let line: Arc<[Manifest]> = line.into();
     let rebuild = Arc::new(block_in_place(|| Rebuild::begin(config, bytes, &OsEntropy))?);
     let (done, count) = (AtomicUsize::new(0), shards.len());
-    let made = all(&repository, &line, &rebuild, shards, moment_us, &done);
-    let made = telling(made, || format!("{} of {count} shards are made", done.load(Ordering::Relaxed))).await;
+    let made = restore_shards(&repository, &line, &rebuild, shards, moment_us, &done);
+    let made = with_progress(made, || format!("{} of {count} shards are made", done.load(Ordering::Relaxed))).await;
     let rebuild = Arc::into_inner(rebuild).context("a shard is still being made")?;
     let entries = match made {
         Ok(entries) => entries,
@@ -77,7 +77,7 @@ pub(super) fn give_up(rebuild: Rebuild) {
 
 /// Makes all shards; how many entries their records have. Nobody is at work any more when it returns: who still writes into what is emptied
 /// ends the process, and what was wrong is never told.
-async fn all(
+async fn restore_shards(
     repository: &Arc<Repository>,
     line: &Arc<[Manifest]>,
     rebuild: &Arc<Rebuild>,
@@ -90,7 +90,7 @@ async fn all(
         while making.len() < AT_ONCE
             && let Some(shard) = waiting.next()
         {
-            making.spawn(one(repository.clone(), line.clone(), rebuild.clone(), shard, moment_us));
+            making.spawn(restore_shard(repository.clone(), line.clone(), rebuild.clone(), shard, moment_us));
         }
         match making.join_next().await {
             None => return Ok(entries),
@@ -107,7 +107,7 @@ async fn all(
 }
 
 /// Makes one shard; how many entries its record has.
-async fn one(
+async fn restore_shard(
     repository: Arc<Repository>,
     line: Arc<[Manifest]>,
     rebuild: Arc<Rebuild>,

@@ -8,20 +8,20 @@ use hansard_node::rebuild::BACKUPS;
 use hansard_record::{Record, RecordError};
 use hansard_runtime::{stop_signal, telemetry};
 
-use super::Place;
-use super::create::Taking;
+use super::StoreArgs;
+use super::create::BackupJob;
 use super::manifest::Manifest;
-use super::pack::Pace;
+use super::pack::Throttle;
 use super::repository::Repository;
 use crate::exit::{Exit, Failure};
 use crate::parse::duration;
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
 /// `hansard worker backup`.
 #[derive(Debug, Args)]
 pub(crate) struct ScheduleArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// What this schedule is called among others of the same cluster; metrics and alerts name it `backup-NAME` [default: a bucket's name; of a
     /// directory none].
     #[arg(long, value_name = "NAME", value_parser = schedule_name)]
@@ -39,7 +39,7 @@ pub(crate) struct ScheduleArgs {
     #[arg(long, value_name = "MIB")]
     pace: Option<u64>,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 /// What a schedule may be called.
@@ -93,8 +93,12 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
     };
     let mut is_introduced = introduce().await;
     let repository = Repository::open(&args.place.store)?;
-    let taking =
-        Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: args.full_every };
+    let job = BackupJob {
+        record: &record,
+        repository: &repository,
+        pace: Throttle::new(args.pace),
+        full_every: args.full_every,
+    };
     let mut rounds = tokio::time::interval(args.every);
     rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let checking = args.every.saturating_mul(UNCHECKED_BACKUPS).min(UNCHECKED);
@@ -107,7 +111,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
             if checked.elapsed() > checking {
                 (last, checked) = (None, Instant::now());
             }
-            last = match once(&taking, &worker, args.keep, last).await {
+            last = match take_and_prune(&job, &worker, args.keep, last).await {
                 Ok(taken) => Some(taken),
                 // Another try gives the same answer.
                 Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),
@@ -128,16 +132,16 @@ fn is_restored(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Restored { .. }))
 }
 
-async fn once(taking: &Taking<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
-    let taken = taking.take(false, last).await?;
+async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
+    let taken = job.take(false, last).await?;
     tracing::info!(id = taken.id, until = taken.until, "a backup is there");
     // It is, whatever comes of the rest.
-    if let Err(error) = tell(taking.record, worker, &taken).await {
+    if let Err(error) = move_cursors(job.record, worker, &taken).await {
         tracing::warn!(error = format!("{error:#}"), "the cluster was not told of it; the next one tells");
     }
     // They go by chains, so it is enough to look when one begins.
     if taken.after.is_none() {
-        match taking.prune(keep, &taken).await {
+        match job.prune(keep, &taken).await {
             Ok(gone) => tracing::info!(gone, "backups that were kept long enough are deleted"),
             Err(error) => tracing::error!(
                 error = format!("{error:#}"),
@@ -149,7 +153,7 @@ async fn once(taking: &Taking<'_>, worker: &str, keep: Duration, last: Option<Ma
 }
 
 /// Moves the cursors, so that an alert tells when backups stand still.
-async fn tell(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
+async fn move_cursors(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
     for shard in taken.ids()? {
         match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
             // The cluster's feature level has no cursors yet.

@@ -8,7 +8,7 @@ use hansard_client::v1::SentInRoom;
 
 use super::busiest::{self, BusiestArgs};
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::people::{Names, person_id};
+use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
@@ -17,7 +17,7 @@ const SINCE: &str = "1d";
 
 /// What to do with an account that does harm.
 #[derive(Debug, Subcommand)]
-pub(crate) enum HarmCommand {
+pub(crate) enum AbuseCommand {
     /// Cut a person or bot off everywhere, and list what they have sent. Within a second all sessions and tokens end, and nothing new comes
     /// in.
     Cut {
@@ -108,39 +108,39 @@ impl WhoArgs {
 }
 
 /// Runs such a command.
-pub(crate) async fn run(command: HarmCommand) -> anyhow::Result<()> {
+pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
     match command {
-        HarmCommand::Cut { who, reason, since, redact } => {
+        AbuseCommand::Cut { who, reason, since, redact } => {
             let (client, person) = who.find().await?;
             client.cut_person(&person, &reason).await?;
             eprintln!("{} is cut off. `hansard operator readmit` lets them in again.", who.person);
-            tell_of_bots(&client, &person).await?;
-            let look = if redact { Look::Redact(&reason) } else { Look::At(&reason) };
-            show(&client, &who.options, &person, since.time(), look).await
+            warn_of_bots(&client, &person).await?;
+            let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
+            show(&client, &who.options, &person, since.time(), action).await
         }
-        HarmCommand::Readmit(who) => {
+        AbuseCommand::Readmit(who) => {
             let (client, person) = who.find().await?;
             client.readmit_person(&person).await?;
             print::line(&format!("{} may come in again, with a new token or session.", who.person))
         }
-        HarmCommand::Sent { who, reason, since } => {
+        AbuseCommand::Sent { who, reason, since } => {
             let (client, person) = who.find().await?;
             if reason.is_empty() {
                 eprintln!("note: the record keeps that you look; say why with --reason");
             }
-            show(&client, &who.options, &person, since.time(), Look::At(&reason)).await
+            show(&client, &who.options, &person, since.time(), SentAction::List(&reason)).await
         }
-        HarmCommand::Busiest(args) => busiest::run(&args).await,
-        HarmCommand::Redact { who, reason, since } => {
+        AbuseCommand::Busiest(args) => busiest::run(&args).await,
+        AbuseCommand::Redact { who, reason, since } => {
             let (client, person) = who.find().await?;
-            show(&client, &who.options, &person, since.time(), Look::Redact(&reason)).await
+            show(&client, &who.options, &person, since.time(), SentAction::Redact(&reason)).await
         }
-        HarmCommand::Stopped { options } => stopped(&options).await,
-        HarmCommand::Release(who) => {
+        AbuseCommand::Stopped { options } => stopped(&options).await,
+        AbuseCommand::Release(who) => {
             let (client, person) = who.find().await?;
             Ok(client.release_sending(&person).await?)
         }
-        HarmCommand::Reach { who, talks } => {
+        AbuseCommand::Reach { who, talks } => {
             let (client, person) = who.find().await?;
             Ok(client.set_reach(&person, talks).await?)
         }
@@ -148,7 +148,7 @@ pub(crate) async fn run(command: HarmCommand) -> anyhow::Result<()> {
 }
 
 /// Bots go on without their owner, and whoever had the account could make tokens for them.
-async fn tell_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
+async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
     let mut token = String::new();
     loop {
         let page = client.people(1_000, &token).await?;
@@ -169,8 +169,8 @@ async fn tell_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
 
 /// What becomes of what somebody has sent, and why.
 #[derive(Clone, Copy)]
-enum Look<'a> {
-    At(&'a str),
+enum SentAction<'a> {
+    List(&'a str),
     Redact(&'a str),
 }
 
@@ -180,16 +180,16 @@ async fn show(
     options: &ConnectArgs,
     person: &str,
     since: SystemTime,
-    look: Look<'_>,
+    action: SentAction<'_>,
 ) -> anyhow::Result<()> {
     let (mut all, mut token): (Vec<SentInRoom>, _) = (Vec::new(), String::new());
     loop {
-        let (rooms, next) = match look {
-            Look::Redact(reason) => {
+        let (rooms, next) = match action {
+            SentAction::Redact(reason) => {
                 let page = client.redact_sent(person, since, reason, &token).await?;
                 (page.rooms, page.next_page_token)
             }
-            Look::At(reason) => {
+            SentAction::List(reason) => {
                 let page = client.sent_for(person, since, reason, &token).await?;
                 (page.rooms, page.next_page_token)
             }
@@ -208,14 +208,14 @@ async fn show(
     }
     let (messages, people) =
         (all.iter().map(|it| it.seqs.len()).sum::<usize>(), all.iter().map(|it| it.people).sum::<u64>());
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(client, all.iter().map(|it| it.peer.as_str())).await;
     let rows = all.iter().map(|it| {
         let peer = if it.peer.is_empty() { String::new() } else { names.show(&it.peer).to_owned() };
         vec![it.room.clone(), it.people.to_string(), peer, seqs(&it.seqs)]
     });
     render::table(&["room", "people", "talk with", "seqs"], rows)?;
-    let what = if matches!(look, Look::Redact(_)) { "redacted" } else { "sent" };
+    let what = if matches!(action, SentAction::Redact(_)) { "redacted" } else { "sent" };
     print::line(&format!("{messages} messages {what} in {} rooms, in sight of at most {people} people.", all.len()))
 }
 
@@ -246,7 +246,7 @@ async fn stopped(options: &ConnectArgs) -> anyhow::Result<()> {
     if options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(&client, all.iter().map(|stopped| stopped.person.as_str())).await;
     let rows = all.iter().map(|stopped| {
         let what = match stopped.host.as_str() {

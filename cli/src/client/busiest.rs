@@ -6,7 +6,7 @@ use clap::Args;
 use serde_json::json;
 
 use crate::connect::ConnectArgs;
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
@@ -28,7 +28,7 @@ pub(super) async fn run(args: &BusiestArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let since = SystemTime::now().checked_sub(args.since).unwrap_or(SystemTime::UNIX_EPOCH);
     let found = client.busiest(since, args.most).await?;
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(&client, found.people.iter().map(|busy| busy.person.as_str())).await;
     if args.options.output == Output::Json {
         let mut all = render::object(&found)?;

@@ -7,7 +7,7 @@ use hansard_files::Size;
 use serde_json::{Value, json};
 
 use crate::output::{Output, print, render};
-use crate::settings::worker::store_of;
+use crate::settings::worker::open_file_store;
 
 /// Seconds of a year.
 const YEAR: f64 = 365.0 * 86_400.0;
@@ -119,7 +119,7 @@ fn parts(sum: &Sum, files: Option<Part>, args: &ForecastArgs) -> Vec<(&'static s
 /// What is in the store of files, and what a year adds, as in the time that was measured.
 async fn measure_files(place: &str, measured_seconds: u64) -> anyhow::Result<Part> {
     let since_s = Utc::now().timestamp().saturating_sub_unsigned(measured_seconds);
-    let Size { bytes, recent_bytes } = store_of(place)?.size(since_s).await?;
+    let Size { bytes, recent_bytes } = open_file_store(place)?.size(since_s).await?;
     let year_bytes = recent_bytes as f64 / measured_seconds.max(1) as f64 * YEAR;
     Ok(Part { bytes: bytes as f64, year_bytes })
 }

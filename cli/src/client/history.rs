@@ -10,9 +10,9 @@ use hansard_client::{
 
 use super::args::HistoryArgs;
 use super::tail::Printer;
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
-use crate::output::print::{self, word};
+use crate::output::print::{self, shell_word};
 use crate::output::{Output, render};
 
 /// The most that a page may hold.
@@ -34,7 +34,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     if for_people {
         reader.put_edits(&mut part.events).await?;
     }
-    let mut printer = Printer { output: args.options.output, names: Names::default() };
+    let mut printer = Printer { output: args.options.output, names: NameCache::default() };
     printer.names.learn_events(&client, &part.events).await;
     if for_people && let Some(before) = part.older {
         tell_more(args, "older", "--before", before);
@@ -61,7 +61,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
 }
 
 fn tell_more(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
-    eprintln!("({which} ones: hansard history {} {flag} {seq} --limit {})", word(&args.room), args.limit);
+    eprintln!("({which} ones: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
 }
 
 /// What was read, oldest first.

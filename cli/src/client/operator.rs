@@ -7,12 +7,12 @@ use clap::{Args, Subcommand};
 use data_encoding::{BASE64URL_NOPAD, HEXLOWER};
 use hansard_client::v1::{Act, ActState, deed::Deed};
 
-use super::abuse::{self, HarmCommand};
+use super::abuse::{self, AbuseCommand};
 use crate::audit;
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::local_node::requests;
-use crate::lookup::people::{Names, person_id};
+use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 
 /// `operator …`
@@ -48,7 +48,7 @@ pub(crate) enum OperatorCommand {
     /// Say no to it, or take back what you asked for.
     Refuse(ActArgs),
     #[command(flatten)]
-    Harm(HarmCommand),
+    Abuse(AbuseCommand),
 }
 
 /// Which acts.
@@ -95,11 +95,11 @@ pub(crate) struct ActArgs {
 /// Runs an operator command.
 pub(crate) async fn run(command: OperatorCommand) -> anyhow::Result<()> {
     let command = match command {
-        OperatorCommand::Harm(command) => return abuse::run(command).await,
+        OperatorCommand::Abuse(command) => return abuse::run(command).await,
         command => command,
     };
     let (options, client, act) = match &command {
-        OperatorCommand::Harm(_) => unreachable!("it was run"),
+        OperatorCommand::Abuse(_) => unreachable!("it was run"),
         OperatorCommand::Invite { data, url } => return invite(data.as_deref(), url).await,
         OperatorCommand::Acts(args) => return acts(args).await,
         OperatorCommand::Add(args) | OperatorCommand::Remove(args) => {
@@ -134,7 +134,7 @@ async fn invite(data: Option<&Path>, url: &str) -> anyhow::Result<()> {
     let mut secret = [0; 32];
     rand::fill(&mut secret)?;
     let hash = digest::digest(&digest::SHA256, &secret);
-    requests::ask(&data, &HEXLOWER.encode(hash.as_ref())).await?;
+    requests::invite_operator(&data, &HEXLOWER.encode(hash.as_ref())).await?;
     let url = url.trim_end_matches('/');
     print::line(&format!("{url}/join#hansard_{}", BASE64URL_NOPAD.encode(&secret)))
 }
@@ -176,7 +176,7 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
         Some(Deed::ResetPassword(person) | Deed::EndTokens(person) | Deed::LockOut(person)) => Some(person),
         _ => None,
     };
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     let about: Vec<String> = acts.iter().filter_map(whom).collect();
     let by = acts.iter().flat_map(|act| [act.asked_by.as_str(), act.ended_by.as_str()]);
     names.learn(client, about.iter().map(String::as_str).chain(by)).await;

@@ -12,9 +12,9 @@ use hansard_runtime::text;
 use super::{operator, rehearse};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
-use crate::lookup::people::{Names, person_id};
+use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
 const DAY: Duration = Duration::from_secs(24 * 3_600);
 
@@ -63,7 +63,7 @@ pub(crate) enum PolicyCommand {
         #[arg(long, default_value_t = 30, value_parser = clap::value_parser!(u32).range(1..=3_650))]
         days: u32,
         #[command(flatten)]
-        record: Box<Common>,
+        record: Box<WorkerArgs>,
     },
     /// Say whether two people may talk, and which rule says so.
     Explain {
@@ -196,7 +196,7 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
             if options.output == Output::Json {
                 return render::message(&said);
             }
-            let mut names = Names::default();
+            let mut names = NameCache::default();
             names.learn(&client, said.approvers.iter().map(String::as_str)).await;
             let rule = if said.rule.is_empty() { String::new() } else { format!(" (rule {:?})", said.rule) };
             let what = match said.meeting() {
@@ -228,7 +228,7 @@ pub(crate) async fn run(args: PolicyArgs) -> anyhow::Result<()> {
 
 /// Says which rules hold messages that nobody could release.
 async fn warn_of_unreviewed(client: &Client, rules: &[EndingRule]) {
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(client, rules.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in rules {
         eprintln!("{}", unreviewed(rule, *people, some.iter().map(|person| names.show(person))));
@@ -259,7 +259,7 @@ async fn check(client: &Client, options: &ConnectArgs, text: &str) -> anyhow::Re
             break;
         }
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(client, ending.iter().flat_map(|rule| rule.some.iter().map(String::as_str))).await;
     for EndingRule { rule, people, some } in &ending {
         let some = some.iter().map(|person| names.show(person)).collect::<Vec<_>>().join(", ");
@@ -330,7 +330,7 @@ async fn list(client: &Client, options: &ConnectArgs, all: bool) -> anyhow::Resu
         contacts.iter().try_for_each(render::message)?;
         return asks.iter().try_for_each(render::message);
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     let people =
         contacts.iter().flat_map(|it| [&it.person, &it.other, &it.by]).chain(asks.iter().map(|ask| &ask.asker));
     names.learn(client, people.map(String::as_str)).await;

@@ -100,7 +100,7 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
     let mut meta = Replay::default();
     each(record, ShardId::META, |entry| meta.take(&entry)).await?;
     let rows = meta.rows();
-    let book = draft.book(|name| group(rows, name), |name| somebody(rows, name));
+    let book = draft.book(|name| group(rows, name), |name| find_person(rows, name));
     let book = book.map_err(|error| Failure::refused(error.to_string()))?.with_contacts_in_rooms();
     let mut rooms: HashMap<RoomId, Room> = HashMap::new();
     let now_us = Utc::now().timestamp_micros();
@@ -118,7 +118,7 @@ pub(super) async fn run(record: &Record, text: &str, days: u32, output: Output) 
     let finds = rules.finds;
     let Ok(held) = unreviewed(rows, &book, now_us);
     for rule in held {
-        let some: Vec<String> = rule.some.iter().map(|who| called(rows, who)).collect();
+        let some: Vec<String> = rule.some.iter().map(|who| display_name(rows, who)).collect();
         eprintln!("{}", policy::unreviewed(&rule.rule, rule.people, some.iter().map(String::as_str)));
     }
     show(rows, rooms, &finds, output)
@@ -139,50 +139,51 @@ async fn each(record: &Record, shard: ShardId, mut take: impl FnMut(RecordEntry)
 
 /// Takes an entry of a room in.
 fn take(id: RoomId, room: &mut Room, entry: &RecordEntry, from_us: i64, rules: &mut Rules<'_>) {
-    let told = &entry.header;
-    let (role, since) = (told.role.unwrap_or(Role::Member), told.seq.unwrap_or_default());
-    if told.time_us >= from_us && (told.kind.is_message() || told.kind == Kind::Edit) {
+    let header = &entry.header;
+    let (role, since) = (header.role.unwrap_or(Role::Member), header.seq.unwrap_or_default());
+    if header.time_us >= from_us && (header.kind.is_message() || header.kind == Kind::Edit) {
         rules.look(room, entry);
     }
-    match told.kind {
+    match header.kind {
         Kind::RoomCreated => {
-            room.direct = told.visibility == Some(Visibility::Direct);
+            room.direct = header.visibility == Some(Visibility::Direct);
             let content = entry.content().and_then(|bytes| Content::decode(&bytes).ok());
             room.name = content.and_then(|content| content.name).unwrap_or_default();
-            room.people.extend([Some(told.actor), told.person].into_iter().flatten().map(|who| (who, (role, since))));
+            room.people
+                .extend([Some(header.actor), header.person].into_iter().flatten().map(|who| (who, (role, since))));
         }
         // What is in no place of the room hides it, and changes nothing for others.
-        Kind::Joined | Kind::Left if told.seq.is_none() => return,
+        Kind::Joined | Kind::Left if header.seq.is_none() => return,
         Kind::Joined => {
-            for who in [Some(told.actor), told.person].into_iter().flatten() {
+            for who in [Some(header.actor), header.person].into_iter().flatten() {
                 room.left.remove(&who);
                 room.people.insert(who, (role, since));
             }
         }
         Kind::Invited => {
-            let Some(who) = told.person.filter(|who| !room.left.contains(who)) else { return };
+            let Some(who) = header.person.filter(|who| !room.left.contains(who)) else { return };
             room.people.insert(who, (role, since));
         }
         Kind::Left => {
-            room.people.remove(&told.actor);
-            room.left.insert(told.actor);
+            room.people.remove(&header.actor);
+            room.left.insert(header.actor);
         }
         Kind::Removed => {
-            let Some(who) = told.person else { return };
+            let Some(who) = header.person else { return };
             room.people.remove(&who);
             room.left.remove(&who);
         }
         Kind::Role | Kind::OwnerNamed => {
-            if let Some((known, _)) = told.person.and_then(|who| room.people.get_mut(&who)) {
+            if let Some((known, _)) = header.person.and_then(|who| room.people.get_mut(&who)) {
                 *known = role;
             }
         }
-        kind if kind.is_message() && told.time_us >= from_us => {
+        kind if kind.is_message() && header.time_us >= from_us => {
             if room.parted.is_none() {
                 room.parted = Some(rules.parted(id, room));
             }
             let parted = room.parted.as_ref().expect("it was looked at");
-            if parted.contains(&told.actor) {
+            if parted.contains(&header.actor) {
                 room.stopped += 1;
             } else if !parted.is_empty() {
                 room.unread += 1;
@@ -201,7 +202,7 @@ fn group(rows: &MemRows, name: &str) -> Option<GroupId> {
 }
 
 /// Somebody by a user name, an id or a subject.
-fn somebody(rows: &MemRows, name: &str) -> Option<PersonId> {
+fn find_person(rows: &MemRows, name: &str) -> Option<PersonId> {
     let Ok(named) = person_by_user_name(rows, name);
     let by_id = || name.parse::<PersonId>().ok().filter(|id| matches!(person(rows, *id), Ok(Some(_))));
     let by_subject = || {
@@ -220,7 +221,7 @@ fn somebody(rows: &MemRows, name: &str) -> Option<PersonId> {
     named.map(|found| found.person).or_else(by_id).or_else(by_subject)
 }
 
-fn called(rows: &MemRows, who: &PersonId) -> String {
+fn display_name(rows: &MemRows, who: &PersonId) -> String {
     match person(rows, *who) {
         Ok(Some(found)) if found.account.attributes.has(Attribute::UserName) => {
             found.account.attributes.text(Attribute::UserName).to_owned()
@@ -266,7 +267,7 @@ fn show(
     let total = format!("Messages that would not have passed: {stopped}. People kept out: {people}. Rooms: {rooms}.");
     let lines = touched.iter().map(|(id, room)| {
         let name = if room.direct { "(direct talk)" } else { room.name.as_str() };
-        let kept: Vec<String> = room.ever.iter().map(|who| called(rows, who)).collect();
+        let kept: Vec<String> = room.ever.iter().map(|who| display_name(rows, who)).collect();
         vec![id.to_string(), name.to_owned(), kept.join(", "), room.stopped.to_string(), room.unread.to_string()]
     });
     render::table(&["room", "name", "kept out", "messages stopped", "not read by them"], lines)?;

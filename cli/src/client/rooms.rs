@@ -11,7 +11,7 @@ use serde_json::Value;
 use super::args::DmArgs;
 use super::room_args::{NotifyName, RoleName, RoomCommand};
 use crate::connect::{ConnectArgs, RepeatArgs};
-use crate::lookup::people::{Names, new_person_id, person_id};
+use crate::lookup::people::{NameCache, new_person_id, person_id};
 use crate::lookup::rooms::{public_room_id, room_id, rooms, titles};
 use crate::output::{Output, print, render};
 
@@ -144,7 +144,7 @@ async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::
             break;
         }
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(client, all.iter().map(|member| member.person.as_str())).await;
     if options.output == Output::Json {
         for member in &all {

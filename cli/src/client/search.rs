@@ -4,7 +4,7 @@ use chrono::Local;
 use hansard_client::v1::{RoomFilter, SearchHit, SearchMessagesRequest, SearchOrder};
 
 use super::args::SearchArgs;
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{rooms, titles};
 use crate::output::{Output, render};
 
@@ -39,7 +39,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     if args.options.output == Output::Json {
         return hits.iter().try_for_each(render::message);
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(&client, hits.iter().filter_map(|hit| Some(hit.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = hits.into_iter().map(|SearchHit { event, excerpt }| {

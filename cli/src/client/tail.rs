@@ -7,7 +7,7 @@ use hansard_client::{
 use serde_json::Value;
 
 use super::args::{TailArgs, TailFrom};
-use crate::lookup::people::Names;
+use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::{Output, print, render};
 
@@ -22,7 +22,7 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
         TailFrom::Seq(seq) => Start::After(seq.saturating_sub(1)),
     };
     let mut follow = client.follow(&room_id(&client, &args.room).await?, start)?;
-    let mut printer = Printer { output: args.options.output, names: Names::default() };
+    let mut printer = Printer { output: args.options.output, names: NameCache::default() };
     let mut left = args.count.unwrap_or(u64::MAX);
     let mut items = Vec::with_capacity(BATCH);
     while left > 0 && follow.next_many(&mut items, BATCH).await > 0 {
@@ -41,7 +41,7 @@ pub(crate) async fn run(args: &TailArgs) -> anyhow::Result<()> {
 /// Prints events and what stands in their place.
 pub(crate) struct Printer {
     pub(crate) output: Output,
-    pub(crate) names: Names,
+    pub(crate) names: NameCache,
 }
 
 impl Printer {

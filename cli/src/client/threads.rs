@@ -10,7 +10,7 @@ use super::messages::say;
 use super::rooms::show_commit;
 use super::tail::Printer;
 use crate::connect::ConnectArgs;
-use crate::lookup::people::{Names, person_id};
+use crate::lookup::people::{NameCache, person_id};
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::{Output, render};
 
@@ -43,7 +43,7 @@ pub(crate) async fn thread(args: &ThreadArgs) -> anyhow::Result<()> {
     let client = args.options.connect().await?;
     let room = room_id(&client, &args.room).await?;
     let (mut events, mut before) = (Vec::new(), u64::MAX);
-    let mut printer = Printer { output: args.options.output, names: Names::default() };
+    let mut printer = Printer { output: args.options.output, names: NameCache::default() };
     let mut reactions = Vec::new();
     while events.len() < args.limit as usize {
         let size = PAGE.min(args.limit - events.len() as u32).cast_signed();
@@ -78,7 +78,7 @@ pub(crate) async fn pins(args: &PinsArgs) -> anyhow::Result<()> {
 }
 
 async fn show(client: &Client, options: &ConnectArgs, events: &[Event]) -> anyhow::Result<()> {
-    let mut printer = Printer { output: options.output, names: Names::default() };
+    let mut printer = Printer { output: options.output, names: NameCache::default() };
     printer.names.learn_events(client, events).await;
     events.iter().try_for_each(|event| printer.event(event, &[]))
 }
@@ -99,7 +99,7 @@ pub(crate) async fn mentions(args: &MentionsArgs) -> anyhow::Result<()> {
     if args.options.output == Output::Json {
         return all.iter().try_for_each(render::message);
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(&client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = all.into_iter().map(|Mention { room, event, unread }| {

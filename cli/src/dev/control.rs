@@ -14,7 +14,7 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 
 use super::layout::Layout;
-use super::supervisor::{Answer, ChildStatus};
+use super::supervisor::{ChildStatus, ReplySender};
 
 /// The longest request and answer, bytes.
 const LINE_BYTES: u64 = 1 << 20;
@@ -42,10 +42,10 @@ enum Response {
 }
 
 /// What was asked, and where the answer goes.
-pub(super) enum Asked {
+pub(super) enum ControlCommand {
     /// The process, and the id that the node is to give up, if any.
-    Restart(String, Option<u64>, Answer),
-    Kill(String, Answer),
+    Restart(String, Option<u64>, ReplySender),
+    Kill(String, ReplySender),
     Status(oneshot::Sender<Vec<ChildStatus>>),
 }
 
@@ -57,21 +57,21 @@ fn socket(layout: &Layout) -> io::Result<(File, PathBuf)> {
 }
 
 /// Listens; what is asked comes out of the channel. The directory lets in nobody but the owner.
-pub(super) fn listen(layout: &Layout) -> Result<mpsc::Receiver<Asked>> {
+pub(super) fn listen(layout: &Layout) -> Result<mpsc::Receiver<ControlCommand>> {
     let (_directory, path) = socket(layout)?;
     // The lock is held: a socket that is there is a leftover.
     let _ = std::fs::remove_file(&path);
     let listener = UnixListener::bind(&path).context("cannot make the control socket")?;
-    let (sender, asked) = mpsc::channel(8);
+    let (sender, commands) = mpsc::channel(8);
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             tokio::spawn(answer(stream, sender.clone()));
         }
     });
-    Ok(asked)
+    Ok(commands)
 }
 
-async fn answer(mut stream: UnixStream, asked: mpsc::Sender<Asked>) {
+async fn answer(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) {
     let mut line = String::new();
     let (reader, mut writer) = stream.split();
     if BufReader::new(reader.take(LINE_BYTES)).read_line(&mut line).await.is_err() {
@@ -79,7 +79,7 @@ async fn answer(mut stream: UnixStream, asked: mpsc::Sender<Asked>) {
     }
     let response = match serde_json::from_str(&line) {
         Ok(request) => {
-            respond(request, &asked).await.unwrap_or_else(|| Response::Failed("the cluster is stopping".into()))
+            respond(request, &commands).await.unwrap_or_else(|| Response::Failed("the cluster is stopping".into()))
         }
         Err(error) => Response::Failed(format!("no such request: {error}")),
     };
@@ -89,19 +89,19 @@ async fn answer(mut stream: UnixStream, asked: mpsc::Sender<Asked>) {
     let _ = writer.write_all(&text).await;
 }
 
-async fn respond(request: Request, asked: &mpsc::Sender<Asked>) -> Option<Response> {
+async fn respond(request: Request, commands: &mpsc::Sender<ControlCommand>) -> Option<Response> {
     let (sender, answer) = oneshot::channel();
     let question = match request {
-        Request::Restart(name) => Asked::Restart(name, None, sender),
-        Request::Rejoin(name, id) => Asked::Restart(name, Some(id), sender),
-        Request::Kill(name) => Asked::Kill(name, sender),
+        Request::Restart(name) => ControlCommand::Restart(name, None, sender),
+        Request::Rejoin(name, id) => ControlCommand::Restart(name, Some(id), sender),
+        Request::Kill(name) => ControlCommand::Kill(name, sender),
         Request::Status => {
             let (sender, answer) = oneshot::channel();
-            asked.send(Asked::Status(sender)).await.ok()?;
+            commands.send(ControlCommand::Status(sender)).await.ok()?;
             return Some(Response::Status(answer.await.ok()?));
         }
     };
-    asked.send(question).await.ok()?;
+    commands.send(question).await.ok()?;
     Some(answer.await.ok()?.map_or_else(Response::Failed, Response::Done))
 }
 
@@ -112,15 +112,15 @@ pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) ->
         Some(id) => Request::Rejoin(name, id),
         None => Request::Restart(name),
     };
-    have_done(layout, &request).await
+    perform(layout, &request).await
 }
 
 /// Ends a process of the cluster that runs on `layout` as a crash does; returns what to tell the person.
 pub(super) async fn kill(layout: &Layout, name: &str) -> Result<String> {
-    have_done(layout, &Request::Kill(name.to_owned())).await
+    perform(layout, &Request::Kill(name.to_owned())).await
 }
 
-async fn have_done(layout: &Layout, request: &Request) -> Result<String> {
+async fn perform(layout: &Layout, request: &Request) -> Result<String> {
     match ask(layout, request).await? {
         Response::Done(text) => Ok(text),
         Response::Failed(why) => bail!("{why}"),
@@ -164,15 +164,17 @@ mod tests {
         let error = restart(&layout, "node2", None).await.unwrap_err().to_string();
         assert!(error.contains("no `hansard dev` runs"), "{error}");
         files::private_directory(&layout.dev()).unwrap();
-        let mut asked = listen(&layout).unwrap();
+        let mut commands = listen(&layout).unwrap();
         tokio::spawn(async move {
-            while let Some(question) = asked.recv().await {
+            while let Some(question) = commands.recv().await {
                 match question {
-                    Asked::Restart(name, None, answer) if name == "node2" => answer.send(Ok("it runs".into())).unwrap(),
-                    Asked::Restart(_, Some(7), answer) => answer.send(Ok("it begins anew".into())).unwrap(),
-                    Asked::Restart(_, _, answer) => answer.send(Err("there is none".into())).unwrap(),
-                    Asked::Kill(name, answer) => answer.send(Ok(format!("{name} is dead"))).unwrap(),
-                    Asked::Status(answer) => answer.send(Vec::new()).unwrap(),
+                    ControlCommand::Restart(name, None, answer) if name == "node2" => {
+                        answer.send(Ok("it runs".into())).unwrap()
+                    }
+                    ControlCommand::Restart(_, Some(7), answer) => answer.send(Ok("it begins anew".into())).unwrap(),
+                    ControlCommand::Restart(_, _, answer) => answer.send(Err("there is none".into())).unwrap(),
+                    ControlCommand::Kill(name, answer) => answer.send(Ok(format!("{name} is dead"))).unwrap(),
+                    ControlCommand::Status(answer) => answer.send(Vec::new()).unwrap(),
                 }
             }
         });

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::output::print::word;
+use crate::output::print::shell_word;
 
 /// The data directory of a development cluster: `node1` and so on hold the nodes' data, `logs` what the processes said,
 /// `dev` everything else.
@@ -26,7 +26,7 @@ impl Layout {
         if Self::new(Path::new("./data")).data == self.data {
             String::new()
         } else {
-            format!(" --data {}", word(&self.data.to_string_lossy()))
+            format!(" --data {}", shell_word(&self.data.to_string_lossy()))
         }
     }
 

@@ -52,7 +52,7 @@ pub(crate) struct RunArgs {
     #[arg(long, value_name = "SCANNER")]
     scanner: Option<hansard_antivirus::Address>,
     #[command(flatten)]
-    place: PlaceArgs,
+    place: DataDirArgs,
     /// Write addresses, process ids and tokens to this file (JSON) once the cluster serves.
     #[arg(long, value_name = "FILE")]
     ready_file: Option<PathBuf>,
@@ -62,7 +62,7 @@ pub(crate) struct RunArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-pub(crate) struct PlaceArgs {
+pub(crate) struct DataDirArgs {
     /// The data directory. Remove it to begin anew.
     #[arg(long, default_value = "./data", value_name = "DIR")]
     data: PathBuf,
@@ -78,19 +78,19 @@ enum DevCommand {
         #[arg(long, value_name = "NODE_ID")]
         rejoin: Option<u64>,
         #[command(flatten)]
-        place: PlaceArgs,
+        place: DataDirArgs,
     },
     /// Kill a process, as a crash would; it stays down until it is restarted.
     Kill {
         /// The process, such as node2 or router1.
         name: String,
         #[command(flatten)]
-        place: PlaceArgs,
+        place: DataDirArgs,
     },
     /// Show the processes of the running cluster.
     Status {
         #[command(flatten)]
-        place: PlaceArgs,
+        place: DataDirArgs,
         /// How to write them.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
@@ -100,7 +100,7 @@ enum DevCommand {
         /// alice (boston first, an operator), bob (denver first), or anybody else, who is new then.
         person: String,
         #[command(flatten)]
-        place: PlaceArgs,
+        place: DataDirArgs,
     },
 }
 

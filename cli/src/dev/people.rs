@@ -11,9 +11,9 @@ use hansard_runtime::text;
 use super::layout::Layout;
 use super::ports::Ports;
 use crate::exit::Failure;
-use crate::lookup::people::composed;
+use crate::lookup::people::normalized;
 use crate::os::files;
-use crate::output::print::word;
+use crate::output::print::shell_word;
 use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 /// Who gets a token at every start, and whether they are operators.
@@ -59,12 +59,12 @@ pub(super) async fn environment(data: &Path, person: &str) -> Result<String> {
     let kept = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
     let token = match kept {
         Some(token) => token,
-        None => admit(&layout, &routers, &composed(person)).await?,
+        None => admit(&layout, &routers, &normalized(person)).await?,
     };
     let (urls, token) = (routers.join(","), token.trim());
-    let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", word(&urls), word(token));
+    let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", shell_word(&urls), shell_word(token));
     if let Some(directory) = unknown_directory() {
-        lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", word(&directory)));
+        lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", shell_word(&directory)));
     }
     Ok(lines)
 }
@@ -122,7 +122,7 @@ mod tests {
         let lines = environment(directory.path(), "bob").await.unwrap();
         let set = |lines: &str, name: &str| {
             let words = shlex::split(lines).unwrap();
-            words.into_iter().find_map(|word| word.strip_prefix(name).map(str::to_owned)).unwrap()
+            words.into_iter().find_map(|shell_word| shell_word.strip_prefix(name).map(str::to_owned)).unwrap()
         };
         assert_eq!(set(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
         assert_eq!(set(&lines, "HANSARD_TOKEN="), tokens["bob"]);

@@ -20,11 +20,11 @@ use crate::os::files;
 /// Between two looks.
 pub(super) const POLL: Duration = Duration::from_millis(50);
 /// The longest that one look may take.
-const LOOK: Duration = Duration::from_secs(2);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether the process whose health listener is at `address` says that it is ready.
 pub(super) async fn is_ready(address: &str) -> bool {
-    tokio::time::timeout(LOOK, readyz(address)).await.is_ok_and(|answer| answer.unwrap_or(false))
+    tokio::time::timeout(PROBE_TIMEOUT, readyz(address)).await.is_ok_and(|answer| answer.unwrap_or(false))
 }
 
 async fn readyz(address: &str) -> std::io::Result<bool> {
@@ -41,7 +41,7 @@ pub(super) const ROOM: &str = "general";
 
 /// What was found of a cluster that serves.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct ClusterInfo {
     /// The nodes' ids by name.
     pub(super) ids: BTreeMap<String, u64>,
     /// Whether the room in the commands that are shown is there, of an earlier run.
@@ -49,16 +49,16 @@ pub(super) struct Found {
 }
 
 /// Returns once every router answers `token`'s person with their rooms and every shard has a leader.
-pub(super) async fn serving(plan: Plan, token: String) -> Found {
+pub(super) async fn serving(plan: Plan, token: String) -> ClusterInfo {
     for router in &plan.routers {
         while !is_ready(&router.address("metrics")).await {
             tokio::time::sleep(POLL).await;
         }
     }
-    let mut last = Found::default();
+    let mut last = ClusterInfo::default();
     for router in &plan.routers {
         loop {
-            match look(&router.grpc_url(), &token, plan.nodes.len()).await {
+            match probe(&router.grpc_url(), &token, plan.nodes.len()).await {
                 Ok(Some(found)) => {
                     last = found;
                     break;
@@ -73,10 +73,10 @@ pub(super) async fn serving(plan: Plan, token: String) -> Found {
 }
 
 /// Logs in, lists rooms, asks for the cluster's status, and makes its people known to each other. None: something is still missing.
-async fn look(url: &str, token: &str, nodes: usize) -> Result<Option<Found>> {
+async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInfo>> {
     let mut config = Config::new([url], token);
-    config.connect_deadline = LOOK;
-    config.deadline = LOOK;
+    config.connect_deadline = PROBE_TIMEOUT;
+    config.deadline = PROBE_TIMEOUT;
     let client = Client::connect(config).await?;
     let has_room = rooms(&client, RoomFilter::Joined).await?.iter().any(|room| room.name == ROOM);
     let status = client.cluster_status().await?;
@@ -88,7 +88,7 @@ async fn look(url: &str, token: &str, nodes: usize) -> Result<Option<Found>> {
     for person in people::DEMO {
         client.resolve_person(person).await?;
     }
-    Ok(Some(Found { ids, has_room }))
+    Ok(Some(ClusterInfo { ids, has_room }))
 }
 
 #[derive(Serialize)]

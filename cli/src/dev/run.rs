@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use hansard_runtime::stop_signal;
 
 use super::ca::Ca;
-use super::control::{self, Asked};
+use super::control::{self, ControlCommand};
 use super::layout::Layout;
 use super::plan::Plan;
 use super::supervisor::{Event, Supervisor};
@@ -41,7 +41,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     }
     let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
     plan.write(&layout, &ca, args.shards.into(), !args.no_search, &scan)?;
-    let asked = control::listen(&layout)?;
+    let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {
         supervisor: Supervisor::new(layout.clone(), plan.clone()),
@@ -53,7 +53,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     };
     screen::starting(&cluster.plan, &cluster.layout);
     let served = match cluster.supervisor.start_all() {
-        Ok(()) => cluster.serve(asked, args.exit_with_parent).await,
+        Ok(()) => cluster.serve(commands, args.exit_with_parent).await,
         Err(error) => Err(error),
     };
     screen::stopping();
@@ -72,12 +72,16 @@ struct Cluster {
 }
 
 impl Cluster {
-    async fn serve(&mut self, mut asked: tokio::sync::mpsc::Receiver<Asked>, with_parent: bool) -> Result<()> {
+    async fn serve(
+        &mut self,
+        mut commands: tokio::sync::mpsc::Receiver<ControlCommand>,
+        with_parent: bool,
+    ) -> Result<()> {
         let began = Instant::now();
         let token = self.tokens.get("alice").cloned().unwrap_or_default();
         let mut serving = Box::pin(tokio::time::timeout(START_BOUND, ready::serving(self.plan.clone(), token)));
         let mut stop = Box::pin(stop_signal());
-        let mut parent = with_parent.then(parent::gone);
+        let mut parent = with_parent.then(parent::exited);
         loop {
             tokio::select! {
                 found = &mut serving, if self.ids.is_none() => {
@@ -88,7 +92,7 @@ impl Cluster {
                     screen::ready(&self.plan, &self.layout, found.has_room, began.elapsed());
                 }
                 event = self.supervisor.event() => self.notice(event)?,
-                Some(question) = asked.recv() => self.answer(question),
+                Some(question) = commands.recv() => self.answer(question),
                 signal = &mut stop => {
                     signal.context("cannot hear signals")?;
                     return Ok(());
@@ -125,9 +129,9 @@ impl Cluster {
         Ok(())
     }
 
-    fn answer(&mut self, question: Asked) {
+    fn answer(&mut self, question: ControlCommand) {
         match question {
-            Asked::Restart(name, rejoin, answer) => {
+            ControlCommand::Restart(name, rejoin, answer) => {
                 self.supervisor.restart(&name, rejoin, answer);
                 if self.ids.is_some()
                     && let Err(error) = self.write_ready()
@@ -135,8 +139,8 @@ impl Cluster {
                     screen::news(&format!("{error:#}"));
                 }
             }
-            Asked::Kill(name, answer) => self.supervisor.kill(&name, answer),
-            Asked::Status(answer) => {
+            ControlCommand::Kill(name, answer) => self.supervisor.kill(&name, answer),
+            ControlCommand::Status(answer) => {
                 // The asker may have gone.
                 let _ = answer.send(self.supervisor.status());
             }

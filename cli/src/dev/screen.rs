@@ -14,14 +14,14 @@ use super::plan::Plan;
 use super::ready::ROOM;
 use super::supervisor::ChildStatus;
 use crate::output::Output;
-use crate::output::print::word;
+use crate::output::print::shell_word;
 
 /// Text with emphasis, where the terminal shows any.
-struct Ink {
+struct Styler {
     on: bool,
 }
 
-impl Ink {
+impl Styler {
     fn new() -> Self {
         let refused = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         Self { on: std::io::stdout().is_terminal() && !refused }
@@ -61,23 +61,23 @@ pub(super) fn stopping() {
 
 /// Something that happened.
 pub(super) fn news(text: &str) {
-    say(&Ink::new().bold(text));
+    say(&Styler::new().bold(text));
 }
 
 /// What a process said.
 pub(super) fn quote(text: &str) {
-    say(&Ink::new().dim(text));
+    say(&Styler::new().dim(text));
 }
 
 /// The cluster serves: where everything is, and what to type.
 pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration) {
-    let ink = Ink::new();
-    let mut text = format!("\n{} in {:.1} s. Ctrl-C stops it.\n\n", ink.green("Hansard serves"), took.as_secs_f64());
+    let styler = Styler::new();
+    let mut text = format!("\n{} in {:.1} s. Ctrl-C stops it.\n\n", styler.green("Hansard serves"), took.as_secs_f64());
     for (number, router) in plan.routers.iter().enumerate() {
         let what =
             if number == 0 { "open it in a browser, and choose who you are" } else { "the same, for somebody there" };
-        let (url, site) = (ink.bold(&router.page_url()), router.site);
-        text.push_str(&format!("  {url}  {}\n", ink.dim(&format!("{site}: {what}"))));
+        let (url, site) = (styler.bold(&router.page_url()), router.site);
+        text.push_str(&format!("  {url}  {}\n", styler.dim(&format!("{site}: {what}"))));
     }
     text.push('\n');
     let mut table = Table::new();
@@ -93,24 +93,24 @@ pub(super) fn ready(plan: &Plan, layout: &Layout, has_room: bool, took: Duration
         column.set_padding((0, 2));
     }
     text.push_str(&table.to_string());
-    text.push_str(&how_to_talk(&ink, layout, has_room, plan.nodes.len() > 2));
-    text.push_str(&format!("\n  {}\n", ink.dim(&format!("Logs are in {}.", near(&layout.logs())))));
+    text.push_str(&how_to_talk(&styler, layout, has_room, plan.nodes.len() > 2));
+    text.push_str(&format!("\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
     say(&text);
 }
 
 /// `survives`: the cluster goes on without one of its nodes.
-fn how_to_talk(ink: &Ink, layout: &Layout, has_room: bool, survives: bool) -> String {
+fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool) -> String {
     let make_room = match has_room {
         true => String::new(),
         false => format!("    hansard room create {ROOM}\n    hansard room invite {ROOM} bob\n"),
     };
     let flag = layout.flag();
     let program = people::unknown_directory().map(|directory| format!("{directory}/hansard"));
-    let program = program.as_deref().map_or("hansard".into(), word);
+    let program = program.as_deref().map_or("hansard".into(), shell_word);
     let kill = match survives {
         true => format!(
             "    hansard dev kill node2{flag}    {}\n    hansard dev restart node2{flag}\n",
-            ink.dim("# the talk goes on")
+            styler.dim("# the talk goes on")
         ),
         false => String::new(),
     };
@@ -125,11 +125,11 @@ fn how_to_talk(ink: &Ink, layout: &Layout, has_room: bool, survives: bool) -> St
          \n  {}\n\
          \x20   hansard cluster status\n\
          {kill}",
-        ink.bold("Terminal 1"),
-        ink.dim("alice in Boston, who may also operate the cluster"),
-        ink.bold("Terminal 2"),
-        ink.dim("bob in Denver"),
-        ink.bold("Try to break it"),
+        styler.bold("Terminal 1"),
+        styler.dim("alice in Boston, who may also operate the cluster"),
+        styler.bold("Terminal 2"),
+        styler.dim("bob in Denver"),
+        styler.bold("Try to break it"),
     )
 }
 

@@ -23,7 +23,7 @@ const RESTART_BOUND: Duration = Duration::from_secs(90);
 const EVENTS: usize = 1_024;
 
 /// Where the answer to a restart goes: what to tell the person, good or bad.
-pub(super) type Answer = oneshot::Sender<Result<String, String>>;
+pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 
 /// What happens to children.
 pub(super) enum Event {
@@ -57,7 +57,7 @@ pub(super) struct Supervisor {
     plan: Plan,
     states: BTreeMap<String, State>,
     /// Children that are to start again once they have ended, with the id that a node is to give up.
-    restarts: BTreeMap<String, (Option<u64>, Answer)>,
+    restarts: BTreeMap<String, (Option<u64>, ReplySender)>,
     events: mpsc::Receiver<Event>,
     sender: mpsc::Sender<Event>,
 }
@@ -139,7 +139,7 @@ impl Supervisor {
     }
 
     /// Starts a child that is down; one that is up is stopped first. Answers when it is ready.
-    pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: Answer) {
+    pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
         if rejoin.is_some() && self.server(name).is_some_and(|server| server.role != Role::Node) {
             // The asker may have gone.
             let _ = answer.send(Err(format!("{name} is no node: it has nothing to give up")));
@@ -158,7 +158,7 @@ impl Supervisor {
     }
 
     /// Kills a child, which stays down until it is restarted.
-    pub(super) fn kill(&self, name: &str, answer: Answer) {
+    pub(super) fn kill(&self, name: &str, answer: ReplySender) {
         let done = match self.states.get(name) {
             Some(State::Up(running)) => {
                 running.kill();
@@ -176,7 +176,7 @@ impl Supervisor {
         format!("there is no {name:?}; there are {}", names.join(", "))
     }
 
-    fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: Answer) {
+    fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
         // An asker that has gone does not want to know.
         if let Err(error) = self.start(name, rejoin) {
             let _ = answer.send(Err(format!("{error:#}")));

@@ -25,7 +25,7 @@ pub(crate) async fn write(
     (shard, end): (ShardId, u64),
     written: &AtomicU64,
 ) -> Result<(Present, u64)> {
-    let states = judged(record, folder, (shard, end)).await?;
+    let states = file_states(record, folder, (shard, end)).await?;
     let (mut present, mut left_out) = (Present::new(), 0);
     // Files come one after the other, and no room has this name.
     let unfinished = folder.join(FOLDER).join("unfinished");
@@ -67,7 +67,7 @@ pub(crate) async fn write(
 }
 
 /// What is known of their files. An export of what one person did does not have all that says so.
-async fn judged(
+async fn file_states(
     record: &Record,
     folder: &Path,
     (shard, end): (ShardId, u64),

@@ -16,7 +16,7 @@ use serde::de::IgnoredAny;
 
 /// What a line says of its own entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Stated {
+pub(crate) struct EntryState {
     /// `shown`, `edited`, `redacted` or `erased`.
     pub(crate) state: String,
     /// The entry that changed it last; 0 for none.
@@ -25,20 +25,20 @@ pub(crate) struct Stated {
 
 /// An entry whose line and whose changes do not say the same.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) struct Differs {
+pub(crate) struct Mismatch {
     pub(crate) room: String,
     pub(crate) seq: u64,
     /// What its line says.
-    pub(crate) stated: Stated,
+    pub(crate) stated: EntryState,
     /// What it would have to say.
-    pub(crate) due: Due,
+    pub(crate) due: Expected,
 }
 
 /// What a line would have to say.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum Due {
+pub(crate) enum Expected {
     /// This. `was_so`: at an earlier time what it says was right.
-    State { due: Stated, was_so: bool },
+    State { due: EntryState, was_so: bool },
     /// Its text is not there, and no entry tells that it was erased.
     Text,
 }
@@ -66,7 +66,7 @@ struct Content {
 
 /// An entry that was changed, or says so.
 struct Entry {
-    stated: Stated,
+    stated: EntryState,
     /// The message that it is an edit of.
     edits: Option<u64>,
     is_message: bool,
@@ -92,7 +92,7 @@ struct Room {
 ///
 /// # Errors
 /// The file can't be read.
-pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Differs>> {
+pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Mismatch>> {
     let mut rooms: BTreeMap<String, Room> = BTreeMap::new();
     let file = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
     for line in file.lines() {
@@ -109,7 +109,7 @@ pub(crate) fn compare(path: &Path, whole: bool) -> Result<Vec<Differs>> {
     }
     let differs = |(room, found): (String, Room)| {
         let differs = found.differs(whole).into_iter();
-        differs.map(move |(seq, stated, due)| Differs { room: room.clone(), seq, stated, due })
+        differs.map(move |(seq, stated, due)| Mismatch { room: room.clone(), seq, stated, due })
     };
     Ok(rooms.into_iter().flat_map(differs).collect())
 }
@@ -129,7 +129,7 @@ impl Room {
         let has_text = line.commitment.is_none() || line.blackened.is_some();
         let edits = line.target_seq.filter(|_| kind == Kind::Edit);
         if line.state != "shown" || line.changed_by_seq > 0 || !has_text || edits.is_some() {
-            let stated = Stated { state: line.state.clone(), changed_by: line.changed_by_seq };
+            let stated = EntryState { state: line.state.clone(), changed_by: line.changed_by_seq };
             self.entries.insert(seq, Entry { stated, edits, is_message: kind.is_message(), has_text });
         }
     }
@@ -142,8 +142,8 @@ impl Room {
         }
     }
 
-    fn differs(mut self, whole: bool) -> Vec<(u64, Stated, Due)> {
-        let shown = || Stated { state: "shown".to_owned(), changed_by: 0 };
+    fn differs(mut self, whole: bool) -> Vec<(u64, EntryState, Expected)> {
+        let shown = || EntryState { state: "shown".to_owned(), changed_by: 0 };
         for target in
             self.changes.iter().filter(|(_, (_, change))| *change != Change::Erasure).map(|(target, _)| *target)
         {
@@ -161,7 +161,7 @@ impl Room {
                 |change: Option<(u64, Change)>| change.is_some_and(|(by, of)| of == Change::Erasure && by > *seq);
             if !entry.has_text {
                 if !erased(change) && !erased(of_message) {
-                    found.push((*seq, entry.stated.clone(), Due::Text));
+                    found.push((*seq, entry.stated.clone(), Expected::Text));
                     continue;
                 }
             } else if erased(change) || erased(of_message) {
@@ -169,11 +169,15 @@ impl Room {
                 continue;
             }
             let due = match (entry.has_text, change, of_message) {
-                (false, Some((by, _)), _) if entry.is_message => Stated { state: "erased".to_owned(), changed_by: by },
-                (false, ..) => Stated { state: "erased".to_owned(), changed_by: 0 },
-                (true, Some((by, Change::Edit)), _) => Stated { state: "edited".to_owned(), changed_by: by },
-                (true, Some((by, _)), _) => Stated { state: "redacted".to_owned(), changed_by: by },
-                (true, None, Some((_, Change::Redaction))) => Stated { state: "redacted".to_owned(), changed_by: 0 },
+                (false, Some((by, _)), _) if entry.is_message => {
+                    EntryState { state: "erased".to_owned(), changed_by: by }
+                }
+                (false, ..) => EntryState { state: "erased".to_owned(), changed_by: 0 },
+                (true, Some((by, Change::Edit)), _) => EntryState { state: "edited".to_owned(), changed_by: by },
+                (true, Some((by, _)), _) => EntryState { state: "redacted".to_owned(), changed_by: by },
+                (true, None, Some((_, Change::Redaction))) => {
+                    EntryState { state: "redacted".to_owned(), changed_by: 0 }
+                }
                 (true, None, _) => shown(),
             };
             if due == entry.stated || !whole && self.is_borne_out(*seq, entry, change) {
@@ -181,7 +185,7 @@ impl Room {
             }
             let is_edit = |by: u64| self.entries.get(&by).is_some_and(|edit| edit.edits == Some(*seq));
             let was_so = entry.stated == shown() || entry.stated.state == "edited" && is_edit(entry.stated.changed_by);
-            found.push((*seq, entry.stated.clone(), Due::State { due, was_so }));
+            found.push((*seq, entry.stated.clone(), Expected::State { due, was_so }));
         }
         found
     }
@@ -196,7 +200,7 @@ impl Room {
 }
 
 /// The line with another state.
-pub(crate) fn put_state(line: &str, stated: &Stated) -> Option<String> {
+pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
     // Quotes within texts are escaped, so that this stands in a line once.
     let (before, rest) = line.split_once("\"state\":\"")?;
     let (_, mut rest) = rest.split_once('"')?;
@@ -213,11 +217,11 @@ pub(crate) fn put_state(line: &str, stated: &Stated) -> Option<String> {
 /// # Errors
 /// The file can't be read, or written anew.
 pub(crate) fn settle(path: &Path) -> Result<u64> {
-    let (mut due, mut gone): (HashMap<(String, u64), Stated>, _) = (HashMap::new(), 0);
+    let (mut due, mut gone): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
     for differs in compare(path, true)? {
         match differs.due {
-            Due::State { due: stated, .. } => drop(due.insert((differs.room, differs.seq), stated)),
-            Due::Text => gone += 1,
+            Expected::State { due: stated, .. } => drop(due.insert((differs.room, differs.seq), stated)),
+            Expected::Text => gone += 1,
         }
     }
     if due.is_empty() {
@@ -229,7 +233,7 @@ pub(crate) fn settle(path: &Path) -> Result<u64> {
     let mut to = BufWriter::new(File::create(&fresh).with_context(writing)?);
     for line in from.lines() {
         let line = line.with_context(|| format!("reading {}", path.display()))?;
-        let place = serde_json::from_str::<Place>(&line).ok().and_then(|Place { room, seq }| room.zip(seq));
+        let place = serde_json::from_str::<RoomSeq>(&line).ok().and_then(|RoomSeq { room, seq }| room.zip(seq));
         let stated = place.and_then(|place| due.get(&place));
         let line = stated.and_then(|stated| put_state(&line, stated)).unwrap_or(line);
         writeln!(to, "{line}").with_context(writing)?;
@@ -240,7 +244,7 @@ pub(crate) fn settle(path: &Path) -> Result<u64> {
 }
 
 #[derive(Deserialize)]
-struct Place {
+struct RoomSeq {
     room: Option<String>,
     seq: Option<u64>,
 }
@@ -275,15 +279,15 @@ mod tests {
         assert_eq!(settle(&path).unwrap(), 0);
         assert_eq!(compare(&path, true).unwrap(), []);
         let text = std::fs::read_to_string(&path).unwrap();
-        let states: Vec<Stated> = text
+        let states: Vec<EntryState> = text
             .lines()
             .map(|line| {
                 let line: serde_json::Value = serde_json::from_str(line).unwrap();
                 let changed_by = line["changed_by_seq"].as_u64().unwrap_or_default();
-                Stated { state: line["state"].as_str().unwrap().to_owned(), changed_by }
+                EntryState { state: line["state"].as_str().unwrap().to_owned(), changed_by }
             })
             .collect();
-        let state = |state: &str, changed_by| Stated { state: state.to_owned(), changed_by };
+        let state = |state: &str, changed_by| EntryState { state: state.to_owned(), changed_by };
         let wanted =
             [state("edited", 5), state("redacted", 7), state("erased", 8), state("shown", 0), state("redacted", 0)];
         assert_eq!(states[..5], wanted);

@@ -11,18 +11,18 @@ use serde::Deserialize;
 const LONGEST: u64 = 1 << 20;
 
 /// An open file.
-pub(super) struct Lines {
+pub(super) struct LinesFile {
     file: File,
     /// The entry after the last one that is there.
     pub(super) next: u64,
 }
 
 #[derive(Deserialize)]
-struct Place {
+struct LineIndex {
     index: u64,
 }
 
-impl Lines {
+impl LinesFile {
     /// Opens a file, made if it is not there. What was being written when its writer ended is cut off.
     pub(super) fn open(path: &Path) -> Result<Self> {
         let file = File::options().read(true).append(true).create(true).open(path);
@@ -35,7 +35,7 @@ impl Lines {
         // After a power cut more than the last line may be no line.
         while let Some(newline) = tail[..end].iter().rposition(|byte| *byte == b'\n') {
             let begin = tail[..newline].iter().rposition(|byte| *byte == b'\n').map_or(0, |before| before + 1);
-            if let Ok(Place { index }) = serde_json::from_slice(&tail[begin..newline]) {
+            if let Ok(LineIndex { index }) = serde_json::from_slice(&tail[begin..newline]) {
                 let whole = len - (tail.len() - newline - 1) as u64;
                 if whole < len {
                     file.set_len(whole)?;
@@ -66,16 +66,16 @@ mod tests {
     fn a_file_goes_on_after_its_last_whole_line() {
         let folder = tempfile::tempdir().unwrap();
         let path = folder.path().join("a.jsonl");
-        let mut lines = Lines::open(&path).unwrap();
+        let mut lines = LinesFile::open(&path).unwrap();
         assert_eq!(lines.next, 0);
         lines.append(b"{\"index\":4}\n{\"index\":7}\n").unwrap();
         for torn in ["{\"index\":9", "\0\0\0\n", "{\"index\":\n{\"ind"] {
             std::fs::write(&path, format!("{{\"index\":4}}\n{{\"index\":7}}\n{torn}")).unwrap();
-            assert_eq!(Lines::open(&path).unwrap().next, 8, "{torn:?}");
+            assert_eq!(LinesFile::open(&path).unwrap().next, 8, "{torn:?}");
             assert_eq!(std::fs::read_to_string(&path).unwrap(), "{\"index\":4}\n{\"index\":7}\n");
         }
         std::fs::write(&path, "{\"in").unwrap();
-        assert_eq!(Lines::open(&path).unwrap().next, 0);
+        assert_eq!(LinesFile::open(&path).unwrap().next, 0);
         assert_eq!(std::fs::metadata(&path).unwrap().len(), 0);
     }
 }

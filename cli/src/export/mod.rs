@@ -28,7 +28,7 @@ use hansard_record::{RecordError, Worker};
 use serde::Deserialize;
 use tokio::task::block_in_place;
 
-use self::lines_file::Lines;
+use self::lines_file::LinesFile;
 
 /// See the module.
 pub(crate) struct Export {
@@ -41,7 +41,7 @@ pub(crate) struct Export {
     person: BTreeSet<PersonId>,
     /// Direct talks of theirs, as far as they were met: each begins with an entry that names both.
     talks: Mutex<BTreeSet<RoomId>>,
-    files: Mutex<BTreeMap<ShardId, Lines>>,
+    files: Mutex<BTreeMap<ShardId, LinesFile>>,
     read: AtomicU64,
 }
 
@@ -108,7 +108,8 @@ impl Worker for Export {
 
     async fn begin(&self, shard: ShardId) -> Result<Option<u64>, RecordError> {
         let path = file_of(&self.folder, shard);
-        let lines = block_in_place(|| Lines::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
+        let lines =
+            block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
         let next = lines.next;
         if !self.person.is_empty() {
             // An earlier run has met them.

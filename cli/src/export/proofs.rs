@@ -105,10 +105,11 @@ async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathB
 /// The indexes of a file's lines.
 fn indexes(path: &Path) -> Result<Vec<u64>> {
     #[derive(Deserialize)]
-    struct Place {
+    #[serde(expecting = "struct Place")]
+    struct LineIndex {
         index: u64,
     }
     let file = BufReader::new(File::open(path).with_context(|| format!("opening {}", path.display()))?);
-    let place = |line: std::io::Result<String>| Ok(serde_json::from_str::<Place>(&line?)?.index);
+    let place = |line: std::io::Result<String>| Ok(serde_json::from_str::<LineIndex>(&line?)?.index);
     file.lines().map(place).collect::<Result<_>>().with_context(|| format!("reading {}", path.display()))
 }

@@ -22,7 +22,7 @@ const ROUND: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Answers for as long as the node runs.
-pub(crate) async fn answer(node: &NodeHandle, data: &Path) -> Infallible {
+pub(crate) async fn serve(node: &NodeHandle, data: &Path) -> Infallible {
     loop {
         sleep(ROUND).await;
         for question in [INVITATION, KEY] {
@@ -45,15 +45,15 @@ pub(crate) async fn answer(node: &NodeHandle, data: &Path) -> Infallible {
 
 /// Has the node whose data directory this is sign with another key from now on.
 pub(crate) async fn renew_key(data: &Path) -> Result<()> {
-    ask_for(data, KEY, "").await
+    submit(data, KEY, "").await
 }
 
 /// Asks the node whose data directory this is to invite an operator by the secret with this hash.
-pub(crate) async fn ask(data: &Path, hash: &str) -> Result<()> {
-    ask_for(data, INVITATION, hash).await
+pub(crate) async fn invite_operator(data: &Path, hash: &str) -> Result<()> {
+    submit(data, INVITATION, hash).await
 }
 
-async fn ask_for(data: &Path, question: &str, text: &str) -> Result<()> {
+async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
     let (asked, answered) = (data.join(question), data.join(answer_to(question)));
     let absent = || format!("{} is no data directory of a node that you may write to", data.display());
     let _ = fs::remove_file(&answered);

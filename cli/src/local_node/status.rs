@@ -56,14 +56,14 @@ pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result
     listener.set_nonblocking(true)?;
     let (listener, data) = (UnixListener::from_std(listener)?, data.to_owned());
     tokio::spawn(async move {
-        while let Ok((mut asker, _)) = listener.accept().await {
-            if !is_trusted(&asker, &data).unwrap_or(false) {
+        while let Ok((mut peer, _)) = listener.accept().await {
+            if !is_trusted(&peer, &data).unwrap_or(false) {
                 continue;
             }
             let Some(look) = looker.look() else { return };
-            let text = told(look, &looker, &settings).to_string();
+            let text = status_json(look, &looker, &settings).to_string();
             // Who does not read is told nothing.
-            let _ = tokio::time::timeout(PATIENCE, asker.write_all(text.as_bytes())).await;
+            let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
         }
     });
     Ok(())
@@ -79,7 +79,7 @@ async fn connect(data: &Path) -> io::Result<UnixStream> {
     if is_trusted(&stream, data)? { Ok(stream) } else { Err(io::ErrorKind::PermissionDenied.into()) }
 }
 
-fn told(look: Look, looker: &Looker, settings: &str) -> Value {
+fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
     let cluster = look.cluster.map(|status| hansard_router::shown_status(status, true));
     let cluster = cluster.and_then(|status| json::encode_all_fields(&status).ok());
     json!({
@@ -103,7 +103,7 @@ fn told(look: Look, looker: &Looker, settings: &str) -> Value {
 ///
 /// # Errors
 /// None does, or it does not answer; what the directory says of itself is told then.
-pub(crate) async fn ask(data: &Path) -> Result<Value> {
+pub(crate) async fn query(data: &Path) -> Result<Value> {
     fs::metadata(data).with_context(|| format!("there is no data directory {}", data.display()))?;
     let read = async {
         let mut text = String::new();

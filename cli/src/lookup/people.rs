@@ -13,7 +13,7 @@ use hansard_client::{
 use hansard_domain::Refusal;
 use unicode_normalization::UnicodeNormalization;
 
-use super::suggestions::Near;
+use super::suggestions::Suggestions;
 use crate::exit::Failure;
 
 /// How long output waits for names; without them ids are shown.
@@ -25,11 +25,11 @@ const BATCH: usize = 1_000;
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Names {
-    known: HashMap<String, String>,
+pub(crate) struct NameCache {
+    by_id: HashMap<String, String>,
 }
 
-impl Names {
+impl NameCache {
     /// Learns the names of all people whom these events speak of.
     pub(crate) async fn learn_events(&mut self, client: &Client, events: &[Event]) {
         let people = events.iter().flat_map(|event| [&event.sender, &event.person, &event.released_by]);
@@ -38,21 +38,21 @@ impl Names {
 
     /// Learns these people's names. A failure is no reason to show nothing; it is tried again with the next batch.
     pub(crate) async fn learn(&mut self, client: &Client, ids: impl Iterator<Item = &str>) {
-        let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.known.contains_key(*id)).collect();
+        let new: HashSet<_> = ids.filter(|id| !id.is_empty() && !self.by_id.contains_key(*id)).collect();
         let new: Vec<String> = new.into_iter().map(str::to_owned).collect();
-        if self.known.len() + new.len() > MOST {
-            self.known.clear();
+        if self.by_id.len() + new.len() > MOST {
+            self.by_id.clear();
         }
         for batch in new.chunks(BATCH) {
             if let Ok(Ok(people)) = tokio::time::timeout(PATIENCE, client.get_people(batch)).await {
-                self.known.extend(people.into_iter().map(called));
+                self.by_id.extend(people.into_iter().map(display_name));
             }
         }
     }
 
     /// A person's name, if it is known.
     pub(crate) fn get(&self, id: &str) -> Option<&str> {
-        self.known.get(id).map(String::as_str)
+        self.by_id.get(id).map(String::as_str)
     }
 
     /// A person's name, or what can be shown in its place.
@@ -66,14 +66,14 @@ impl Names {
 }
 
 /// A person's id, and the name that others can type: where the company's sign-in or an invitation drew the subject, that is the user name.
-fn called(person: Person) -> (String, String) {
+fn display_name(person: Person) -> (String, String) {
     let Person { id, subject, user_name, name, .. } = person;
-    let names = [Some(subject.clone()).filter(|subject| !is_drawn(subject)), Some(user_name), Some(name)];
+    let names = [Some(subject.clone()).filter(|subject| !is_opaque(subject)), Some(user_name), Some(name)];
     (id, names.into_iter().flatten().find(|name| !name.is_empty()).unwrap_or(subject))
 }
 
 /// Whether a subject is an id that says nothing to people, as Entra, Google and Okta have them, and invitations.
-fn is_drawn(subject: &str) -> bool {
+fn is_opaque(subject: &str) -> bool {
     let plain: String = subject.chars().filter(|c| *c != '-').collect();
     let is_uuid = matches!(subject.len(), 32 | 36) && is_id(&plain);
     let is_number = subject.len() > 15 && subject.bytes().all(|byte| byte.is_ascii_digit());
@@ -81,7 +81,7 @@ fn is_drawn(subject: &str) -> bool {
 }
 
 /// The one form of a name that Unicode writes in several: an ë is one character, or an e and two dots.
-pub(crate) fn composed(name: &str) -> String {
+pub(crate) fn normalized(name: &str) -> String {
     name.nfc().collect()
 }
 
@@ -103,13 +103,13 @@ pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<Strin
         Ok(id) => return Ok(id),
         Err(near) => near,
     };
-    let made = client.resolve_person(&composed(person)).await?;
+    let made = client.resolve_person(&normalized(person)).await?;
     eprintln!("note: nobody called {person:?} has come yet; it is for whoever comes by that name{}", near.question());
     Ok(made.id)
 }
 
 /// The id of somebody who is known, or names that are close.
-async fn find(client: &Client, person: &str) -> Result<Result<String, Near>> {
+async fn find(client: &Client, person: &str) -> Result<Result<String, Suggestions>> {
     if is_id(person) {
         return Ok(Ok(person.to_ascii_lowercase()));
     }
@@ -118,12 +118,13 @@ async fn find(client: &Client, person: &str) -> Result<Result<String, Near>> {
         Err(error) if error.reason() == Some(Refusal::PersonUnknown.reason()) => {}
         Err(error) => return Err(error.into()),
     }
-    let (wanted, mut near, mut same, mut token) = (composed(person), Near::to(person), Vec::new(), String::new());
+    let (wanted, mut near, mut same, mut token) =
+        (normalized(person), Suggestions::to(person), Vec::new(), String::new());
     loop {
         let page = client.people(BATCH as i32, &token).await?;
         for known in page.people {
             near.consider(&known.subject);
-            if composed(&known.subject) == wanted {
+            if normalized(&known.subject) == wanted {
                 same.push(known.id);
             }
         }
@@ -156,7 +157,7 @@ mod tests {
     fn people_go_by_names_that_can_be_typed() {
         let shown = |subject: &str, user_name: &str, name: &str| {
             let (subject, user_name, name) = (subject.into(), user_name.into(), name.into());
-            called(Person { subject, user_name, name, ..Person::default() }).1
+            display_name(Person { subject, user_name, name, ..Person::default() }).1
         };
         let drawn = "3dfe1f30af1026d81d0e554a837bfc64";
         assert_eq!(shown("alice", "alice@example.com", "Alice"), "alice");
@@ -167,8 +168,8 @@ mod tests {
 
     #[test]
     fn shows_something_for_everybody() {
-        let mut names = Names::default();
-        names.known.insert("a".repeat(32), "alice".into());
+        let mut names = NameCache::default();
+        names.by_id.insert("a".repeat(32), "alice".into());
         assert_eq!(names.show(&"a".repeat(32)), "alice");
         assert_eq!(names.show("0123456789abcdef0123456789abcdef"), "01234567");
         assert_eq!(names.show(""), "(system)");

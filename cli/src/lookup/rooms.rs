@@ -9,8 +9,8 @@ use hansard_client::{
     v1::{Room, RoomFilter},
 };
 
-use super::people::{Names, composed, is_id};
-use super::suggestions::Near;
+use super::people::{NameCache, is_id, normalized};
+use super::suggestions::Suggestions;
 use crate::exit::Failure;
 
 /// How many rooms a page asks for.
@@ -31,7 +31,7 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
 
 /// What these rooms are called, by id.
 pub(crate) async fn titles(client: &Client, rooms: &[Room]) -> HashMap<String, String> {
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(client, rooms.iter().map(|room| room.peer.as_str())).await;
     let title = |room: &Room| if room.peer.is_empty() { room.name.clone() } else { names.show(&room.peer).to_owned() };
     rooms.iter().map(|room| (room.id.clone(), title(room))).collect()
@@ -60,14 +60,14 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
 }
 
 fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -> Result<String, Failure> {
-    let wanted = composed(room);
+    let wanted = normalized(room);
     let mut same: Vec<&str> =
-        titles.iter().filter(|(_, title)| composed(title) == wanted).map(|(id, _)| id.as_str()).collect();
+        titles.iter().filter(|(_, title)| normalized(title) == wanted).map(|(id, _)| id.as_str()).collect();
     same.sort_unstable();
     match same[..] {
         [one] => Ok(one.to_owned()),
         [] => {
-            let mut near = Near::to(room);
+            let mut near = Suggestions::to(room);
             titles.values().for_each(|title| near.consider(title));
             // As ever for a word that is no id: scripts rely on it.
             Err(Failure::refused(format!("no {whose} is called {room:?}; see `{list}`{}", near.question())))

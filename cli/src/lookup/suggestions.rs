@@ -6,13 +6,13 @@ const MOST: usize = 3;
 const WRONG: (usize, usize) = (2, 3);
 
 /// See the module.
-pub(crate) struct Near {
+pub(crate) struct Suggestions {
     wanted: String,
     /// The closest first.
     found: Vec<(usize, String)>,
 }
 
-impl Near {
+impl Suggestions {
     /// Names that are close to this one.
     pub(crate) fn to(wanted: &str) -> Self {
         Self { wanted: wanted.to_lowercase(), found: Vec::new() }
@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     fn question(wanted: &str, names: &[&str]) -> String {
-        let mut near = Near::to(wanted);
+        let mut near = Suggestions::to(wanted);
         names.iter().for_each(|name| near.consider(name));
         near.question()
     }

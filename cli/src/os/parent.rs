@@ -4,7 +4,7 @@
 use std::io::Read;
 
 /// Waits on a thread of its own until standard input ends.
-pub(crate) fn gone() -> tokio::sync::oneshot::Receiver<()> {
+pub(crate) fn exited() -> tokio::sync::oneshot::Receiver<()> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         wait();

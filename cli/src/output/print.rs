@@ -24,7 +24,7 @@ pub(crate) fn line(text: &str) -> Result<()> {
 }
 
 /// A word of a command that is printed to be typed: quoted where a shell would take it apart.
-pub(crate) fn word(text: &str) -> Cow<'_, str> {
+pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
     // A zero character alone cannot be quoted, and nobody can type it.
     shlex::try_quote(text).unwrap_or(Cow::Borrowed(text))
 }

@@ -10,7 +10,7 @@ use tokio::time::timeout;
 const EVERY: Duration = Duration::from_secs(5);
 
 /// Does the work, and says on standard error how far it is, each few seconds. Who reads that by a pipe or a file wants no such lines.
-pub(crate) async fn telling<T>(work: impl Future<Output = T>, how_far: impl Fn() -> String) -> T {
+pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, how_far: impl Fn() -> String) -> T {
     let is_watched = io::stderr().is_terminal();
     let tell = || {
         if is_watched {

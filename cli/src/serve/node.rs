@@ -52,18 +52,20 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
     let config = config(&mut settings)?;
     config.check()?;
-    let (record, counters) = (hosted(&settings, &config)?, Counters::default());
+    let (record, counters) = (hosted_record(&settings, &config)?, Counters::default());
     let digest = match (&settings.digest_config, &record) {
-        (Some(file), Some(record)) => Some(digest::beside(file, &config.name, record.clone(), counters.clone())?),
+        (Some(file), Some(record)) => Some(digest::for_node(file, &config.name, record.clone(), counters.clone())?),
         _ => None,
     };
     let (scanner, most) = (settings.scan.as_deref().unwrap_or_default(), settings.files_max_bytes);
     let unscanned = Some(scanner).filter(|scanner| *scanner == NO_SCANNER);
-    let keeper =
-        settings.files.as_deref().map(|place| files::Keeper::new(format!("files@{}", config.name), place, unscanned));
+    let keeper = settings
+        .files
+        .as_deref()
+        .map(|place| files::FileKeeper::new(format!("files@{}", config.name), place, unscanned));
     let keeper = keeper.transpose()?;
     let scans = hansard_scan::Counters::default();
-    let scan = scan::beside(&config.name, scanner, settings.files.as_deref().zip(record.as_ref()), most, &scans)?;
+    let scan = scan::for_node(&config.name, scanner, settings.files.as_deref().zip(record.as_ref()), most, &scans)?;
     let (export, search) = (settings.export_folder.clone(), settings.search_folder.clone());
     if args.check_config {
         if let Some(tls) = &config.tls {
@@ -81,7 +83,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     memory::use_small_pages();
     let (name, data) = (config.name.clone(), config.data.clone());
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
-    let settings = settings::told(&settings)?;
+    let settings = settings::log_line(&settings)?;
     tracing::info!(node = %name, version, descriptors, settings, "node starts");
     let seams = Seams {
         transport: Arc::new(TcpTransport),
@@ -110,7 +112,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let stopped = tokio::select! {
         signal = stop_signal() => Ok(signal?),
         why = handle.misplaced() => Err(why),
-        never = requests::answer(&handle, &data) => match never {},
+        never = requests::serve(&handle, &data) => match never {},
     };
     tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node drains");
     workers.iter().for_each(JoinHandle::abort);
@@ -126,7 +128,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// The record as workers beside the node are to reach it, if there are to be any.
-fn hosted(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
+fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
     let NodeSettings { export_folder, digest_config, search_folder, files, .. } = settings;
     if export_folder.is_none() && digest_config.is_none() && search_folder.is_none() && files.is_none() {
         return Ok(None);

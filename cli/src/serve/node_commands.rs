@@ -50,7 +50,7 @@ pub(super) async fn run(command: NodeCommand) -> Result<Exit> {
 }
 
 async fn status(args: StatusArgs) -> Result<Exit> {
-    let mut answer = status::ask(&args.data).await?;
+    let mut answer = status::query(&args.data).await?;
     if args.output == Output::Json {
         if let Some(answer) = answer.as_object_mut() {
             answer.remove("metrics");

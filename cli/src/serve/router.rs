@@ -55,7 +55,7 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     memory::use_small_pages();
     let name = config.name.clone();
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
-    let settings = settings::told(&settings)?;
+    let settings = settings::log_line(&settings)?;
     tracing::info!(router = %name, version, descriptors, settings, "router starts");
     let seams = Seams { transport: Arc::new(TcpTransport), clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy) };
     #[cfg(feature = "failpoints")]

@@ -32,19 +32,18 @@ settings! {
     }
 }
 
-impl DigestSettings {
-    pub(crate) fn digest(&self, name: String) -> DigestConfig {
-        DigestConfig {
-            name,
-            server: self.smtp_url.clone(),
-            plaintext: self.smtp_plaintext,
-            ca: self.smtp_ca.clone(),
-            user: self.smtp_user.clone(),
-            password: self.smtp_password.0.clone(),
-            from: self.mail_from.clone(),
-            link: self.public_url.clone(),
-            away: Duration::from_secs(60 * self.away_minutes),
-            every: Duration::from_secs(self.look_seconds.max(1)),
-        }
+/// The configuration of a digest worker whose cursors have this name.
+pub(crate) fn digest_config(settings: &DigestSettings, name: String) -> DigestConfig {
+    DigestConfig {
+        name,
+        server: settings.smtp_url.clone(),
+        plaintext: settings.smtp_plaintext,
+        ca: settings.smtp_ca.clone(),
+        user: settings.smtp_user.clone(),
+        password: settings.smtp_password.0.clone(),
+        from: settings.mail_from.clone(),
+        link: settings.public_url.clone(),
+        away: Duration::from_secs(60 * settings.away_minutes),
+        every: Duration::from_secs(settings.look_seconds.max(1)),
     }
 }

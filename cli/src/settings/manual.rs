@@ -29,8 +29,8 @@ fn rows(page: &mut String, title: &str, settings: &[Setting]) {
     for setting in settings {
         let (help, said) = match setting.help.rsplit_once(" [default: ") {
             Some((help, standard)) => (help, standard.trim_end_matches(']').to_owned()),
-            None if setting.standard.is_empty() => (setting.help, String::new()),
-            None => (setting.help, format!("`{}`", setting.standard)),
+            None if setting.default.is_empty() => (setting.help, String::new()),
+            None => (setting.help, format!("`{}`", setting.default)),
         };
         let secret = if setting.key.kind == Kind::Secret { " (secret)" } else { "" };
         writeln!(

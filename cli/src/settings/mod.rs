@@ -31,19 +31,19 @@ pub(crate) fn load<T: Table + DeserializeOwned>(file: Option<&Path>, flags: &Fla
 
 /// Prints what the settings come to, as a file that says the same, but for secrets.
 pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
-    print::line(&format!("# These settings are good.\n{}", written(&T::keys(), settings)?.join("\n")))
+    print::line(&format!("# These settings are good.\n{}", toml_lines(&T::keys(), settings)?.join("\n")))
 }
 
 /// What the settings come to, for the line with which a process begins its log.
-pub(crate) fn told<T: Table + Serialize>(settings: &T) -> Result<String> {
-    Ok(in_a_line(&written(&T::keys(), settings)?))
+pub(crate) fn log_line<T: Table + Serialize>(settings: &T) -> Result<String> {
+    Ok(in_a_line(&toml_lines(&T::keys(), settings)?))
 }
 
 fn in_a_line(lines: &[String]) -> String {
     lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join("; ")
 }
 
-fn written(keys: &[Key], settings: &impl Serialize) -> Result<Vec<String>> {
+fn toml_lines(keys: &[Key], settings: &impl Serialize) -> Result<Vec<String>> {
     let settings = serde_json::to_value(settings)?;
     let (mut lines, mut tables) = (Vec::new(), Vec::new());
     for key in keys {
@@ -119,7 +119,7 @@ mod tests {
         ];
         let settings =
             json!({"site": "a@b", "password": "s3", "collector": "https://me:s3@host:1/x@y", "rates": {"sends": 5}});
-        let said = in_a_line(&written(&keys, &settings).unwrap());
+        let said = in_a_line(&toml_lines(&keys, &settings).unwrap());
         assert_eq!(said, r#"site = "a@b"; # password is set.; collector = "https://host:1/x@y"; [rates]; sends = 5"#);
     }
 }

@@ -54,7 +54,7 @@ settings! {
 
 /// The settings of a node for which something is done while it does not run.
 #[derive(Debug, Args)]
-pub(crate) struct OwnNode {
+pub(crate) struct OfflineNodeArgs {
     /// The node's TOML file with settings.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
@@ -62,7 +62,7 @@ pub(crate) struct OwnNode {
     flags: Flags<NodeSettings>,
 }
 
-impl OwnNode {
+impl OfflineNodeArgs {
     /// As the node would be started with them.
     pub(crate) fn config(&self) -> Result<NodeConfig> {
         config(&mut settings::load(self.config.as_deref(), &self.flags)?)

@@ -19,7 +19,7 @@ pub(crate) struct Setting {
     /// What stands for its value in help.
     pub(crate) value: &'static str,
     /// What holds if it is not set, as it is written in the environment; empty if that is nothing, or said by the help.
-    pub(crate) standard: &'static str,
+    pub(crate) default: &'static str,
     /// What it is for.
     pub(crate) help: &'static str,
 }
@@ -36,12 +36,12 @@ pub(crate) trait Table {
 }
 
 /// A setting's type.
-pub(crate) trait Form {
+pub(crate) trait SettingType {
     /// How it is read.
     const KIND: Kind;
 
     /// Its default, as the table has it.
-    fn standard(text: &str) -> Self;
+    fn parse_default(text: &str) -> Self;
 }
 
 /// The table of a server: `name: type, "VALUE", "default", "help";`.
@@ -58,29 +58,29 @@ macro_rules! settings {
             const SETTINGS: &'static [$crate::settings::table::Setting] = &[$($crate::settings::table::Setting {
                 key: hansard_runtime::config::Key::new(
                     stringify!($name),
-                    <$form as $crate::settings::table::Form>::KIND,
+                    <$form as $crate::settings::table::SettingType>::KIND,
                 ),
                 value: $value,
-                standard: $standard,
+                default: $standard,
                 help: $help,
             },)*];
         }
 
         impl Default for $table {
             fn default() -> Self {
-                Self { $($name: $crate::settings::table::Form::standard($standard),)* }
+                Self { $($name: $crate::settings::table::SettingType::parse_default($standard),)* }
             }
         }
     };
 }
 pub(crate) use settings;
 
-macro_rules! forms {
+macro_rules! setting_types {
     ($($form:ty => $kind:ident, $standard:expr;)*) => {
-        $(impl Form for $form {
+        $(impl SettingType for $form {
             const KIND: Kind = Kind::$kind;
 
-            fn standard(text: &str) -> Self {
+            fn parse_default(text: &str) -> Self {
                 let standard: fn(&str) -> Self = $standard;
                 standard(text)
             }
@@ -88,7 +88,7 @@ macro_rules! forms {
     };
 }
 
-forms! {
+setting_types! {
     String => Text, |text| text.to_owned();
     PathBuf => Text, |text| text.into();
     u32 => Number, number;
@@ -100,10 +100,10 @@ forms! {
     Rates => Table, |_| Rates::default();
 }
 
-impl<T: Form> Form for Option<T> {
+impl<T: SettingType> SettingType for Option<T> {
     const KIND: Kind = T::KIND;
 
-    fn standard(_text: &str) -> Self {
+    fn parse_default(_text: &str) -> Self {
         None
     }
 }
@@ -121,7 +121,7 @@ impl Setting {
 
     fn argument(&self) -> Option<Arg> {
         let long: &'static str = self.flag()?.leak();
-        let help = match self.standard {
+        let help = match self.default {
             "" => self.help.to_owned(),
             standard => format!("{} [default: {standard}]", self.help),
         };

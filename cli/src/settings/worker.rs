@@ -18,7 +18,7 @@ use crate::settings;
 
 /// How a worker reaches the cluster.
 #[derive(Debug, Args)]
-pub(crate) struct Common {
+pub(crate) struct WorkerArgs {
     /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, tls_cert.
     #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
     config: Option<PathBuf>,
@@ -39,7 +39,7 @@ settings! {
     }
 }
 
-impl Common {
+impl WorkerArgs {
     pub(crate) fn connect(&self) -> Result<(Record, TelemetryConfig)> {
         let settings = settings::load(self.config.as_deref(), &self.flags)?;
         let WorkerSettings { nodes, site, tls_cert, tls_key, tls_ca, patience_seconds, log } = settings;
@@ -54,7 +54,7 @@ impl Common {
 }
 
 /// The store of files that routers have. A directory must be there: one that is made now would hold none of them.
-pub(crate) fn store_of(place: &str) -> Result<Files> {
+pub(crate) fn open_file_store(place: &str) -> Result<Files> {
     if let Ok(Location::Directory(path)) = place.parse()
         && !path.is_dir()
     {

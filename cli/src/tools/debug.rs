@@ -53,7 +53,7 @@ pub(crate) struct BundleArgs {
 pub(crate) async fn run(DebugCommand::Bundle(args): DebugCommand) -> Result<Exit> {
     let mut nodes = Map::new();
     for data in &args.data {
-        nodes.insert(data.display().to_string(), or_why(status::ask(data).await));
+        nodes.insert(data.display().to_string(), or_why(status::query(data).await));
     }
     let mut metrics = Map::new();
     for url in &args.metrics {

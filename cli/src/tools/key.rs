@@ -74,12 +74,12 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
     match command {
         KeyCommand::Make(FileArgs { file }) => {
             make(&file)?;
-            said(&file)?;
+            print_sealing_key(&file)?;
         }
         KeyCommand::Rotate(FileArgs { file }) => {
-            let ring = KeyFile(file.clone()).keyring()?.with(draw()?)?;
+            let ring = KeyFile(file.clone()).keyring()?.with(random_key()?)?;
             files::write_private(&file, ring.text().as_bytes())?;
-            said(&file)?;
+            print_sealing_key(&file)?;
         }
         KeyCommand::Check(args) => return check(&args),
         KeyCommand::Escrow(args) => {
@@ -96,7 +96,7 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
             let ring = unlock(&copy, passphrase(&args, false)?.as_bytes())
                 .with_context(|| format!("{} gives no keys", args.from.display()))?;
             write_new(&args.to, &ring.text())?;
-            said(&args.to)?;
+            print_sealing_key(&args.to)?;
         }
     }
     Ok(Exit::Ok)
@@ -104,10 +104,10 @@ pub(crate) fn run(command: KeyCommand) -> Result<Exit> {
 
 /// Makes a key file.
 pub(crate) fn make(file: &Path) -> Result<()> {
-    write_new(file, &Keyring::new(draw()?).text())
+    write_new(file, &Keyring::new(random_key()?).text())
 }
 
-fn said(file: &Path) -> Result<()> {
+fn print_sealing_key(file: &Path) -> Result<()> {
     let ring = KeyFile(file.to_owned()).keyring()?;
     print::line(&format!("{} seals with key {}", file.display(), ring.newest().id()))
 }
@@ -142,7 +142,7 @@ fn check(args: &CheckArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-fn draw() -> Result<ClusterKey> {
+fn random_key() -> Result<ClusterKey> {
     Ok(ClusterKey::new(random::<KEY_BYTES>()?))
 }
 
@@ -190,14 +190,15 @@ fn key(passphrase: &[u8], salt: &[u8], rounds: u32) -> LessSafeKey {
 }
 
 /// The salt is another one each time, and so is the key.
-fn once() -> Nonce {
+fn zero_nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
 }
 
 fn lock(ring: &Keyring, passphrase: &[u8], salt: &[u8], rounds: u32) -> String {
     let head = format!("{LINE} {rounds} {}", HEXLOWER.encode(salt));
     let mut bytes = ring.text().into_bytes();
-    let sealed = key(passphrase, salt, rounds).seal_in_place_append_tag(once(), Aad::from(head.as_bytes()), &mut bytes);
+    let sealed =
+        key(passphrase, salt, rounds).seal_in_place_append_tag(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
     sealed.expect("the cipher takes so few bytes");
     let lines: Vec<String> = bytes.chunks(32).map(|line| HEXLOWER.encode(line)).collect();
     format!("# A Hansard cluster's keys. A passphrase opens them: hansard key restore\n{head}\n{}\n", lines.join("\n"))
@@ -212,7 +213,7 @@ fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
     let rounds = rounds.parse().ok().filter(|rounds| *rounds <= 100 * ROUNDS).context(no_copy)?;
     let salt = HEXLOWER.decode(salt.as_bytes()).ok().context(no_copy)?;
     let mut bytes = HEXLOWER.decode(lines.collect::<String>().as_bytes()).ok().context(no_copy)?;
-    let opened = key(passphrase, &salt, rounds).open_in_place(once(), Aad::from(head.as_bytes()), &mut bytes);
+    let opened = key(passphrase, &salt, rounds).open_in_place(zero_nonce(), Aad::from(head.as_bytes()), &mut bytes);
     let opened = opened.ok().context("the passphrase is another one, or the copy is damaged")?;
     Ok(Keyring::parse(std::str::from_utf8(opened)?)?)
 }

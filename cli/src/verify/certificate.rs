@@ -66,7 +66,7 @@ fn text(folder: &str, manifest: &Manifest, manifest_hash: &str, report: &Report)
     report.checkpoints.iter().try_for_each(|checkpoint| writeln!(out, "   {checkpoint}"))?;
     writeln!(out, "   by these keys:")?;
     report.keys.iter().try_for_each(|key| writeln!(out, "   {key}"))?;
-    let known = match report.strangers.is_empty() {
+    let known = match report.unnamed_keys.is_empty() {
         true => "The check was given keys from elsewhere, and counted no others. Where they came from:",
         false => "The check was not told which keys are the cluster's. How I know that these are:",
     };

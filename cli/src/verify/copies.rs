@@ -23,10 +23,10 @@ const COMMITMENT: usize = 32;
 pub(super) struct RecordCopy {
     pub(super) origin: Origin,
     pub(super) size: u64,
-    place: Place,
+    source: CopySource,
 }
 
-enum Place {
+enum CopySource {
     /// The folder of a log, with tiles and bundles.
     Witness(PathBuf),
     /// A file of lines.
@@ -34,7 +34,7 @@ enum Place {
 }
 
 /// What an export shows of a record.
-pub(super) struct Shown<'a> {
+pub(super) struct ExportedRecord<'a> {
     pub(super) origin: Origin,
     /// Its entries end before this one.
     pub(super) end: u64,
@@ -49,7 +49,7 @@ pub(super) struct Shown<'a> {
 }
 
 /// What a copy says of an export.
-pub(super) struct Compared {
+pub(super) struct Comparison {
     pub(super) wrong: Vec<String>,
     /// What it knows of a later time.
     pub(super) later: Option<String>,
@@ -57,18 +57,18 @@ pub(super) struct Compared {
 
 /// Entries that are missing.
 #[derive(Default)]
-struct Missing {
+struct MissingEntries {
     count: u64,
     first: Option<Header>,
 }
 
-impl Missing {
+impl MissingEntries {
     fn note(&mut self, header: &Header) {
         self.count += 1;
         self.first.get_or_insert(*header);
     }
 
-    fn told(&self) -> Option<String> {
+    fn describe(&self) -> Option<String> {
         let first = self.first.as_ref()?;
         let time = render::utc_time(first.time_us);
         Some(format!("{} entries that you know are not here, from {} on, of {time}", self.count, place(first)))
@@ -88,7 +88,7 @@ impl RecordCopy {
             return Ok(None);
         }
         let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(&text)?.text)?;
-        Ok(Some(Self { origin, size, place: Place::Witness(log.to_owned()) }))
+        Ok(Some(Self { origin, size, source: CopySource::Witness(log.to_owned()) }))
     }
 
     /// Those of an export, if all entries are in it.
@@ -100,24 +100,24 @@ impl RecordCopy {
         let cluster = manifest.cluster.parse()?;
         let copy = |(shard, part): (&String, &hansard_export::Part)| {
             let shard: ShardId = shard.parse()?;
-            let place = Place::Export(file_of(folder, shard));
-            Ok(Self { origin: Origin { cluster, shard }, size: part.read_to, place })
+            let source = CopySource::Export(file_of(folder, shard));
+            Ok(Self { origin: Origin { cluster, shard }, size: part.read_to, source })
         };
         manifest.shards.iter().map(copy).collect()
     }
 
     /// Tells of each entry, in their order. What is no entry ends it: whoever gave the copy has to answer for it.
     fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
-        match &self.place {
-            Place::Export(path) => {
+        match &self.source {
+            CopySource::Export(path) => {
                 let file = File::open(path).with_context(|| format!("opening {}", path.display()))?;
                 for line in BufReader::with_capacity(1 << 20, file).lines() {
-                    let said = entry::read(line?.as_bytes()).map_err(anyhow::Error::msg);
-                    let said = said.with_context(|| format!("{}, which you know", path.display()))?;
-                    visit(&said.header, said.leaf);
+                    let parsed = entry::read(line?.as_bytes()).map_err(anyhow::Error::msg);
+                    let parsed = parsed.with_context(|| format!("{}, which you know", path.display()))?;
+                    visit(&parsed.header, parsed.leaf);
                 }
             }
-            Place::Witness(log) => {
+            CopySource::Witness(log) => {
                 for index in 0..self.size.div_ceil(256) {
                     let tile = Tile { level: 0, index, width: (self.size - index * 256).min(256) };
                     let lacking = || format!("{} lacks entries from {} on", log.display(), index * 256);
@@ -138,39 +138,40 @@ impl RecordCopy {
     }
 
     /// What an export of the same record is not, or lacks, by this copy.
-    pub(super) fn compare(&self, shown: &Shown<'_>) -> Result<Compared> {
+    pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
         let (mut tree, mut root, mut other) = (Frontier::default(), None, None);
-        let (mut left_out, mut cut_off, mut later) = (Missing::default(), Missing::default(), Missing::default());
+        let (mut left_out, mut cut_off, mut later) =
+            (MissingEntries::default(), MissingEntries::default(), MissingEntries::default());
         self.each(&mut |header, leaf| {
-            if header.index >= shown.end {
-                if (shown.wants)(header) && !is_housekeeping(header.kind) {
-                    let is_due = header.time_us <= shown.due_us;
+            if header.index >= exported.end {
+                if (exported.wants)(header) && !is_housekeeping(header.kind) {
+                    let is_due = header.time_us <= exported.due_us;
                     if is_due { cut_off.note(header) } else { later.note(header) }
                 }
                 return;
             }
-            match shown.chosen.map(|chosen| chosen.get(&header.index)) {
+            match exported.chosen.map(|chosen| chosen.get(&header.index)) {
                 Some(Some(own)) if *own != leaf => other = other.or(Some(header.index)),
-                Some(None) if (shown.wants)(header) => left_out.note(header),
+                Some(None) if (exported.wants)(header) => left_out.note(header),
                 _ => {}
             }
             tree.push_subtree(0, leaf);
-            if tree.size() == shown.end {
+            if tree.size() == exported.end {
                 root = Some(tree.root());
             }
         })?;
-        let shard = shown.origin.shard;
+        let shard = exported.origin.shard;
         let mut wrong = Vec::new();
         if let Some(index) = other {
             wrong.push(format!("{shard}.jsonl, entry {index}: you know another one: its history was written anew"));
-        } else if root.is_some() && shown.root.is_some() && root != shown.root {
-            wrong.push(written_anew(shard, shown.end));
+        } else if root.is_some() && exported.root.is_some() && root != exported.root {
+            wrong.push(written_anew(shard, exported.end));
         }
-        if let Some(told) = left_out.told() {
+        if let Some(told) = left_out.describe() {
             wrong.push(format!("{shard}.jsonl: {told}: they were left out of what was chosen. Have it exported again"));
         }
-        wrong.extend(cut_off.told().map(|told| ends_early(shard, shown.end, &told)));
-        Ok(Compared { wrong, later: later.told().map(|told| ends_before(shard, shown.end, &told)) })
+        wrong.extend(cut_off.describe().map(|told| ends_early(shard, exported.end, &told)));
+        Ok(Comparison { wrong, later: later.describe().map(|told| ends_before(shard, exported.end, &told)) })
     }
 }
 

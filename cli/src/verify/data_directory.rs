@@ -17,7 +17,7 @@ use hansard_storage::{Keyring, Still, StillRows, StoreError};
 use super::lines::place;
 use super::report::Report;
 use super::restored;
-use super::trusted::{Known, strangers};
+use super::trusted::{TrustedState, check_cluster_ids};
 use crate::exit::Failure;
 
 /// Entries whose hashes are kept at once: a GiB of them. Longer records are read several times.
@@ -29,7 +29,7 @@ const ADVICE: &str =
     "start this node anew with --rejoin, so that it gets the others' copy, and keep this folder as evidence";
 
 /// Checks a directory.
-pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &Known) -> Result<Report> {
+pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
     let still = Still::open(path, keys)?
         .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
     let mut report = Report { records: still.shards().len(), ..Report::default() };
@@ -61,7 +61,7 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &Known) -> Resul
         }
         clusters.extend(record.restored.iter().map(|statement| statement.cluster));
     }
-    strangers(&mut report, known, &clusters);
+    check_cluster_ids(&mut report, known, &clusters);
     Ok(report)
 }
 
@@ -241,7 +241,7 @@ impl Record<'_> {
         let content = if let Body::Kept { content, .. } = &leaf.body { content.open() } else { Default::default() };
         match restored::statement(&leaf.header, &content) {
             Some(statement) => {
-                self.report.signed.push(restored::told(self.shard, &statement));
+                self.report.signed.push(restored::describe(self.shard, &statement));
                 self.restored.push(statement);
             }
             None => {

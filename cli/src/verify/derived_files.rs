@@ -10,7 +10,7 @@ use hansard_export::people::{Directory, NAME, People, named_in};
 use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
 
 use super::report::Report;
-use crate::export::changes::{self, Due};
+use crate::export::changes::{self, Expected};
 
 /// Compares it with the lines. `directory`: whom the cluster's own record knows, as far as it is there.
 pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, report: &mut Report) -> Result<()> {
@@ -73,13 +73,13 @@ fn states(folder: &Path, manifest: &Manifest, shard: ShardId, report: &mut Repor
     for differs in changes::compare(&file_of(folder, shard), manifest.has_whole_rooms())? {
         let place = format!("{shard}.jsonl, seq {} of room {}", differs.seq, differs.room);
         match differs.due {
-            Due::Text if manifest.has_whole_rooms() => report.wrong.push(format!(
+            Expected::Text if manifest.has_whole_rooms() => report.wrong.push(format!(
                 "{place}: its text is missing, and no entry says that it was erased: it was taken out. Have the export sent again"
             )),
-            Due::Text => gone += 1,
+            Expected::Text => gone += 1,
             // Earlier releases went on with an export, and left lines as they were.
-            Due::State { was_so: true, .. } if manifest.release.is_empty() => earlier += 1,
-            Due::State { due, .. } => {
+            Expected::State { was_so: true, .. } if manifest.release.is_empty() => earlier += 1,
+            Expected::State { due, .. } => {
                 let by = |seq| if seq > 0 { format!(" by {seq}") } else { String::new() };
                 report.wrong.push(format!(
                     "{place}: it says that it is {}{}, and by the other lines it is {}{}: have the export sent again",

@@ -84,7 +84,7 @@ fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>
 }
 
 /// What a line says.
-pub(super) struct Said {
+pub(super) struct ParsedEntry {
     pub(super) header: Header,
     pub(super) body: Body,
     /// The hash that the line says it has.
@@ -97,7 +97,7 @@ pub(super) struct Said {
 ///
 /// # Errors
 /// What is wrong with it.
-pub(super) fn read(line: &[u8]) -> Result<Said, String> {
+pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
     let line: Line<'_> = serde_json::from_slice(line).map_err(|error| match error.to_string() {
         told if told.starts_with("unknown field") => {
             let field = told.split(',').next().unwrap_or_default();
@@ -158,7 +158,7 @@ pub(super) fn read(line: &[u8]) -> Result<Said, String> {
         (None, Some(commitment)) => Body::Erased(Commitment(hash("commitment", commitment)?)),
         _ => return Err("it has neither a `salt` nor a `commitment`".to_owned()),
     };
-    Ok(Said { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
+    Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
 }
 
 /// Whether an entry can be in a state. Of what was refused, and of claims, the record never had more than the commitment; else a text is there unless

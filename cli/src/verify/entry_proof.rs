@@ -8,20 +8,20 @@ use anyhow::{Context, Result};
 use hansard_domain::record::leaf_hashes;
 use hansard_evidence::{TlogProof, Verifier};
 
-use super::entry::{self, Said};
+use super::entry::{self, ParsedEntry};
 use super::lines::place;
-use super::trusted::Known;
+use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
 use crate::output::{print, render};
 
 /// What such a file adds for whoever checks it: the entry's line, and the keys of the nodes that keep its record.
-pub(crate) fn extra(line: &str, keys: &[Verifier]) -> String {
+pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
     let keys: String = keys.iter().map(|key| format!("{key}\n")).collect();
     format!("{}\n{keys}", line.trim_end())
 }
 
 /// Checks one. `line`: the file with the entry's line, where the proof does not hold it.
-pub(super) fn verify(path: &Path, line: Option<&Path>, known: &Known) -> Result<Exit> {
+pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> Result<Exit> {
     let shown = path.display();
     let text = fs::read_to_string(path).with_context(|| format!("reading {shown}"))?;
     let proof = TlogProof::parse(&text).map_err(|error| {
@@ -41,7 +41,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &Known) -> Result<
         return Err(Failure::usage(format!("{shown} {what}")).into());
     }
     let wrong = |what: String| Failure::refused(format!("{shown} does not prove this entry: {what}"));
-    let Said { header, body, blackened, .. } = entry::read(told.trim_end().as_bytes()).map_err(wrong)?;
+    let ParsedEntry { header, body, blackened, .. } = entry::read(told.trim_end().as_bytes()).map_err(wrong)?;
     if !blackened.is_empty() {
         let what = "passages of its line are blackened, so that nothing proves the rest: name the line that `hansard audit proof` printed";
         return Err(wrong(what.to_owned()).into());

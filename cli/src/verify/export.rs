@@ -12,11 +12,11 @@ use hansard_evidence::{Checkpoint, Ledger, Note, Origin, Verifier};
 use hansard_export::people::Directory;
 use hansard_export::{Manifest, file_of, proofs};
 
-use super::copies::{Shown, ends_before, ends_early, written_anew};
-use super::entry::Said;
-use super::lines::{self, Checked, Wanted, place};
+use super::copies::{ExportedRecord, ends_before, ends_early, written_anew};
+use super::entry::ParsedEntry;
+use super::lines::{self, Expectations, FileFindings, place};
 use super::report::Report;
-use super::trusted::{Known, strangers};
+use super::trusted::{TrustedState, check_cluster_ids};
 use super::{derived_files, restored};
 use crate::output::render;
 
@@ -25,17 +25,17 @@ const APART_US: i64 = 60_000_000;
 
 /// What an export has of a record, where it has not all.
 #[derive(Default)]
-struct Chosen {
+struct SelectedEntries {
     leaves: BTreeMap<u64, Hash>,
     messages: BTreeSet<(RoomId, u64)>,
 }
 
 /// A record that was read.
-struct Read {
+struct CheckedRecord {
     shard: ShardId,
     signed: Option<Checkpoint>,
-    checked: Checked,
-    chosen: Chosen,
+    checked: FileFindings,
+    chosen: SelectedEntries,
 }
 
 /// An export as far as it was read.
@@ -43,7 +43,7 @@ struct Export<'a> {
     folder: &'a Path,
     manifest: Manifest,
     cluster: ClusterId,
-    known: &'a Known,
+    known: &'a TrustedState,
     ledger: Ledger,
     directory: Directory,
     /// When the cluster noted it.
@@ -52,7 +52,7 @@ struct Export<'a> {
 }
 
 /// Checks an export. `until_us`: it is to have all until then; none: until it was made.
-pub(super) fn check(folder: &Path, known: &Known, until_us: Option<i64>) -> Result<Report> {
+pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
     let manifest = Manifest::read(folder)?;
     if !manifest.complete {
         bail!("{} is not complete: run the export again with the same folder", folder.display());
@@ -83,12 +83,12 @@ pub(super) fn check(folder: &Path, known: &Known, until_us: Option<i64>) -> Resu
     let due_us = until_us.unwrap_or_else(|| export.made_us());
     for read in &records {
         clusters.extend(read.checked.restored.iter().map(|statement| statement.cluster));
-        export.meet(read, due_us)?;
+        export.compare_with_trusted(read, due_us)?;
     }
     for shard in export.ledger.shards().filter(|shard| !read_to.contains_key(shard)) {
         export.report.wrong.push(format!("the record of shard {shard} is missing: have the export sent again"));
     }
-    strangers(&mut export.report, known, &clusters);
+    check_cluster_ids(&mut export.report, known, &clusters);
     let Export { manifest, directory, mut report, .. } = export;
     derived_files::check(folder, &manifest, &directory, &mut report)?;
     Ok(report)
@@ -116,7 +116,7 @@ impl Export<'_> {
     }
 
     /// Checks a record; none: it has nothing of it.
-    fn record(&mut self, shard: ShardId) -> Result<Option<Read>> {
+    fn record(&mut self, shard: ShardId) -> Result<Option<CheckedRecord>> {
         let (whole, has_lines) = (self.manifest.is_whole(), self.manifest.shards[&shard.to_string()].lines > 0);
         let signed = self.checkpoint(shard)?;
         let is_ledger = shard == ShardId::META && !whole;
@@ -124,28 +124,28 @@ impl Export<'_> {
         if !whole && (signed.is_none() || !path.exists()) && !has_lines {
             return Ok(None);
         }
-        let (mut chosen, keeps) = (Chosen::default(), !whole && (is_ledger || !self.known.copies.is_empty()));
+        let (mut chosen, keeps) = (SelectedEntries::default(), !whole && (is_ledger || !self.known.copies.is_empty()));
         let (ledger, directory, noted_us) = (&mut self.ledger, &mut self.directory, &mut self.noted_us);
         let noted: Option<RequestId> = self.manifest.noted.parse().ok().filter(|_| shard == ShardId::META);
         let (blackened, may) = (&mut self.report.blackened, self.manifest.collection.is_some());
-        let mut visit = |said: &Said| {
-            if !said.blackened.is_empty() {
+        let mut visit = |parsed: &ParsedEntry| {
+            if !parsed.blackened.is_empty() {
                 if !may {
                     return Err("a part of its text was taken out, which is done in collections alone".to_owned());
                 }
-                blackened.push(format!("{}: {}", place(&said.header), said.blackened.join(", ")));
+                blackened.push(format!("{}: {}", place(&parsed.header), parsed.blackened.join(", ")));
             }
-            if noted == Some(said.header.request) {
-                *noted_us = Some(said.header.time_us);
+            if noted == Some(parsed.header.request) {
+                *noted_us = Some(parsed.header.time_us);
             }
             if keeps {
-                chosen.leaves.insert(said.header.index, said.leaf);
-                let message = said.header.room.zip(said.header.seq).filter(|_| said.header.kind.is_message());
+                chosen.leaves.insert(parsed.header.index, parsed.leaf);
+                let message = parsed.header.room.zip(parsed.header.seq).filter(|_| parsed.header.kind.is_message());
                 chosen.messages.extend(message);
             }
-            learn(ledger, directory, said)
+            learn(ledger, directory, parsed)
         };
-        let mut checked = lines::check(Wanted {
+        let mut checked = lines::check(Expectations {
             path,
             shard,
             whole_rooms: self.manifest.has_whole_rooms() && shard != ShardId::META,
@@ -156,7 +156,7 @@ impl Export<'_> {
         })?;
         self.report.entries += checked.entries;
         self.report.until_us = self.report.until_us.max(checked.last_us);
-        self.report.signed.extend(checked.restored.iter().map(|statement| restored::told(shard, statement)));
+        self.report.signed.extend(checked.restored.iter().map(|statement| restored::describe(shard, statement)));
         match &signed {
             None if checked.entries > 0 => self.report.wrong.push(format!(
                 "no checkpoint proves the record of shard {shard}: have it exported again, from a cluster whose nodes sign"
@@ -167,14 +167,14 @@ impl Export<'_> {
                 let what = format!("the checkpoint of shard {shard} is that of shard {other}: it was put in");
                 self.report.wrong.push(what);
             }
-            Some((note, checkpoint)) => self.sign(note, checkpoint, checked.last_us),
+            Some((note, checkpoint)) => self.check_signatures(note, checkpoint, checked.last_us),
         }
         self.report.wrong.append(&mut checked.wrong);
         if is_ledger {
             let found = of_ledger(file_of(self.folder, shard), &chosen.leaves)?;
             self.report.wrong.extend(found);
         }
-        Ok(Some(Read { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, chosen }))
+        Ok(Some(CheckedRecord { shard, signed: signed.map(|(_, checkpoint)| checkpoint), checked, chosen }))
     }
 
     /// How a record was signed. A checkpoint that was there once and is gone is a finding.
@@ -199,7 +199,7 @@ impl Export<'_> {
     }
 
     /// Checks who has signed a checkpoint.
-    fn sign(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
+    fn check_signatures(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
         let history = &self.known.history;
         let knows = |key: &Verifier| history.knows(key);
         let counted = history.has_keys().then_some(&knows as &dyn Fn(&Verifier) -> bool);
@@ -209,7 +209,7 @@ impl Export<'_> {
                 let keys = by.iter().filter_map(|node| self.ledger.verifier(*node)).map(|key| key.to_string());
                 let keys = BTreeSet::from_iter(keys);
                 if counted.is_none() {
-                    self.report.strangers.extend(keys.iter().cloned());
+                    self.report.unnamed_keys.extend(keys.iter().cloned());
                 }
                 self.report.keys.extend(keys);
                 self.report.checkpoints.push(checkpoint.to_string().trim_end().replace('\n', " "));
@@ -225,13 +225,13 @@ impl Export<'_> {
     }
 
     /// Judges a record by what is known of it from elsewhere, or of the one that it goes on from after a restore. `due_us`: it is to go so far.
-    fn meet(&mut self, read: &Read, due_us: i64) -> Result<()> {
-        let Read { shard, signed, checked, chosen } = read;
+    fn compare_with_trusted(&mut self, read: &CheckedRecord, due_us: i64) -> Result<()> {
+        let CheckedRecord { shard, signed, checked, chosen } = read;
         let (shard, signed) = (*shard, *signed);
         let (origin, whole) = (Origin { cluster: self.cluster, shard }, self.manifest.is_whole());
         let end = signed.map_or(checked.entries, |signed| signed.size);
         for copy in self.known.copies.iter().filter(|copy| copy.origin == origin) {
-            let shown = Shown {
+            let exported = ExportedRecord {
                 origin,
                 end,
                 root: signed.map(|signed| signed.root),
@@ -239,7 +239,7 @@ impl Export<'_> {
                 wants: &|header| wants(&self.manifest, header, chosen),
                 due_us,
             };
-            let compared = copy.compare(&shown)?;
+            let compared = copy.compare(&exported)?;
             self.report.wrong.extend(compared.wrong);
             self.report.unchecked.extend(compared.later);
         }
@@ -297,7 +297,7 @@ impl Export<'_> {
 }
 
 /// Whether an entry would have to be in an export.
-fn wants(manifest: &Manifest, header: &Header, chosen: &Chosen) -> bool {
+fn wants(manifest: &Manifest, header: &Header, chosen: &SelectedEntries) -> bool {
     if manifest.is_whole() {
         return true;
     }
@@ -328,30 +328,31 @@ fn fill(folder: &Path, shard: ShardId) -> Result<Vec<Hash>> {
 
 /// What is wrong with the chosen entries of the cluster's own record: they must be among those that its checkpoint proves.
 fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>> {
-    let mut visit = |said: &Said| match proved.get(&said.header.index) {
-        Some(leaf) if *leaf == said.leaf => Ok(()),
+    let mut visit = |parsed: &ParsedEntry| match proved.get(&parsed.header.index) {
+        Some(leaf) if *leaf == parsed.leaf => Ok(()),
         _ => Err("no checkpoint proves it".to_owned()),
     };
     let (shard, checkpoint) = (ShardId::META, None);
-    let wanted = Wanted { path, shard, whole_rooms: false, checkpoint, fill: vec![], known: vec![], visit: &mut visit };
-    Ok(lines::check(wanted)?.wrong)
+    let expected =
+        Expectations { path, shard, whole_rooms: false, checkpoint, fill: vec![], known: vec![], visit: &mut visit };
+    Ok(lines::check(expected)?.wrong)
 }
 
 /// Entries of `meta` say who may sign, and who people are.
-fn learn(ledger: &mut Ledger, directory: &mut Directory, said: &Said) -> Result<(), String> {
-    if said.header.shard != ShardId::META {
+fn learn(ledger: &mut Ledger, directory: &mut Directory, parsed: &ParsedEntry) -> Result<(), String> {
+    if parsed.header.shard != ShardId::META {
         return Ok(());
     }
-    let is_told = Ledger::is_told_by(said.header.kind);
-    let Body::Kept { content, .. } = &said.body else {
+    let is_told = Ledger::is_told_by(parsed.header.kind);
+    let Body::Kept { content, .. } = &parsed.body else {
         let what = "it says who votes and signs, and its content was taken out";
         return if is_told { Err(what.to_owned()) } else { Ok(()) };
     };
     if is_told {
-        return ledger.take(said.header.kind, &content.open()).map_err(|error| error.to_string());
+        return ledger.take(parsed.header.kind, &content.open()).map_err(|error| error.to_string());
     }
-    if let Ok(action) = MetaAction::of_entry(said.header.kind, &content.open()) {
-        directory.take(action, said.header.time_us);
+    if let Ok(action) = MetaAction::of_entry(parsed.header.kind, &content.open()) {
+        directory.take(action, parsed.header.time_us);
     }
     Ok(())
 }

@@ -7,11 +7,11 @@ use hansard_record::Record;
 
 use crate::exit::{Exit, Failure};
 use crate::output::print;
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
-pub(crate) async fn run(common: &Common) -> Result<Exit> {
+pub(crate) async fn run(common: &WorkerArgs) -> Result<Exit> {
     let (record, _) = common.connect()?;
-    let keys = ledger(&record).await?.keys();
+    let keys = read_ledger(&record).await?.keys();
     if keys.is_empty() {
         let what = "no node has said yet what it signs with: the cluster must be at feature level 2 (`hansard cluster upgrade`)";
         return Err(Failure::refused(what).into());
@@ -21,7 +21,7 @@ pub(crate) async fn run(common: &Common) -> Result<Exit> {
 }
 
 /// What the record of `meta` says of keys and voters up to now.
-pub(crate) async fn ledger(record: &Record) -> Result<Ledger> {
+pub(crate) async fn read_ledger(record: &Record) -> Result<Ledger> {
     let (size, mut next) = (record.size(ShardId::META).await?, 0);
     let (mut follow, mut ledger) = (record.follow(ShardId::META, 0), Ledger::default());
     while next < size {

@@ -12,14 +12,14 @@ use hansard_domain::tree::Hash;
 use hansard_domain::{Body, Header, Kind, RoomId, ShardId};
 use hansard_evidence::{Checkpoint, SparseTree};
 
-use super::entry::{self, Said};
+use super::entry::{self, ParsedEntry};
 use super::restored;
 
 /// Lines whose hashes are computed together.
 const TOGETHER: usize = 1_000;
 
 /// What a file is to be.
-pub(super) struct Wanted<'a> {
+pub(super) struct Expectations<'a> {
     pub(super) path: PathBuf,
     pub(super) shard: ShardId,
     /// All entries of rooms are there, so that seqs have no holes.
@@ -31,12 +31,12 @@ pub(super) struct Wanted<'a> {
     /// How it stood at times before, by what is known from elsewhere; the longest first.
     pub(super) known: Vec<Checkpoint>,
     /// Is told of each entry that is what was hashed.
-    pub(super) visit: &'a mut dyn FnMut(&Said) -> Result<(), String>,
+    pub(super) visit: &'a mut dyn FnMut(&ParsedEntry) -> Result<(), String>,
 }
 
 /// What came of it.
 #[derive(Default)]
-pub(super) struct Checked {
+pub(super) struct FileFindings {
     pub(super) entries: u64,
     pub(super) rooms: usize,
     /// The time of the last entry, microseconds UTC.
@@ -49,30 +49,30 @@ pub(super) struct Checked {
 }
 
 struct Pass<'a, 'b> {
-    wanted: &'b mut Wanted<'a>,
+    expected: &'b mut Expectations<'a>,
     tree: SparseTree<std::vec::IntoIter<Hash>>,
     rooms: HashMap<RoomId, u64>,
     last_us: i64,
     next: u64,
-    checked: Checked,
+    checked: FileFindings,
 }
 
 /// Checks a file.
 ///
 /// # Errors
 /// It can't be read at all.
-pub(super) fn check(mut wanted: Wanted<'_>) -> Result<Checked> {
-    let path = wanted.path.clone();
+pub(super) fn check(mut expected: Expectations<'_>) -> Result<FileFindings> {
+    let path = expected.path.clone();
     let mut file =
         BufReader::with_capacity(1 << 20, File::open(&path).with_context(|| format!("opening {}", path.display()))?);
-    let fill = std::mem::take(&mut wanted.fill).into_iter();
+    let fill = std::mem::take(&mut expected.fill).into_iter();
     let mut pass = Pass {
-        wanted: &mut wanted,
+        expected: &mut expected,
         tree: SparseTree::new(fill),
         rooms: HashMap::new(),
         last_us: i64::MIN,
         next: 0,
-        checked: Checked::default(),
+        checked: FileFindings::default(),
     };
     let (mut lines, mut text, mut first) = (Vec::new(), Vec::new(), 1);
     loop {
@@ -96,50 +96,50 @@ pub(super) fn check(mut wanted: Wanted<'_>) -> Result<Checked> {
 
 impl Pass<'_, '_> {
     fn wrong(&mut self, place: &str, what: &str) {
-        self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.wanted.path)));
+        self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.expected.path)));
     }
 
     /// Takes lines from this one on. False: there is no point in going on.
-    fn take(&mut self, first: u64, lines: Vec<Result<Said, String>>) -> bool {
+    fn take(&mut self, first: u64, lines: Vec<Result<ParsedEntry, String>>) -> bool {
         let mut all = Vec::with_capacity(lines.len());
         for (line, number) in lines.into_iter().zip(first..) {
             match line {
-                Ok(said) => all.push(said),
+                Ok(parsed) => all.push(parsed),
                 Err(what) => {
                     self.wrong(&format!("line {number}"), &format!("{what}. Have the export sent again"));
                     return false;
                 }
             }
         }
-        let leaves = leaf_hashes(all.iter().map(|said| (said.header, &said.body)));
-        for ((said, leaf), number) in all.iter().zip(&leaves).zip(first..) {
-            let wrong = self.look(said, leaf);
-            let wrong = wrong.or_else(|| (self.wanted.visit)(said).err());
+        let leaves = leaf_hashes(all.iter().map(|parsed| (parsed.header, &parsed.body)));
+        for ((parsed, leaf), number) in all.iter().zip(&leaves).zip(first..) {
+            let wrong = self.fault_of(parsed, leaf);
+            let wrong = wrong.or_else(|| (self.expected.visit)(parsed).err());
             if let Some(what) = wrong {
-                self.wrong(&format!("line {number} ({})", place(&said.header)), &what);
+                self.wrong(&format!("line {number} ({})", place(&parsed.header)), &what);
                 return false;
             }
-            self.grow(said.header.index, *leaf);
+            self.grow(parsed.header.index, *leaf);
         }
         true
     }
 
     /// What is wrong with an entry where it stands.
-    fn look(&mut self, said: &Said, leaf: &Hash) -> Option<String> {
-        let header = &said.header;
-        if header.shard != self.wanted.shard {
+    fn fault_of(&mut self, parsed: &ParsedEntry, leaf: &Hash) -> Option<String> {
+        let header = &parsed.header;
+        if header.shard != self.expected.shard {
             return Some(format!("it is of the record of shard {}: it was put in here", header.shard));
         }
         if header.index < self.next {
             return Some(format!("entry {} or a later one was to come: entries were swapped or doubled", self.next));
         }
-        if *leaf != said.leaf {
+        if *leaf != parsed.leaf {
             return Some("what it says is not what was recorded: it was changed afterwards".to_owned());
         }
         if header.time_us <= self.last_us {
             return Some("it is older than the entry before it".to_owned());
         }
-        if let Some((room, seq)) = header.room.zip(header.seq).filter(|_| self.wanted.whole_rooms) {
+        if let Some((room, seq)) = header.room.zip(header.seq).filter(|_| self.expected.whole_rooms) {
             let next = self.rooms.entry(room).or_insert(1);
             if !header.follows(*next - 1) {
                 return Some(format!(
@@ -150,11 +150,12 @@ impl Pass<'_, '_> {
             *next = seq + 1;
         }
         if header.kind == Kind::Restored {
-            let content = if let Body::Kept { content, .. } = &said.body { content.open() } else { Default::default() };
+            let content =
+                if let Body::Kept { content, .. } = &parsed.body { content.open() } else { Default::default() };
             let statement = restored::statement(header, &content);
             // Of a part of a record it can't be known.
-            let fits = |said: &Statement| {
-                said.size <= header.index && (self.tree.size() != said.size || self.tree.root() == said.root)
+            let fits = |stated: &Statement| {
+                stated.size <= header.index && (self.tree.size() != stated.size || self.tree.root() == stated.root)
             };
             let Some(statement) = statement.filter(fits) else {
                 let what = "it says that the record goes on from other entries than those before it: what was restored is not what it was";
@@ -170,22 +171,22 @@ impl Pass<'_, '_> {
     fn grow(&mut self, index: u64, leaf: Hash) {
         // That hashes are missing shows in the root.
         self.tree.push(index, &mut vec![leaf]);
-        self.meet();
+        self.compare_with_trusted();
     }
 
     /// Compares the tree with what is known of it, when it has come so far.
-    fn meet(&mut self) {
+    fn compare_with_trusted(&mut self) {
         let size = self.tree.size();
-        while let Some(known) = self.wanted.known.pop_if(|known| known.size <= size) {
+        while let Some(known) = self.expected.known.pop_if(|known| known.size <= size) {
             if known.size == size {
                 self.checked.met.push((known, known.root == self.tree.root()));
             }
         }
     }
 
-    fn finish(mut self) -> Checked {
+    fn finish(mut self) -> FileFindings {
         self.checked.rooms = self.rooms.len();
-        let Some(checkpoint) = self.wanted.checkpoint else { return self.checked };
+        let Some(checkpoint) = self.expected.checkpoint else { return self.checked };
         let size = checkpoint.size;
         if self.next > size {
             self.wrong(

@@ -18,7 +18,7 @@ mod tiles;
 mod trusted;
 pub(crate) mod watch;
 
-pub(crate) use self::entry_proof::extra;
-pub(crate) use self::keys::ledger;
+pub(crate) use self::entry_proof::proof_extra;
+pub(crate) use self::keys::read_ledger;
 pub(crate) use self::trusted::learn;
-pub(crate) use self::watch::prove;
+pub(crate) use self::watch::consistency_proof;

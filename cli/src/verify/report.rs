@@ -36,7 +36,7 @@ pub(super) struct Report {
     /// What speaks for it.
     pub(super) signed: Vec<String>,
     /// Keys that have signed it, and that nobody has named.
-    pub(super) strangers: BTreeSet<String>,
+    pub(super) unnamed_keys: BTreeSet<String>,
 }
 
 impl Report {
@@ -49,12 +49,12 @@ impl Report {
             print::line(line)?;
         }
         if self.wrong.is_empty() {
-            if !self.strangers.is_empty() {
+            if !self.unnamed_keys.is_empty() {
                 print::line(
                     "signed with these keys, which you did not name. Whoever wrote all of it anew could sign with others: compare them with those of \
                      `hansard audit keys` that came to you by a way that you trust, or name that file with --known",
                 )?;
-                self.strangers.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
+                self.unnamed_keys.iter().try_for_each(|key| print::line(&format!("  {key}")))?;
             }
             print::line(&format!("{what} {}", self.verdict()))?;
             return Ok(Exit::Ok);

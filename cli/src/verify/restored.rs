@@ -21,7 +21,7 @@ pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
 }
 
 /// For whoever reads the report.
-pub(super) fn told(shard: ShardId, statement: &Statement) -> String {
+pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let Statement { cluster, size, until_us, source, by: [one, other], .. } = statement;
     let until =
         DateTime::from_timestamp_micros(*until_us).map_or_else(|| until_us.to_string(), |time| time.to_rfc3339());

@@ -21,7 +21,7 @@ use hansard_export::{Manifest, file_of, line, proofs};
 
 use super::export as exports;
 use super::report::Report;
-use super::trusted::{self, Known};
+use super::trusted::{self, TrustedState};
 
 const CLUSTER: ClusterId = ClusterId::from_bytes([8; 16]);
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
@@ -97,12 +97,12 @@ fn complete(begun: Manifest, folder: &Path, ends: &[(ShardId, u64)]) {
     begun.counted(folder, &BTreeMap::from_iter(ends.iter().copied())).unwrap().finish(folder, &proved).unwrap();
 }
 
-fn checked(folder: &Path, known: &Known) -> Report {
+fn checked(folder: &Path, known: &TrustedState) -> Report {
     exports::check(folder, known, None).unwrap()
 }
 
 /// What is found to be wrong.
-fn wrong(folder: &Path, known: &Known) -> String {
+fn wrong(folder: &Path, known: &TrustedState) -> String {
     checked(folder, known).wrong.join("\n")
 }
 
@@ -116,7 +116,7 @@ fn edit(folder: &Path, change: impl FnOnce(Vec<String>) -> Vec<String>) {
 
 #[test]
 fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
-    let none = Known::default();
+    let none = TrustedState::default();
     let tampered = |change: &dyn Fn(Vec<String>) -> Vec<String>| {
         let folder = tempfile::tempdir().unwrap();
         export(folder.path(), CLUSTER, &TEXTS);
@@ -156,7 +156,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
     ] {
         export(folder.path(), CLUSTER, &TEXTS);
         edit(folder.path(), |lines| lines.iter().map(|line| line.replace(what, &with)).collect());
-        let found = wrong(folder.path(), &Known::default());
+        let found = wrong(folder.path(), &TrustedState::default());
         assert!(found.contains("line 3"), "{with}: {found}");
     }
 
@@ -166,7 +166,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
     let lines = fs::read_to_string(&meta).unwrap();
     fs::write(folder.path().join("proof/meta.jsonl"), &lines).unwrap();
     fs::write(&meta, lines.replace("000003Z", "000009Z")).unwrap();
-    assert!(wrong(folder.path(), &Known::default()).contains("line 4"));
+    assert!(wrong(folder.path(), &TrustedState::default()).contains("line 4"));
     fs::write(&meta, lines).unwrap();
 
     // A record without its checkpoint, and one that is not there at all.
@@ -174,7 +174,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
         let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
         let ends = BTreeMap::from_iter(ends.iter().copied());
         begun.counted(folder.path(), &ends).unwrap().finish(folder.path(), &BTreeSet::from([ShardId::META])).unwrap();
-        let mut known = Known::default();
+        let mut known = TrustedState::default();
         (1..=3).for_each(|node| known.history.trust(signer(CLUSTER, node).verifier()));
         wrong(folder.path(), &known)
     };
@@ -192,7 +192,7 @@ fn an_export_whose_end_is_gone_is_not_what_was_signed() {
     // The manifest was made anew, too, and says that there are no more.
     let begun = Manifest::begin(folder.path(), &CLUSTER.to_string(), &BTreeSet::new(), None).unwrap();
     complete(begun, folder.path(), &[(ShardId::META, 4), (SHARD, 3)]);
-    let found = wrong(folder.path(), &Known::default());
+    let found = wrong(folder.path(), &TrustedState::default());
     assert!(found.contains("entries were left out at the end"), "{found}");
 }
 
@@ -205,7 +205,7 @@ fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpo
     let known = trusted::read(&[before.path().to_owned()]).unwrap();
     assert_eq!(wrong(now.path(), &known), "", "it only went on");
     export(other.path(), CLUSTER, &["one", "never said", "three", "four"]);
-    assert_eq!(wrong(other.path(), &Known::default()), "", "all of its hashes are right");
+    assert_eq!(wrong(other.path(), &TrustedState::default()), "", "all of its hashes are right");
     let found = wrong(other.path(), &known);
     assert!(found.contains("entries 0 to 2") && found.contains("written anew"), "{found}");
 }
@@ -282,8 +282,8 @@ fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
 }
 
 /// What an export's checkpoints say, without its keys.
-fn checkpoints(folder: &Path) -> Known {
-    let mut known = Known::default();
+fn checkpoints(folder: &Path) -> TrustedState {
+    let mut known = TrustedState::default();
     for shard in [ShardId::META, SHARD] {
         known.learn(&fs::read_to_string(proofs::checkpoint_file(folder, shard)).unwrap()).unwrap();
     }

@@ -9,7 +9,7 @@ use hansard_domain::tree::{Frontier, Hash, leaf_hash};
 use hansard_evidence::{Checkpoint, Note, Tile, Verifier};
 
 use super::report::Report;
-use super::trusted::{Known, strangers};
+use super::trusted::{TrustedState, check_cluster_ids};
 
 /// Folders below the one that is named: of clusters, and in them of shards.
 const DEPTH: usize = 3;
@@ -17,7 +17,7 @@ const DEPTH: usize = 3;
 const ADVICE: &str = "let the witness write this record anew into another folder, and compare both";
 
 /// Checks all logs of a folder; none if there are none.
-pub(super) fn check(path: &Path, known: &Known) -> Result<Option<Report>> {
+pub(super) fn check(path: &Path, known: &TrustedState) -> Result<Option<Report>> {
     let mut logs = Vec::new();
     find(path, 0, &mut logs)?;
     if logs.is_empty() {
@@ -26,9 +26,9 @@ pub(super) fn check(path: &Path, known: &Known) -> Result<Option<Report>> {
     let mut report = Report { records: logs.len(), ..Report::default() };
     let mut clusters = Vec::new();
     for log in logs {
-        clusters.push(one(&log, known, &mut report)?);
+        clusters.push(check_log(&log, known, &mut report)?);
     }
-    strangers(&mut report, known, &clusters);
+    check_cluster_ids(&mut report, known, &clusters);
     Ok(Some(report))
 }
 
@@ -47,7 +47,7 @@ fn find(path: &Path, depth: usize, logs: &mut Vec<PathBuf>) -> Result<()> {
 }
 
 /// Checks a log; says of which cluster it is.
-fn one(log: &Path, known: &Known, report: &mut Report) -> Result<ClusterId> {
+fn check_log(log: &Path, known: &TrustedState, report: &mut Report) -> Result<ClusterId> {
     let read = |name: &str| {
         fs::read_to_string(log.join(name)).with_context(|| format!("reading {}", log.join(name).display()))
     };

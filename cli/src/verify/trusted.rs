@@ -31,7 +31,7 @@ struct Message {
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Known {
+pub(super) struct TrustedState {
     /// The newest checkpoint of each record, and keys.
     pub(super) history: History,
     /// All checkpoints.
@@ -42,7 +42,7 @@ pub(super) struct Known {
     pub(super) watched: BTreeMap<Origin, Newest>,
 }
 
-impl Known {
+impl TrustedState {
     /// What is known of a shard, of whatever cluster; the longest first.
     pub(super) fn of_shard(&self, shard: ShardId) -> Vec<Checkpoint> {
         let mut known: Vec<_> = self.checkpoints.iter().copied().filter(|known| known.origin.shard == shard).collect();
@@ -70,7 +70,7 @@ impl Known {
 
 /// Checkpoints of other clusters say nothing here, and whoever gave them thinks that they do. `clusters`: this one, and those that it was
 /// restored from.
-pub(super) fn strangers(report: &mut Report, known: &Known, clusters: &[ClusterId]) {
+pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clusters: &[ClusterId]) {
     let mut others = known.history.checkpoints().map(|known| known.origin.cluster);
     let first = others.next();
     if let Some(other) =
@@ -86,10 +86,10 @@ pub(super) fn strangers(report: &mut Report, known: &Known, clusters: &[ClusterI
 
 /// Reads all that these files and folders hold: what `hansard audit watch` keeps, checkpoints of witnesses and exports, lists of keys, and
 /// what a witness has posted in another cluster's room.
-pub(super) fn read(paths: &[PathBuf]) -> Result<Known> {
-    let mut known = Known::default();
+pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
+    let mut known = TrustedState::default();
     for path in paths {
-        let mut found = Known::default();
+        let mut found = TrustedState::default();
         if path.is_dir() {
             folder(path, 0, &mut found)?;
         } else {
@@ -118,7 +118,7 @@ pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
     Ok(())
 }
 
-fn folder(path: &Path, depth: usize, known: &mut Known) -> Result<()> {
+fn folder(path: &Path, depth: usize, known: &mut TrustedState) -> Result<()> {
     if path.join("manifest.json").exists() {
         known.copies.extend(RecordCopy::of_export(path)?);
     }
@@ -140,7 +140,7 @@ fn folder(path: &Path, depth: usize, known: &mut Known) -> Result<()> {
     Ok(())
 }
 
-fn file(path: &Path, known: &mut Known) -> Result<()> {
+fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
     let wrong = || {
         let what =
             "is no checkpoint, no list of keys, no file of `hansard audit watch` and no history of a witness's room";

@@ -25,13 +25,13 @@ use super::lines::place;
 use crate::exit::{Exit, Failure};
 use crate::export::proofs;
 use crate::output::{print, render};
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
 /// Between two comparisons with what the nodes have signed.
 const ROUND: Duration = Duration::from_secs(5);
 
 /// Between two looks at a shard whose checkpoint lacks something: nodes sign what is new within a second.
-const AGAIN: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `audit watch`
 #[derive(Debug, Args)]
@@ -47,7 +47,7 @@ pub(crate) struct WatchArgs {
     #[arg(long, default_value = "watch")]
     name: String,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 /// What it keeps.
@@ -89,7 +89,7 @@ impl State {
 
 /// What is known of a record.
 #[derive(Default)]
-struct Seen {
+struct RecordProgress {
     tree: Frontier,
     said: Newest,
     last_us: i64,
@@ -98,7 +98,7 @@ struct Seen {
 
 struct Watch {
     name: String,
-    seen: Mutex<BTreeMap<ShardId, Seen>>,
+    seen: Mutex<BTreeMap<ShardId, RecordProgress>>,
     ledger: Mutex<Ledger>,
     history: Mutex<History>,
 }
@@ -109,10 +109,10 @@ fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let (record, _) = args.common.connect()?;
-    all_answer(&record, record.shards().await?).await?;
+    await_leaders(&record, record.shards().await?).await?;
     let State { history, trees } = read(&args.state)?;
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
-    let mut seen: BTreeMap<ShardId, Seen> =
+    let mut seen: BTreeMap<ShardId, RecordProgress> =
         seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
     // That of the cluster says who may sign: it is read from its beginning each time.
     seen.remove(&ShardId::META);
@@ -129,11 +129,11 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let reached = async {
         loop {
             sleep(ROUND).await;
-            all_answer(&record, ends.keys().copied()).await?;
+            await_leaders(&record, ends.keys().copied()).await?;
         }
     };
     tokio::select! {
-        read = run_to(&record, watch.clone(), &ends) => read.map_err(found)?,
+        read = run_to(&record, watch.clone(), &ends) => read.map_err(as_finding)?,
         silent = reached => return silent,
     }
     compare(&record, &watch).await?;
@@ -151,14 +151,14 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         }
     };
     tokio::select! {
-        ended = hansard_record::run(&record, watch.clone(), Until::Stopped) => ended.map(|_| Exit::Ok).map_err(found),
+        ended = hansard_record::run(&record, watch.clone(), Until::Stopped) => ended.map(|_| Exit::Ok).map_err(as_finding),
         error = compared => error,
         signal = hansard_runtime::stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
     }
 }
 
 /// What is wrong with the record is a finding; all else is trouble on the way there.
-fn found(error: RecordError) -> anyhow::Error {
+fn as_finding(error: RecordError) -> anyhow::Error {
     match error {
         RecordError::Work(what) => Failure::refused(what).into(),
         other => other.into(),
@@ -207,29 +207,33 @@ async fn compare(record: &Record, watch: &Watch) -> Result<()> {
     let mut shards: BTreeSet<ShardId> = record.shards().await?.into_iter().collect();
     // Whoever leaves a shard out has not ended it: none ever ends.
     shards.extend(locked(&watch.ledger).shards());
-    try_join_all(shards.into_iter().map(|shard| covered(record, watch, shard))).await.map(drop)
+    try_join_all(shards.into_iter().map(|shard| await_coverage(record, watch, shard))).await.map(drop)
 }
 
 /// Waits until a checkpoint covers all that was seen of a shard's record before the call, and fits to it.
-async fn covered(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
+async fn await_coverage(record: &Record, watch: &Watch, shard: ShardId) -> Result<()> {
     let seen = locked(&watch.seen).get(&shard).map_or(0, |seen| seen.tree.size());
-    heard(shard, record.patience(), async || look(record, watch, shard, seen).await).await
+    poll_checkpoint(shard, record.patience(), async || compare_shard(record, watch, shard, seen).await).await
 }
 
 /// Waits until the leaders of these shards answer, whatever they say.
-async fn all_answer(record: &Record, shards: impl IntoIterator<Item = ShardId>) -> Result<()> {
-    try_join_all(shards.into_iter().map(|shard| answers(record, shard))).await.map(drop)
+async fn await_leaders(record: &Record, shards: impl IntoIterator<Item = ShardId>) -> Result<()> {
+    try_join_all(shards.into_iter().map(|shard| await_leader(record, shard))).await.map(drop)
 }
 
-async fn answers(record: &Record, shard: ShardId) -> Result<()> {
-    heard(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
+async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
+    poll_checkpoint(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
 }
 
 /// Looks at a shard until its checkpoint lacks nothing.
 ///
 /// # Errors
 /// What the look found; or the shard was silent for as long as `patience`, and since when.
-async fn heard(shard: ShardId, patience: Duration, look: impl AsyncFn() -> Result<Option<String>>) -> Result<()> {
+async fn poll_checkpoint(
+    shard: ShardId,
+    patience: Duration,
+    look: impl AsyncFn() -> Result<Option<String>>,
+) -> Result<()> {
     let (begun, since) = (Instant::now(), SystemClock.now_us() / 1_000_000);
     let silent = || {
         let since = render::local_time(since);
@@ -241,7 +245,7 @@ async fn heard(shard: ShardId, patience: Duration, look: impl AsyncFn() -> Resul
             Ok(Some(lacking)) if begun.elapsed() >= patience => {
                 return Err(Failure::refused(format!("{}: {lacking}", silent())).into());
             }
-            Ok(Some(_)) => sleep(AGAIN).await,
+            Ok(Some(_)) => sleep(POLL_INTERVAL).await,
             Err(error) if matches!(error.downcast_ref(), Some(RecordError::Unreachable { .. })) => {
                 return Err(error.context(silent()));
             }
@@ -251,7 +255,7 @@ async fn heard(shard: ShardId, patience: Duration, look: impl AsyncFn() -> Resul
 }
 
 /// Compares one tree; what its checkpoint lacks for now, if anything. `seen`: the entries that it must cover.
-async fn look(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Result<Option<String>> {
+async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Result<Option<String>> {
     let Some(note) = record.checkpoint(shard).await? else {
         // An empty record has nothing to be signed.
         return Ok((seen > 0).then(|| format!("the nodes have not signed its {seen} entries")));
@@ -267,14 +271,15 @@ async fn look(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Resu
         } else {
             ((signed.root, signed.size), (root, size))
         };
-        let proof = prove(record, shard, old.1, new.1).await?;
+        let proof = consistency_proof(record, shard, old.1, new.1).await?;
         if !is_consistent((&old.0, old.1), (&new.0, new.1), &proof) {
             let what = "what the nodes have signed is not what they tell: keep this file and all checkpoints, and have whoever runs the cluster explain it";
             return Err(Failure::refused(format!("shard {shard}, entries 0 to {}: {what}", old.1)).into());
         }
     }
     let before = locked(&watch.history).newest(&signed.origin).map_or(0, |known| known.size);
-    let proof = if before <= signed.size { prove(record, shard, before, signed.size).await? } else { Vec::new() };
+    let proof =
+        if before <= signed.size { consistency_proof(record, shard, before, signed.size).await? } else { Vec::new() };
     let voters = locked(&watch.ledger).voters(shard);
     let accepted = locked(&watch.history).accept(&note, &voters, &proof);
     match accepted {
@@ -286,7 +291,7 @@ async fn look(record: &Record, watch: &Watch, shard: ShardId, seen: u64) -> Resu
 }
 
 /// The proof of consistency between two sizes, of hashes that the cluster tells: it holds, or shows that they are wrong.
-pub(crate) async fn prove(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
+pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
     let mut proof = Vec::new();
     for range in consistency(old, size) {
         let parts = hansard_evidence::cover(range.clone());
@@ -300,13 +305,13 @@ pub(crate) async fn prove(record: &Record, shard: ShardId, old: u64, size: u64) 
 }
 
 impl Tree {
-    fn of(Seen { tree, said, .. }: &Seen) -> Self {
+    fn of(RecordProgress { tree, said, .. }: &RecordProgress) -> Self {
         let nodes = tree.nodes().iter().map(|node| HEXLOWER.encode(node)).collect();
         Self { size: tree.size(), nodes, said: Some(*said) }
     }
 
-    fn seen(&self) -> Result<Seen> {
-        Ok(Seen { tree: self.read()?, said: self.newest(), ..Seen::default() })
+    fn seen(&self) -> Result<RecordProgress> {
+        Ok(RecordProgress { tree: self.read()?, said: self.newest(), ..RecordProgress::default() })
     }
 
     fn newest(&self) -> Newest {
@@ -350,7 +355,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_shard_that_stays_silent_is_named_and_one_that_speaks_again_is_not() {
         let looks = Cell::new(0);
-        heard(SHARD, Duration::MAX, async || {
+        poll_checkpoint(SHARD, Duration::MAX, async || {
             looks.set(looks.get() + 1);
             Ok((looks.get() < 3).then(|| "not signed yet".to_owned()))
         })
@@ -358,9 +363,10 @@ mod tests {
         .unwrap();
         assert_eq!(looks.get(), 3);
 
-        let unsigned = heard(SHARD, Duration::ZERO, async || Ok(Some("not signed".to_owned()))).await.unwrap_err();
+        let unsigned =
+            poll_checkpoint(SHARD, Duration::ZERO, async || Ok(Some("not signed".to_owned()))).await.unwrap_err();
         let away = || RecordError::Unreachable { waited_s: 60, why: "n1:7400 does not answer".to_owned() };
-        let away = heard(SHARD, Duration::MAX, async || Err(away().into())).await.unwrap_err();
+        let away = poll_checkpoint(SHARD, Duration::MAX, async || Err(away().into())).await.unwrap_err();
         for (error, exit, why) in [(unsigned, Exit::Refused, "not signed"), (away, Exit::Unreachable, "n1:7400")] {
             let told = format!("{error:#}");
             assert!(told.starts_with(&format!("shard {SHARD} ")) && told.contains(why), "{told}");

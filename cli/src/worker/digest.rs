@@ -16,7 +16,7 @@ use hansard_runtime::{Health, Metrics, SystemClock, config, serve_health, stop_s
 
 use crate::exit::Exit;
 use crate::settings;
-use crate::settings::digest::DigestSettings;
+use crate::settings::digest::{DigestSettings, digest_config};
 use crate::settings::table::{Flags, Table};
 
 /// `hansard worker digest`
@@ -45,7 +45,7 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
     metrics.introduce("worker", &settings.name, &settings.site);
     let counters = Counters::default();
     counters.register(&metrics);
-    let digest = Digest::new(settings.digest(settings.name.clone()), record, Arc::new(SystemClock), counters);
+    let digest = Digest::new(digest_config(&settings, settings.name.clone()), record, Arc::new(SystemClock), counters);
     let digest = digest.context("bad configuration")?;
     let (_serving, ended) = drain();
     let _probes = match &settings.metrics_listen {
@@ -63,13 +63,13 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
 }
 
 /// What writes beside a node, by a file with the settings of `hansard worker digest`; how to reach the cluster the node itself knows.
-pub(crate) fn beside(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
+pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
     // The environment and the flags are the node's.
     let (keys, nothing) = (DigestSettings::keys(), BTreeMap::<String, String>::new());
     let settings: DigestSettings =
         config::load(&keys, Some(file), std::iter::empty(), &[], &nothing).context("bad configuration")?;
     let name = format!("{}@{name}", settings.name);
-    Digest::new(settings.digest(name), record, Arc::new(SystemClock), counters)
+    Digest::new(digest_config(&settings, name), record, Arc::new(SystemClock), counters)
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
 
@@ -80,9 +80,9 @@ pub(crate) async fn host(digest: Digest) {
             Ok(never) => match never {},
             Err(error) => tracing::error!(%error, "nobody is written to; it begins again"),
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }
 
 /// Between two tries beside a node.
-const AGAIN: Duration = Duration::from_secs(10);
+const RESTART_DELAY: Duration = Duration::from_secs(10);

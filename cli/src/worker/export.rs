@@ -17,20 +17,20 @@ use hansard_record::{ExportNote, Record, RecordError, Until};
 use hansard_runtime::{stop_signal, telemetry};
 use tokio::task::block_in_place;
 
-use super::AGAIN;
+use super::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::export::format::{self, FormatName};
 use crate::export::proofs::{self, End};
 use crate::export::{Export, attachments, changes, directory, held_texts, members};
 use crate::output::print;
-use crate::output::progress::telling;
-use crate::settings::worker::{Common, store_of};
+use crate::output::progress::with_progress;
+use crate::settings::worker::{WorkerArgs, open_file_store};
 
 /// Rooms of an export that are named where it is listed.
-const NAMED: usize = 10;
+const MAX_ROOMS_NAMED: usize = 10;
 
 /// How often an export reads on to the record's end, where texts are erased meanwhile.
-const TIMES: usize = 5;
+const MAX_PASSES: usize = 5;
 
 #[derive(Debug, Args)]
 pub(crate) struct ExportArgs {
@@ -63,13 +63,13 @@ pub(crate) struct ExportArgs {
     #[arg(long, default_value = "", value_name = "WHY")]
     reason: String,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &args.name)?;
-    let store = args.files.as_deref().map(store_of).transpose()?;
+    let store = args.files.as_deref().map(open_file_store).transpose()?;
     let rooms: BTreeSet<RoomId> = args.rooms.into_iter().collect();
     let mut manifest = Manifest::begin(&args.folder, &record.cluster().await?, &rooms, args.person)?;
     let partly = !manifest.is_whole();
@@ -80,7 +80,9 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     let what = match (args.person, rooms.len()) {
         (Some(person), _) => format!("export of what {person} did"),
         (None, 0) => "export of everything".to_owned(),
-        (None, 1..=NAMED) => format!("export of the rooms {}", Vec::from_iter(manifest.rooms.clone()).join(", ")),
+        (None, 1..=MAX_ROOMS_NAMED) => {
+            format!("export of the rooms {}", Vec::from_iter(manifest.rooms.clone()).join(", "))
+        }
         (None, count) => format!("export of {count} rooms"),
     };
     // The entry has the worker by an id, which says nothing to people.
@@ -92,7 +94,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
             // It ends with an error, or with the process.
             hansard_record::run(&record, worker.clone(), Until::Stopped).await?;
         }
-        let ends = read(&record, &worker, &args.folder, manifest.has_whole_rooms()).await?;
+        let ends = read_to_end(&record, &worker, &args.folder, manifest.has_whole_rooms()).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let proved = proofs::write(&record, &args.folder, &ends, partly).await?;
         // Files come before the formats, some of which hold them.
@@ -108,7 +110,7 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
             let rooms = manifest.last_seqs.keys().cloned().collect();
             (manifest.members, manifest.titles) = members::read(&record, &read_to, &rooms).await?;
         }
-        let people = name(&record, &args.folder, &mut manifest, &read_to).await?;
+        let people = write_people(&record, &args.folder, &mut manifest, &read_to).await?;
         if !person.is_empty() {
             held_texts::write(&record, &args.folder, &person).await?;
         }
@@ -150,18 +152,18 @@ async fn note(record: &Record, worker: &str, (case, reason, what): (String, Stri
 }
 
 /// Reads the record up to its end; up to where it was read. Texts that are erased meanwhile were erased by entries beyond, which are read as well.
-async fn read(
+async fn read_to_end(
     record: &Record,
     worker: &Arc<Export>,
     folder: &Path,
     whole_rooms: bool,
 ) -> Result<BTreeMap<ShardId, End>> {
-    for left in (0..TIMES).rev() {
+    for left in (0..MAX_PASSES).rev() {
         let ends = proofs::ends(record).await?;
         let read_to: BTreeMap<ShardId, u64> = ends.iter().map(|(shard, end)| (*shard, end.size)).collect();
         let entries: u64 = read_to.values().sum();
         let how_far = || format!("{} of {entries} entries are read", worker.read().min(entries));
-        telling(hansard_record::run_to(record, worker.clone(), &read_to), how_far).await?;
+        with_progress(hansard_record::run_to(record, worker.clone(), &read_to), how_far).await?;
         let settle = || {
             let shards = read_to.keys().filter(|shard| whole_rooms && **shard != ShardId::META);
             shards.map(|shard| changes::settle(&file_of(folder, *shard))).sum::<Result<u64>>()
@@ -181,7 +183,7 @@ async fn read(
 }
 
 /// Says whose the ids of an export are: of all, or of those whom a choice speaks of.
-async fn name(
+async fn write_people(
     record: &Record,
     folder: &Path,
     manifest: &mut Manifest,
@@ -207,7 +209,7 @@ async fn attach(
     let how_far = || format!("{} files are written", written.load(Ordering::Relaxed));
     for (shard, end) in read_to.iter().filter(|(shard, _)| **shard != ShardId::META) {
         let (there, lacking) =
-            telling(attachments::write(record, store, folder, (*shard, *end), &written), how_far).await?;
+            with_progress(attachments::write(record, store, folder, (*shard, *end), &written), how_far).await?;
         present.insert(*shard, there);
         left_out += lacking;
     }
@@ -225,6 +227,6 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
         if let Err(error) = once.await {
             tracing::error!(worker = name, error = format!("{error:#}"), "a worker has ended, and begins again");
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }

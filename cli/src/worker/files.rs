@@ -12,7 +12,7 @@ use hansard_record::{Record, RecordError, Until, Worker};
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{Clock, SystemClock, stop_signal};
 
-use super::{AGAIN, unsent};
+use super::{RESTART_DELAY, unsent};
 use crate::exit::Exit;
 
 /// How often it is looked for files that are in no message.
@@ -23,14 +23,14 @@ const FIRST_SWEEP: Duration = Duration::from_secs(5);
 const SWEEP_RETRY: Duration = Duration::from_secs(10);
 
 /// See the module.
-pub(crate) struct Keeper {
+pub(crate) struct FileKeeper {
     name: String,
     files: Files,
     /// Nobody looks into files, and the operator has said so: each is opened, and its verdict says why.
     unscanned: bool,
 }
 
-impl Keeper {
+impl FileKeeper {
     /// Of a store. `scan`: `none`, or nothing where a scanner gives the verdicts.
     pub(crate) fn new(name: String, place: &str, scan: Option<&str>) -> Result<Self> {
         let unscanned = match scan {
@@ -73,12 +73,12 @@ fn failed(error: FilesError) -> RecordError {
 }
 
 /// A keeper at work on a record.
-struct AtWork {
-    keeper: Keeper,
+struct FileKeeperWorker {
+    keeper: FileKeeper,
     record: Record,
 }
 
-impl Worker for AtWork {
+impl Worker for FileKeeperWorker {
     fn name(&self) -> &str {
         &self.keeper.name
     }
@@ -95,14 +95,14 @@ impl Worker for AtWork {
     }
 }
 
-async fn keep(record: Record, keeper: Keeper) -> Result<()> {
-    let at_work = Arc::new(AtWork { keeper, record: record.clone() });
+async fn keep(record: Record, keeper: FileKeeper) -> Result<()> {
+    let worker = Arc::new(FileKeeperWorker { keeper, record: record.clone() });
     let sweeping = async {
         tokio::time::sleep(FIRST_SWEEP).await;
         let mut retry = SWEEP_RETRY;
         loop {
             let now_s = SystemClock.now_us().div_euclid(1_000_000);
-            let pause = match unsent::sweep(&at_work.keeper.files, &record, now_s).await {
+            let pause = match unsent::sweep(&worker.keeper.files, &record, now_s).await {
                 Ok(()) => {
                     retry = SWEEP_RETRY;
                     SWEEP
@@ -117,14 +117,14 @@ async fn keep(record: Record, keeper: Keeper) -> Result<()> {
         }
     };
     tokio::select! {
-        worked = hansard_record::run(&record, at_work.clone(), Until::Stopped) => worked.map(drop)?,
+        worked = hansard_record::run(&record, worker.clone(), Until::Stopped) => worked.map(drop)?,
         () = sweeping => {}
     }
     Ok(())
 }
 
 /// Runs it alone until it is told to stop.
-pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Keeper) -> Result<Exit> {
+pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: FileKeeper) -> Result<Exit> {
     let _telemetry = telemetry::init(telemetry, "hansard-worker", &keeper.name)?;
     tokio::select! {
         ended = keep(record, keeper) => ended?,
@@ -134,12 +134,12 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Kee
 }
 
 /// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
-pub(crate) async fn host(record: Record, keeper: Keeper) {
+pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     loop {
-        let again = Keeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
+        let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };
         if let Err(error) = keep(record.clone(), again).await {
             tracing::error!(worker = keeper.name, error = format!("{error:#}"), "the keeper of files begins again");
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }

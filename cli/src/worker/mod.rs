@@ -24,7 +24,7 @@ use self::witness::WitnessArgs;
 use crate::backup::schedule::{self, ScheduleArgs};
 use crate::exit::{Exit, Failure};
 use crate::output::render;
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
 /// What workers can be asked for.
 #[derive(Debug, Subcommand)]
@@ -61,13 +61,13 @@ pub(crate) enum WorkerCommand {
     /// It is off until two people let it be counted, by `hansard audit scope give --figures-alone`; see docs/works-council.md.
     Figures(Box<FiguresArgs>),
     /// Show how far all workers have come.
-    Cursors(Box<Common>),
+    Cursors(Box<WorkerArgs>),
     /// Forget a worker that is to come no more, so that nobody waits for it.
     Forget {
         /// The worker's name.
         name: String,
         #[command(flatten)]
-        common: Box<Common>,
+        common: Box<WorkerArgs>,
     },
 }
 
@@ -80,7 +80,7 @@ pub(crate) struct SearchArgs {
     #[arg(long, default_value = "search")]
     name: String,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 #[derive(Debug, Args)]
@@ -95,7 +95,7 @@ pub(crate) struct FilesArgs {
     #[arg(long, default_value = "files")]
     name: String,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 /// Runs what was asked for.
@@ -111,7 +111,7 @@ pub(crate) async fn run(command: WorkerCommand) -> Result<Exit> {
         }
         WorkerCommand::Files(args) => {
             let (record, telemetry) = args.common.connect()?;
-            let keeper = files::Keeper::new(args.name.clone(), &args.files, args.scan.as_deref())?;
+            let keeper = files::FileKeeper::new(args.name.clone(), &args.files, args.scan.as_deref())?;
             files::run(record, &telemetry, keeper).await
         }
         WorkerCommand::Scan(args) => scan::run(*args).await,
@@ -147,4 +147,4 @@ async fn forget(record: &Record, name: &str) -> Result<Exit> {
 }
 
 /// Between two tries of a hosted worker.
-const AGAIN: Duration = Duration::from_secs(10);
+const RESTART_DELAY: Duration = Duration::from_secs(10);

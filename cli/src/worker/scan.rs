@@ -16,7 +16,7 @@ use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{Health, Metrics, SystemClock, serve_health, stop_signal};
 use hansard_scan::{Counters, Scan};
 
-use super::AGAIN;
+use super::RESTART_DELAY;
 use crate::exit::Exit;
 use crate::settings;
 use crate::settings::scan::ScanSettings;
@@ -48,7 +48,7 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     metrics.introduce("worker", &settings.name, &settings.site);
     counters.register(&metrics);
     let (place, most) = (&*settings.files, settings.files_max_bytes);
-    let scan = of(settings.name.clone(), record, place, &settings.scanner, most, counters)?;
+    let scan = build(settings.name.clone(), record, place, &settings.scanner, most, counters)?;
     let (_serving, ended) = drain();
     let _probes = match &settings.metrics_listen {
         Some(address) => {
@@ -76,20 +76,13 @@ fn scanner(address: &str, most: u64) -> Result<Scanner> {
 }
 
 /// What has the files of a store scanned.
-pub(crate) fn of(
-    name: String,
-    record: Record,
-    place: &str,
-    address: &str,
-    most: u64,
-    counters: Counters,
-) -> Result<Scan> {
+fn build(name: String, record: Record, place: &str, address: &str, most: u64, counters: Counters) -> Result<Scan> {
     let files = Files::open(place).context("bad configuration: files")?;
     Ok(Scan::new(name, record, files, scanner(address, most)?, Arc::new(SystemClock), counters))
 }
 
 /// What does so beside a node, if a scanner is named: with the place where files are kept, and the record.
-pub(crate) fn beside(
+pub(crate) fn for_node(
     node: &str,
     scanner: &str,
     place: Option<(&str, &Record)>,
@@ -102,7 +95,7 @@ pub(crate) fn beside(
     let Some((place, record)) = place else {
         bail!("bad configuration: scan is set, and files is not: say where files are kept");
     };
-    of(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
+    build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
 }
 
 /// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
@@ -112,6 +105,6 @@ pub(crate) async fn host(scan: Scan) {
             Ok(never) => match never {},
             Err(error) => tracing::error!(%error, "files are not scanned, and wait; it begins again"),
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }

@@ -8,7 +8,7 @@ use hansard_record::Record;
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{SystemClock, stop_signal};
 
-use super::AGAIN;
+use super::RESTART_DELAY;
 use crate::exit::Exit;
 
 /// Runs it alone until it is told to stop.
@@ -27,6 +27,6 @@ pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
         if let Err(error) = hansard_search::run(record.clone(), &name, &folder, Arc::new(SystemClock)).await {
             tracing::error!(worker = name, %error, "the search index has ended, and begins again");
         }
-        tokio::time::sleep(AGAIN).await;
+        tokio::time::sleep(RESTART_DELAY).await;
     }
 }

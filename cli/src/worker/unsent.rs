@@ -99,13 +99,13 @@ mod tests {
     const ROOM: [u8; 16] = [7; 16];
 
     /// A record with one message, and one that is held.
-    struct Said {
+    struct FakeRecord {
         sent: Vec<FileId>,
         held: BTreeSet<FileId>,
         surely_us: Option<i64>,
     }
 
-    impl Messages for Said {
+    impl Messages for FakeRecord {
         async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
             Ok(self.surely_us)
         }
@@ -146,7 +146,7 @@ mod tests {
         }
         let id = |ticket: &Ticket| FileId::from_bytes(ticket.id);
         let sent = vec![id(&claimed), id(&unclaimed)];
-        let said = Said { sent, held: [id(&held)].into(), surely_us: Some(i64::MAX) };
+        let said = FakeRecord { sent, held: [id(&held)].into(), surely_us: Some(i64::MAX) };
         for _ in 0..2 {
             sweep(&files, &said, i64::MAX).await.unwrap();
             for kept in [&claimed, &unclaimed, &held] {
@@ -166,7 +166,7 @@ mod tests {
         let files = Files::open(folder.path().to_str().unwrap()).unwrap();
         let on_its_way = uploaded(&files).await;
         files.claim(&on_its_way.id, &[&ROOM, &on_its_way.id], true).await.unwrap();
-        let at = |surely_us| Said { sent: Vec::new(), held: BTreeSet::new(), surely_us };
+        let at = |surely_us| FakeRecord { sent: Vec::new(), held: BTreeSet::new(), surely_us };
         sweep(&files, &at(Some(SystemClock.now_us())), i64::MAX).await.unwrap();
         sweep(&files, &at(None), i64::MAX).await.unwrap_err();
         assert!(files.info(&on_its_way).await.is_ok());

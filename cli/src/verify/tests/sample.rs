@@ -36,12 +36,12 @@ pub(super) const PRICES: &[u8] = b"apples;1.42\n";
 
 /// A shard's record as it grows.
 #[derive(Default)]
-struct Said {
+struct ParsedEntry {
     entries: Vec<RecordEntry>,
     seqs: BTreeMap<RoomId, u64>,
 }
 
-impl Said {
+impl ParsedEntry {
     fn add(&mut self, room: RoomId, actor: PersonId, kind: Kind, content: &Content, fill: impl FnOnce(&mut Header)) {
         let index = self.entries.len() as u64;
         let mut header = Header::new(
@@ -92,7 +92,7 @@ pub(super) fn talk(price: &str, count: usize) -> Vec<RecordEntry> {
         media_type: "text/csv".into(),
         name: "prices.csv".into(),
     };
-    let mut said = Said::default();
+    let mut said = ParsedEntry::default();
     said.add(ROOM, ANN, Kind::RoomCreated, &named("heron"), created);
     said.add(ROOM, ANN, Kind::Invited, &Content::default(), |header| {
         (header.person, header.role) = (Some(BOB), Some(Role::Member));

@@ -256,20 +256,20 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
     let folders = tempfile::tempdir().unwrap();
     let whole = folders.path().join("whole");
     sample::export(&whole, everything(), &sample::talk(PRICE, ALL), &OWN, &|_| true);
-    let report = checked(&whole, &Known::default());
+    let report = checked(&whole, &TrustedState::default());
     assert_eq!(report.wrong, [""; 0]);
     assert!(
         report.verdict().starts_with("is whole: 21 entries of 2 rooms in 2 records, until 2026-09-21"),
         "{}",
         report.verdict()
     );
-    assert_eq!(report.strangers.len(), 2, "nobody named the keys");
+    assert_eq!(report.unnamed_keys.len(), 2, "nobody named the keys");
     let mut tampered = vec![whole.clone()];
     for (at, (name, tamper, finds)) in TAMPERS.iter().enumerate() {
         let folder = folders.path().join(format!("tamper{at}"));
         copy(&whole, &folder);
         tamper(&folder);
-        let found = exports::check(&folder, &Known::default(), None).map(|report| report.wrong.join("\n"));
+        let found = exports::check(&folder, &TrustedState::default(), None).map(|report| report.wrong.join("\n"));
         let found = found.unwrap_or_else(|error| format!("{error:#}"));
         assert!(!found.is_empty() && found.contains(finds), "{name}: {found}");
         tampered.push(folder);
@@ -288,7 +288,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
             text.replacen("Z29vZGJ5ZQ==", "eWVz", 1).replace("goodbye", "yes")
         });
         sums_anew(&folder);
-        assert!(wrong(&folder, &Known::default()).contains("does not say what the lines say"), "{name}");
+        assert!(wrong(&folder, &TrustedState::default()).contains("does not say what the lines say"), "{name}");
     }
 }
 
@@ -312,8 +312,8 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     sample::finish(&mixed, everything(), &ends);
 
     let all = [&known, &earlier, &equal, &shorter, &mixed].map(PathBuf::from);
-    let knowing = known::read(std::slice::from_ref(&known)).unwrap();
-    let found = all.each_ref().map(|folder| (wrong(folder, &Known::default()), wrong(folder, &knowing)));
+    let knowing = trusted::read(std::slice::from_ref(&known)).unwrap();
+    let found = all.each_ref().map(|folder| (wrong(folder, &TrustedState::default()), wrong(folder, &knowing)));
     assert!(found.iter().all(|(alone, _)| alone.is_empty()), "{found:?}");
     let [same, old, other, other_and_old, old_part] = found.map(|(_, knowing)| knowing);
     assert_eq!(same, "");
@@ -346,15 +346,15 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     let keys = folders.path().join("keys");
     fs::write(&keys, (1..=3).map(|node| format!("{}\n", signer(CLUSTER, node).verifier())).collect::<String>())
         .unwrap();
-    let knowing = known::read(std::slice::from_ref(&keys)).unwrap();
-    assert_eq!((wrong(&known, &knowing), checked(&known, &knowing).strangers.len()), (String::new(), 0));
+    let knowing = trusted::read(std::slice::from_ref(&keys)).unwrap();
+    assert_eq!((wrong(&known, &knowing), checked(&known, &knowing).unnamed_keys.len()), (String::new(), 0));
 
     // To whoever knows other keys as the cluster's, all of it was written anew, and signed by strangers.
     let others = folders.path().join("other-keys");
     let other =
         |node: u8| hansard_evidence::Signer::new(hansard_evidence::node_name(CLUSTER, node.into()), &[node + 100; 32]);
     fs::write(&others, (1..=3).map(|node| format!("{}\n", other(node).verifier())).collect::<String>()).unwrap();
-    let found = wrong(&equal, &known::read(std::slice::from_ref(&others)).unwrap());
+    let found = wrong(&equal, &trusted::read(std::slice::from_ref(&others)).unwrap());
     assert!(!found.is_empty(), "a history that is sound in itself passes as the cluster's");
     let both = [known.clone(), equal.clone()];
     assert_eq!((reads(&both, &[keys]), reads(&both, &[others])), (vec![true; 2], vec![false; 2]));
@@ -366,11 +366,11 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     let talk = sample::talk(PRICE, ALL);
     let whole = folders.path().join("whole");
     sample::export(&whole, everything(), &talk, &OWN, &|_| true);
-    let knowing = known::read(std::slice::from_ref(&whole)).unwrap();
+    let knowing = trusted::read(std::slice::from_ref(&whole)).unwrap();
     let made = |name: &str, chosen: Manifest, wants: &dyn Fn(&RecordEntry) -> bool| {
         let folder = folders.path().join(name);
         sample::export(&folder, chosen, &talk, &OWN, wants);
-        let (alone, known) = (checked(&folder, &Known::default()), checked(&folder, &knowing));
+        let (alone, known) = (checked(&folder, &TrustedState::default()), checked(&folder, &knowing));
         assert_eq!(alone.wrong, [""; 0], "{name}");
         assert!(alone.verdict().starts_with("is a choice, and not everything"), "{name}: {}", alone.verdict());
         (folder, known.wrong.join("\n"))
@@ -410,7 +410,7 @@ fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     (unedited[2].state, unedited[2].changed_by) = (ContentState::Shown, 0);
     let folder = folders.path().join("unedited");
     sample::export(&folder, collection(), &unedited, &OWN, &|entry| in_room(entry) && entry.header.seq == Some(3));
-    assert_eq!(wrong(&folder, &Known::default()), "");
+    assert_eq!(wrong(&folder, &TrustedState::default()), "");
     let found = wrong(&folder, &knowing);
     assert!(found.contains("from entry 5, seq 5 of room"), "{found}");
 }

@@ -18,13 +18,13 @@ use hansard_export::people::Directory;
 use hansard_record::{ExportNote, Record};
 use hansard_runtime::telemetry;
 
-use self::parts::{SORTS, Said, parts};
+use self::parts::{DIMENSIONS, WriterCount, parts};
 use crate::exit::Exit;
 use crate::export::directory;
 use crate::output::csv::cell;
-use crate::output::progress::telling;
+use crate::output::progress::with_progress;
 use crate::output::{print, render};
-use crate::settings::worker::Common;
+use crate::settings::worker::WorkerArgs;
 
 /// As what it stands in the record: it hands something on, as exports do.
 const WORKER: &str = "export";
@@ -45,7 +45,7 @@ pub(crate) struct FiguresArgs {
     #[arg(long)]
     csv: bool,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
 }
 
 /// A month, microseconds UTC.
@@ -65,7 +65,7 @@ fn month(text: &str) -> Result<Month, String> {
 }
 
 /// What was said in a month, as it is read.
-struct Counted<'a> {
+struct MonthTally<'a> {
     month: Month,
     /// As people were at the month's end: told again later, it is the same.
     directory: &'a Directory,
@@ -74,7 +74,7 @@ struct Counted<'a> {
     messages: HashMap<(PersonId, &'static str, u32), u64>,
 }
 
-impl Counted<'_> {
+impl MonthTally<'_> {
     fn take(&mut self, entry: &RecordEntry) {
         let header = &entry.header;
         let Some(room) = header.room else { return };
@@ -108,15 +108,15 @@ impl Counted<'_> {
         }
     }
 
-    fn said(&self) -> Vec<Said> {
-        let said = |((writer, place, hour), messages): (&(PersonId, &'static str, u32), &u64)| {
+    fn counts(&self) -> Vec<WriterCount> {
+        let counts = |((writer, place, hour), messages): (&(PersonId, &'static str, u32), &u64)| {
             let account = self.directory.account(*writer).map(|(_, account)| account);
             let text = |of| account.map_or("", |account| account.text(of)).trim().to_owned();
-            let sorts =
+            let dimensions =
                 [text(Attribute::Office), text(Attribute::Department), (*place).to_owned(), format!("{hour:02}")];
-            Said { writer: *writer, sorts, messages: *messages }
+            WriterCount { writer: *writer, dimensions, messages: *messages }
         };
-        self.messages.iter().map(said).collect()
+        self.messages.iter().map(counts).collect()
     }
 }
 
@@ -132,12 +132,12 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     let note = ExportNote { request, worker: WORKER.to_owned(), case, reason, what };
     record.note_figures(&note, month.from_us..month.until_us).await?;
     let read = std::cell::Cell::new(0);
-    let said = telling(count(&record, month, &read), || format!("{} entries are read", read.get())).await?;
-    let rows = parts(&said).into_iter().map(|part| {
+    let counts = with_progress(count(&record, month, &read), || format!("{} entries are read", read.get())).await?;
+    let rows = parts(&counts).into_iter().map(|part| {
         let counted = [part.messages.to_string(), format!("{} or more", part.people)];
-        part.sorts.into_iter().chain(counted).collect::<Vec<String>>()
+        part.dimensions.into_iter().chain(counted).collect::<Vec<String>>()
     });
-    let (rows, head) = (Vec::from_iter(rows), [&SORTS[..], &["messages", "people"]].concat());
+    let (rows, head) = (Vec::from_iter(rows), [&DIMENSIONS[..], &["messages", "people"]].concat());
     if csv {
         let lines = [head.into_iter().map(str::to_owned).collect()].into_iter().chain(rows);
         lines
@@ -153,9 +153,9 @@ pub(crate) async fn run(args: FiguresArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<Said>> {
+async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Result<Vec<WriterCount>> {
     let directory = directory::read_until(record, month.until_us).await?;
-    let mut counted = Counted { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
+    let mut counted = MonthTally { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
         let (size, mut follow, mut next) = (record.size(shard).await?, record.follow(shard, 0), 0);
         while next < size {
@@ -166,7 +166,7 @@ async fn count(record: &Record, month: Month, read: &std::cell::Cell<u64>) -> Re
             }
         }
     }
-    Ok(counted.said())
+    Ok(counted.counts())
 }
 
 #[cfg(test)]
@@ -203,27 +203,28 @@ mod tests {
             let make = AccountAction::MakeAccount { person, issuer: "i".into(), subject, attributes };
             directory.take(MetaAction::Account(make), 0);
         }
-        let mut counted = Counted { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
+        let mut counted = MonthTally { month, directory: &directory, talks: HashMap::new(), messages: HashMap::new() };
         let mut opened = entry(TALK, 1, Kind::RoomCreated, 0, Bytes::new());
         (opened.header.person, opened.header.visibility) =
             (Some(PersonId::from_bytes([2; 16])), Some(Visibility::Direct));
         counted.take(&opened);
         let text = || Content::text_bytes("hello");
         let away = Content { automatic: Some(String::new()), ..Content::text("away") }.encode();
-        let said = [
+        let counts = [
             (TALK, 1, 0, text()),
             (ROOM, 2, 0, text()),
             (ROOM, 2, 1, text()),
             (ROOM, 3, 0, text()),
             (TALK, 2, 0, away),
         ];
-        for (room, writer, after_us, content) in said {
+        for (room, writer, after_us, content) in counts {
             counted.take(&entry(room, writer, Kind::Message, month.from_us + after_us, content));
         }
         counted.take(&entry(ROOM, 2, Kind::Message, month.until_us, text()));
-        let mut found: Vec<_> = counted.said().into_iter().map(|said| (said.sorts.join(" "), said.messages)).collect();
+        let mut found: Vec<_> =
+            counted.counts().into_iter().map(|counts| (counts.dimensions.join(" "), counts.messages)).collect();
         found.sort();
         let wanted = [("Boston  rooms 19", 2), ("Pune  direct talks with others 05", 1)];
-        assert_eq!(found, wanted.map(|(sorts, messages)| (sorts.to_owned(), messages)));
+        assert_eq!(found, wanted.map(|(dimensions, messages)| (dimensions.to_owned(), messages)));
     }
 }

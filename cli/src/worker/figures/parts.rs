@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use hansard_domain::PersonId;
 
 /// By what messages are divided, one after the other.
-pub(super) const SORTS: [&str; 4] = ["office", "department", "where", "hour"];
+pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
 /// People who have written a part, at least.
 const PEOPLE: usize = 10;
@@ -19,72 +19,72 @@ const ALL: &str = "(all)";
 
 /// What somebody has written of one sort.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Said {
+pub(super) struct WriterCount {
     pub(super) writer: PersonId,
-    pub(super) sorts: [String; SORTS.len()],
+    pub(super) dimensions: [String; DIMENSIONS.len()],
     pub(super) messages: u64,
 }
 
 /// A line of what is told.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
-    pub(super) sorts: Vec<String>,
+    pub(super) dimensions: Vec<String>,
     pub(super) messages: u64,
     /// People who wrote them, rounded down to tens: else one could count who has written nothing.
     pub(super) people: usize,
 }
 
 /// Divides what was said. Nothing comes of it if all of it is by fewer than ten people.
-pub(super) fn parts(said: &[Said]) -> Vec<Part> {
-    let (all, mut found) = (Vec::from_iter(said), Vec::new());
-    if is_told(&all) {
+pub(super) fn parts(counts: &[WriterCount]) -> Vec<Part> {
+    let (all, mut found) = (Vec::from_iter(counts), Vec::new());
+    if is_anonymous(&all) {
         divide(&all, &mut Vec::new(), &mut found);
     }
     found
 }
 
 /// How many messages each has written.
-fn writers(said: &[&Said]) -> HashMap<PersonId, u64> {
+fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     let mut writers = HashMap::new();
-    for one in said {
+    for one in counts {
         *writers.entry(one.writer).or_default() += one.messages;
     }
     writers
 }
 
 /// Whether it may be told: it is by many, and not mostly by one of them.
-fn is_told(said: &[&Said]) -> bool {
-    let writers = writers(said);
+fn is_anonymous(counts: &[&WriterCount]) -> bool {
+    let writers = writers(counts);
     let (all, most) = (writers.values().sum::<u64>(), writers.values().max().copied().unwrap_or_default());
     writers.len() >= PEOPLE && most <= all / 2
 }
 
 /// Divides what may be told by the next sort. What is too small goes together, with the smallest of the others if that is not enough.
-fn divide(said: &[&Said], sorts: &mut Vec<String>, found: &mut Vec<Part>) {
-    let at = sorts.len();
-    if at == SORTS.len() {
-        let writers = writers(said);
+fn divide(counts: &[&WriterCount], dimensions: &mut Vec<String>, found: &mut Vec<Part>) {
+    let at = dimensions.len();
+    if at == DIMENSIONS.len() {
+        let writers = writers(counts);
         let people = writers.len() / PEOPLE * PEOPLE;
-        found.push(Part { sorts: sorts.clone(), messages: writers.values().sum(), people });
+        found.push(Part { dimensions: dimensions.clone(), messages: writers.values().sum(), people });
         return;
     }
-    let mut by_sort: BTreeMap<&str, Vec<&Said>> = BTreeMap::new();
-    for one in said {
-        by_sort.entry(&one.sorts[at]).or_default().push(one);
+    let mut by_sort: BTreeMap<&str, Vec<&WriterCount>> = BTreeMap::new();
+    for one in counts {
+        by_sort.entry(&one.dimensions[at]).or_default().push(one);
     }
-    let (mut told, small): (Vec<_>, Vec<_>) = by_sort.into_iter().partition(|(_, said)| is_told(said));
-    let mut others: Vec<&Said> = small.into_iter().flat_map(|(_, said)| said).collect();
-    while !others.is_empty() && !is_told(&others) {
+    let (mut told, small): (Vec<_>, Vec<_>) = by_sort.into_iter().partition(|(_, counts)| is_anonymous(counts));
+    let mut others: Vec<&WriterCount> = small.into_iter().flat_map(|(_, counts)| counts).collect();
+    while !others.is_empty() && !is_anonymous(&others) {
         let least = (0..told.len()).min_by_key(|at| writers(&told[*at].1).len());
         let Some(least) = least else { break };
         others.extend(told.remove(least).1);
     }
     let rest = if told.is_empty() { ALL } else { OTHERS };
     told.extend((!others.is_empty()).then_some((rest, others)));
-    for (sort, said) in told {
-        sorts.push(sort.to_owned());
-        divide(&said, sorts, found);
-        sorts.pop();
+    for (sort, counts) in told {
+        dimensions.push(sort.to_owned());
+        divide(&counts, dimensions, found);
+        dimensions.pop();
     }
 }
 
@@ -92,28 +92,28 @@ fn divide(said: &[&Said], sorts: &mut Vec<String>, found: &mut Vec<Part>) {
 mod tests {
     use super::*;
 
-    fn said(writer: u8, sorts: [&str; 4], messages: u64) -> Said {
-        Said { writer: PersonId::from_bytes([writer; 16]), sorts: sorts.map(str::to_owned), messages }
+    fn counts(writer: u8, dimensions: [&str; 4], messages: u64) -> WriterCount {
+        WriterCount { writer: PersonId::from_bytes([writer; 16]), dimensions: dimensions.map(str::to_owned), messages }
     }
 
     #[test]
     fn no_figure_speaks_of_fewer_than_ten_people_nor_can_it_be_reckoned() {
         let boston =
-            (0..30).map(|one| said(one, ["Boston", if one < 27 { "Sales" } else { "Legal" }, "rooms", "09"], 5));
-        let denver = (30..43).map(|one| said(one, ["Denver", "Sales", "rooms", "10"], 5));
-        let pune = (43..46).map(|one| said(one, ["Pune", "Sales", "rooms", "04"], 5));
-        let all: Vec<Said> = boston.chain(denver).chain(pune).collect();
+            (0..30).map(|one| counts(one, ["Boston", if one < 27 { "Sales" } else { "Legal" }, "rooms", "09"], 5));
+        let denver = (30..43).map(|one| counts(one, ["Denver", "Sales", "rooms", "10"], 5));
+        let pune = (43..46).map(|one| counts(one, ["Pune", "Sales", "rooms", "04"], 5));
+        let all: Vec<WriterCount> = boston.chain(denver).chain(pune).collect();
         let found = parts(&all);
-        let told: Vec<_> = found.iter().map(|part| (part.sorts.join(" "), part.messages, part.people)).collect();
+        let told: Vec<_> = found.iter().map(|part| (part.dimensions.join(" "), part.messages, part.people)).collect();
         // Three people of Pune would be what is missing to the sum: so they are told with Denver. The same with Legal.
         let wanted = [("Boston (all) rooms 09", 150, 30), ("(others) Sales rooms (all)", 80, 10)];
-        assert_eq!(told, wanted.map(|(sorts, messages, people)| (sorts.to_owned(), messages, people)));
+        assert_eq!(told, wanted.map(|(dimensions, messages, people)| (dimensions.to_owned(), messages, people)));
     }
 
     #[test]
     fn one_who_writes_most_is_hidden_among_others_and_few_are_not_told_of_at_all() {
-        let sorts = ["Boston", "Sales", "rooms", "09"];
-        let mut all: Vec<Said> = (0..10).map(|one| said(one, sorts, 5)).collect();
+        let dimensions = ["Boston", "Sales", "rooms", "09"];
+        let mut all: Vec<WriterCount> = (0..10).map(|one| counts(one, dimensions, 5)).collect();
         assert_eq!(parts(&all)[0].messages, 50);
         assert_eq!(parts(&all[1..]), []);
         all[0].messages = 500;
@@ -129,11 +129,11 @@ mod tests {
             (seed >> 33) % below
         };
         for round in 0..50 {
-            let all: Vec<Said> = (0..400)
+            let all: Vec<WriterCount> = (0..400)
                 .map(|_| {
                     let writer = draw(90) as u8;
                     let [office, hour] = [writer as u64 % 4, draw(24)].map(|number| number.to_string());
-                    said(
+                    counts(
                         writer,
                         [&office, &(writer / 17).to_string(), ["rooms", "direct"][draw(2) as usize], &hour],
                         1 + draw(9),

@@ -9,7 +9,7 @@ use hansard_evidence::{History, Origin, Tile, new_tiles, push_entry};
 use hansard_objects::{Credentials, Location, Objects, ObjectsError};
 use hansard_record::{Record, Run};
 
-use super::Grown;
+use super::Extension;
 use crate::exit::Failure;
 
 pub(super) struct Folder(Objects);
@@ -30,15 +30,15 @@ impl Folder {
         Ok(history)
     }
 
-    pub(super) async fn keep(&self, record: &Record, grown: &Grown<'_>) -> Result<()> {
-        let place = place_of(&grown.origin);
-        for tile in new_tiles(grown.old, grown.size) {
-            self.put(record, &place, grown.origin.shard, tile).await?;
+    pub(super) async fn keep(&self, record: &Record, extension: &Extension<'_>) -> Result<()> {
+        let place = place_of(&extension.origin);
+        for tile in new_tiles(extension.old, extension.size) {
+            self.put(record, &place, extension.origin.shard, tile).await?;
         }
-        let keys: String = grown.keys.iter().map(|key| format!("{key}\n")).collect();
+        let keys: String = extension.keys.iter().map(|key| format!("{key}\n")).collect();
         self.0.replace(&format!("{place}/keys"), keys.into()).await?;
         // Last: what it speaks of is there.
-        let note = Bytes::copy_from_slice(grown.note.as_bytes());
+        let note = Bytes::copy_from_slice(extension.note.as_bytes());
         Ok(self.0.replace(&format!("{place}/checkpoint"), note).await?)
     }
 

@@ -22,11 +22,11 @@ use self::silences::Silences;
 use crate::connect::ConnectArgs;
 use crate::exit::{Exit, Failure};
 use crate::output::print;
-use crate::settings::worker::Common;
-use crate::verify::{ledger, prove};
+use crate::settings::worker::WorkerArgs;
+use crate::verify::{consistency_proof, read_ledger};
 
 /// Between two looks of whoever looks once, at a record that is shorter than it was.
-const AGAIN: Duration = Duration::from_millis(500);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `worker witness`
 #[derive(Debug, Args)]
@@ -45,7 +45,7 @@ pub(crate) struct WitnessArgs {
     #[arg(long)]
     once: bool,
     #[command(flatten)]
-    common: Common,
+    common: WorkerArgs,
     #[command(flatten, next_help_heading = "The other cluster")]
     other: ConnectArgs,
 }
@@ -54,21 +54,21 @@ pub(crate) struct WitnessArgs {
 pub(super) async fn run(args: WitnessArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "witness")?;
-    let (place, named, every) = match (&args.folder, &args.room) {
-        (Some(folder), _) => (Place::Folder(Folder::open(folder)?), folder.to_string(), 10),
+    let (destination, named, every) = match (&args.folder, &args.room) {
+        (Some(folder), _) => (Destination::Folder(Folder::open(folder)?), folder.to_string(), 10),
         (None, room) => {
             let room = room.as_deref().unwrap_or_default();
-            (Place::Room(Room::open(args.other.connect().await?, room).await?), format!("room {room}"), 3_600)
+            (Destination::Room(Room::open(args.other.connect().await?, room).await?), format!("room {room}"), 3_600)
         }
     };
-    let mut witness = Witness { place, record, behind: BTreeMap::new() };
+    let mut witness = Witness { destination, record, behind: BTreeMap::new() };
     let every = Duration::from_secs(args.every.unwrap_or(every));
     let mut silences = Silences::new(if args.once { Duration::ZERO } else { witness.record.patience() });
     let work = async {
         loop {
             let kept = witness.round(&mut silences).await?;
             if args.once && !witness.behind.is_empty() {
-                tokio::time::sleep(AGAIN).await;
+                tokio::time::sleep(POLL_INTERVAL).await;
                 continue;
             }
             if args.once {
@@ -90,13 +90,13 @@ fn refused(error: &Refused) -> anyhow::Error {
 }
 
 /// Where a witness keeps what it has accepted.
-enum Place {
+enum Destination {
     Folder(Folder),
     Room(Room),
 }
 
 /// What is new of a record, and fits to what was there.
-struct Grown<'a> {
+struct Extension<'a> {
     origin: Origin,
     /// Entries that it had before.
     old: u64,
@@ -107,7 +107,7 @@ struct Grown<'a> {
     note: &'a str,
 }
 
-impl Place {
+impl Destination {
     /// What is known of a record.
     async fn known(&self, origin: &Origin) -> Result<History> {
         match self {
@@ -116,16 +116,16 @@ impl Place {
         }
     }
 
-    async fn keep(&mut self, record: &Record, grown: &Grown<'_>) -> Result<()> {
+    async fn keep(&mut self, record: &Record, extension: &Extension<'_>) -> Result<()> {
         match self {
-            Self::Folder(folder) => folder.keep(record, grown).await,
-            Self::Room(room) => room.keep(grown).await,
+            Self::Folder(folder) => folder.keep(record, extension).await,
+            Self::Room(room) => room.keep(extension).await,
         }
     }
 }
 
 struct Witness {
-    place: Place,
+    destination: Destination,
     record: Record,
     /// Records that are shorter than what was witnessed of them, and since when.
     behind: BTreeMap<ShardId, Instant>,
@@ -134,7 +134,7 @@ struct Witness {
 impl Witness {
     /// Takes over what is new of each record; how many entries it has then.
     async fn round(&mut self, silences: &mut Silences) -> Result<BTreeMap<ShardId, u64>> {
-        let (ledger, mut kept) = (ledger(&self.record).await?, BTreeMap::new());
+        let (ledger, mut kept) = (read_ledger(&self.record).await?, BTreeMap::new());
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
         // Whoever leaves a shard out has not ended it: none ever ends.
         shards.extend(ledger.shards());
@@ -144,7 +144,7 @@ impl Witness {
                 let keys = ledger.voters(shard);
                 kept.insert(shard, self.take(shard, &note, &keys).await?);
             }
-            silences.look(shard, kept.get(&shard).copied().unwrap_or(0), entries);
+            silences.observe(shard, kept.get(&shard).copied().unwrap_or(0), entries);
         }
         Ok(kept)
     }
@@ -156,7 +156,7 @@ impl Witness {
                 format!("shard {shard} shows the checkpoint of shard {}. Nothing of it was taken over", origin.shard);
             return Err(Failure::refused(what).into());
         }
-        let mut history = self.place.known(&origin).await?;
+        let mut history = self.destination.known(&origin).await?;
         let old = history.newest(&origin).map_or(0, |before| before.size);
         if old > size {
             // For a moment so, where the leader is another one. It stays so where the cluster was put back to an earlier state.
@@ -167,13 +167,13 @@ impl Witness {
             };
         }
         self.behind.remove(&shard);
-        match history.accept(note, keys, &prove(&self.record, shard, old, size).await?) {
+        match history.accept(note, keys, &consistency_proof(&self.record, shard, old, size).await?) {
             Ok(Accepted::Grown(0)) => return Ok(size),
             Ok(_) => {}
             // Those who know the new ones sign in the next round.
             Err(Refused::Unsigned { .. }) if old > 0 => return Ok(old),
             Err(error) => return Err(refused(&error)),
         }
-        self.place.keep(&self.record, &Grown { origin, old, size, keys, note }).await.map(|()| size)
+        self.destination.keep(&self.record, &Extension { origin, old, size, keys, note }).await.map(|()| size)
     }
 }

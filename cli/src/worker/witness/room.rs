@@ -4,7 +4,7 @@ use anyhow::Result;
 use hansard_client::Client;
 use hansard_evidence::{History, Origin, Verifier};
 
-use super::Grown;
+use super::Extension;
 use crate::lookup::rooms::room_id;
 use crate::verify::learn;
 
@@ -41,12 +41,12 @@ impl Room {
         self.posted.of(origin)
     }
 
-    pub(super) async fn keep(&mut self, grown: &Grown<'_>) -> Result<()> {
-        let new: Vec<&Verifier> = grown.keys.iter().filter(|key| !self.posted.knows(key)).collect();
+    pub(super) async fn keep(&mut self, extension: &Extension<'_>) -> Result<()> {
+        let new: Vec<&Verifier> = extension.keys.iter().filter(|key| !self.posted.knows(key)).collect();
         if !new.is_empty() {
             self.post(&new.iter().map(|key| format!("{key}\n")).collect::<String>()).await?;
         }
-        self.post(grown.note).await
+        self.post(extension.note).await
     }
 
     async fn post(&mut self, text: &str) -> Result<()> {

@@ -16,7 +16,7 @@ pub(super) struct Silences {
 struct Owed {
     entries: u64,
     since: Instant,
-    told: bool,
+    is_logged: bool,
 }
 
 /// What there is to be said of a shard.
@@ -32,7 +32,7 @@ impl Silences {
     }
 
     /// Says in the log when a silence begins, and when it ends. `entries`: those that the record had before its checkpoint was asked for.
-    pub(super) fn look(&mut self, shard: ShardId, covered: u64, entries: u64) {
+    pub(super) fn observe(&mut self, shard: ShardId, covered: u64, entries: u64) {
         match self.news(shard, covered, entries, Instant::now()) {
             Some(News::IsSilent) => tracing::error!(
                 %shard,
@@ -47,19 +47,19 @@ impl Silences {
 
     fn news(&mut self, shard: ShardId, covered: u64, entries: u64, now: Instant) -> Option<News> {
         let entries = if self.patience.is_zero() { entries.min(1) } else { entries };
-        let mut was_told = false;
+        let mut was_logged = false;
         if let Some(owed) = self.owed.get(&shard).filter(|owed| owed.entries <= covered) {
-            was_told = owed.told;
+            was_logged = owed.is_logged;
             self.owed.remove(&shard);
         }
         if covered < entries {
-            let owed = self.owed.entry(shard).or_insert(Owed { entries, since: now, told: false });
-            if !owed.told && now.duration_since(owed.since) >= self.patience {
-                owed.told = true;
+            let owed = self.owed.entry(shard).or_insert(Owed { entries, since: now, is_logged: false });
+            if !owed.is_logged && now.duration_since(owed.since) >= self.patience {
+                owed.is_logged = true;
                 return Some(News::IsSilent);
             }
         }
-        was_told.then_some(News::SpeaksAgain)
+        was_logged.then_some(News::SpeaksAgain)
     }
 }
 
