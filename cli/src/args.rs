@@ -1,4 +1,4 @@
-//! What can be typed: the tree of commands.
+//! The tree of commands, as clap parses it.
 
 use clap::{Parser, Subcommand};
 use clap_complete::Shell;

@@ -1,4 +1,4 @@
-//! How the client commands reach a cluster: `--router`, `--token`, `--ca`, `--output`.
+//! How commands reach a router: the options `--router`, `--token`, `--ca` and `--output`.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -12,10 +12,10 @@ use hansard_runtime::text;
 use crate::exit::Failure;
 use crate::output::Output;
 
-/// How long a command waits for a router where nobody listens: one that is started anew is back by then.
+/// How long a command retries a router that refuses connections: a restarted one is back by then.
 const ABSENT: Duration = Duration::from_secs(1);
 
-/// Where help lists what all commands take: their own options come first.
+/// The heading in `--help` for the options that all commands take; a command's own options come first.
 const CONNECTION: &str = "Options of all commands";
 
 /// Where the cluster is, and who asks.
@@ -48,7 +48,7 @@ pub(crate) struct RepeatArgs {
 }
 
 impl RepeatArgs {
-    /// The client to do it with.
+    /// Gives the client the request id from the command line, if there is one.
     pub(crate) fn with(&self, client: Client) -> Client {
         self.request_id.map_or(client.clone(), |id| client.with_request_id(id))
     }
@@ -86,7 +86,7 @@ impl ConnectArgs {
         Ok(config)
     }
 
-    /// A connected client. Tries for as long as a send would, unless nobody listens at all.
+    /// Connects. It retries for as long as a send would, unless no router listens at all.
     pub(crate) async fn connect(&self) -> Result<Client> {
         let mut config = self.config()?;
         config.connect_deadline = Duration::from_secs(30);
@@ -95,7 +95,7 @@ impl ConnectArgs {
     }
 }
 
-/// The token in a file, read anew before every session: whoever keeps the file fresh keeps a long command admitted.
+/// Reads the token file again before every session, so that a long command stays admitted if the file is refreshed.
 fn kept_in(file: &Path) -> Result<Token> {
     read_token(file)?;
     let file = file.to_owned();

@@ -1,4 +1,4 @@
-//! How the process ends. The numbers are part of the interface; scripts rely on them.
+//! Exit codes, and which error leads to which. The numbers are part of the interface: scripts rely on them.
 
 use std::process::ExitCode;
 
@@ -22,7 +22,7 @@ Exit codes:
 /// gRPC's code for what does not exist.
 const NOT_FOUND: i32 = 5;
 
-/// An outcome.
+/// How a command ended; the discriminant is the process's exit code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[repr(u8)]
 pub(crate) enum Exit {
@@ -94,7 +94,7 @@ impl Failure {
         Self { exit: Exit::Usage, message: message.into() }
     }
 
-    /// What was asked for makes no sense to a router, now or later.
+    /// The request was refused, and repeating it gives the same answer.
     pub(crate) fn refused(message: impl Into<String>) -> Self {
         Self { exit: Exit::Refused, message: message.into() }
     }

@@ -1,4 +1,4 @@
-//! What `hansard audit` takes.
+//! The arguments of the `hansard audit` commands that go through a router.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! `hansard audit`: who answers for the record, and who may look at it.
+//! Runs the `hansard audit` commands that go through a router: cases, scopes, reading, holds, erasure and the notice.
 
 use std::time::SystemTime;
 
@@ -250,7 +250,7 @@ async fn hold(client: &Client, show: Show<'_>, command: Hold) -> Result<()> {
 async fn notice(options: &ConnectArgs, repeat: &RepeatArgs, command: Notice) -> Result<()> {
     let accepts = matches!(command, Notice::Accept);
     match command {
-        // Who has not accepted it has no session.
+        // A person who has not accepted the notice gets no session, so these calls do without one.
         Notice::Show | Notice::Accept => {
             let config = options.config()?;
             let found = read_notice(&config).await?;

@@ -1,4 +1,5 @@
-//! `hansard audit export` and `hansard audit proof`: what an auditor hands on, with what proves it. It takes no worker's certificate.
+//! `hansard audit export` and `hansard audit proof`: an auditor's exports, with their proofs. They go through a router,
+//! and need no worker's certificate.
 
 use std::collections::BTreeMap;
 use std::io::{self, Write};

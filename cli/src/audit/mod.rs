@@ -1,4 +1,4 @@
-//! `hansard audit`: whoever answers for the record, and whoever wants to know whether it is whole, without trust in those who keep it.
+//! `hansard audit`: the commands of records officers and auditors. Those that check the record are in `verify`.
 
 mod args;
 mod collect;

@@ -1,4 +1,4 @@
-//! `hansard audit queue report`: what was reviewed, by whom, and how long it waited, for those who have to show that it is done.
+//! `hansard audit queue report`: shows what was reviewed, by whom and after what wait, as evidence of supervision.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! What `hansard audit` prints.
+//! Prints the results of `hansard audit` commands, as tables or as JSON.
 
 use anyhow::Result;
 use hansard_client::v1::{

@@ -1,8 +1,9 @@
 //! Takes a backup while the cluster works.
 //!
-//! A full one copies each shard's rows, as some replica has them, and the log that follows them, up to a moment at which all shards stood
-//! still. The log is followed while rows are on their way, as it is not kept for as long as they may take. The next ones take the log alone,
-//! up to another such moment. Each says what was erased since the one before.
+//! A full backup copies each shard's rows from some replica, and the log that follows them, up to a cut: a moment at
+//! which all shards stood still. The log is copied while the rows are still arriving, since nodes may purge it before
+//! the rows are done. An increment copies only the log up to another cut. Each backup lists what was erased since the
+//! one before.
 
 use std::time::Duration;
 
@@ -23,10 +24,10 @@ use super::pack::{PackWriter, Part, Throttle};
 use super::repository::Repository;
 use crate::exit::Failure;
 
-/// Shards whose rows are copied at a time: while some are waited for others come.
+/// How many shards' rows are copied at a time, so that waiting for one does not hold up the others.
 const AT_ONCE: usize = 4;
 
-/// Shards whose logs are.
+/// How many shards' logs are copied at a time.
 const LOGS_AT_ONCE: usize = 4;
 
 /// How often logs are followed while rows come.
@@ -35,7 +36,7 @@ const FOLLOWING: Duration = Duration::from_secs(5);
 /// How often a shard's rows are begun anew, elsewhere, before it fails.
 const TRIES: usize = 5;
 
-/// See the module.
+/// Takes backups of one cluster into one repository.
 pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
@@ -44,17 +45,17 @@ pub(super) struct BackupJob<'a> {
     pub(super) full_every: Duration,
 }
 
-/// Up to where the backups of a place say what was erased.
+/// From where a new backup must list erasures: up to there, earlier backups have listed them.
 enum ErasureBaseline<'a> {
-    /// There are none.
+    /// The repository has no backups.
     Nothing,
-    /// This is the newest.
+    /// The newest backup has listed them up to its cut.
     Until(&'a Manifest),
     /// The newest can't be read.
     Unknown,
 }
 
-/// A shard that is copied.
+/// The progress of copying one shard.
 struct ShardCopy {
     shard: ShardId,
     rows: Vec<Part>,
@@ -64,8 +65,8 @@ struct ShardCopy {
 }
 
 impl BackupJob<'_> {
-    /// Goes on from the newest backup, or takes a full one: if that is wanted, if it is time, or if nothing can be gone on from. `last`: the
-    /// newest one, if it is known to be whole; the store is searched otherwise, which takes long where there are many.
+    /// Takes an increment on the newest backup, or a full one if that is asked for, due, or the only way. `last` is the
+    /// newest backup if it is known to be intact; otherwise the store is searched, which is slow where there are many.
     pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
         let cluster = self.record.cluster().await?;
         let is_whole = last.is_some();
@@ -95,7 +96,7 @@ impl BackupJob<'_> {
             return self.full(cluster, &baseline, Some(&newest)).await;
         }
         if !is_whole {
-            // An increment of a chain with a hole would help nobody.
+            // An increment on a chain with a hole could not be restored.
             let lost = match self.repository.first_missing_object(&newest).await {
                 Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
                 lost => lost?,
@@ -170,7 +171,7 @@ impl BackupJob<'_> {
             ended.send_replace(true);
             done
         };
-        // It comes to its end by itself: a log of which a part was taken would be no log.
+        // This loop is never cancelled, since stopping within a batch would leave a hole in the copied log.
         let logs = async {
             while tokio::time::timeout(FOLLOWING, is_ended.wait_for(|ended| *ended)).await.is_err() {
                 for copying in copied.lock().await.iter_mut() {
@@ -188,7 +189,8 @@ impl BackupJob<'_> {
         Ok(copied)
     }
 
-    /// All of it. The chain before is brought to the same moment, so that none between is left out.
+    /// Takes a full backup. The previous chain gets an increment to the same cut, so that no moment between is left
+    /// out.
     async fn full(
         &self,
         cluster: String,
@@ -315,7 +317,7 @@ impl BackupJob<'_> {
         Ok(())
     }
 
-    /// All of a shard is durable.
+    /// Makes a shard's copy durable, and returns its part of the manifest.
     async fn end(&self, copying: ShardCopy, cut: &Cut, baseline: &ErasureBaseline<'_>) -> Result<(String, Shard)> {
         let ShardCopy { shard, rows, index, log } = copying;
         let stand = &cut.shards[&shard];
@@ -329,10 +331,10 @@ impl BackupJob<'_> {
         Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, rows, log }))
     }
 
-    /// The size that a record had when backups said last what was erased from it, if it has this one now.
+    /// The size of the record up to which earlier backups have listed erasures; `now` is its current size.
     async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, now: u64) -> Result<u64> {
         Ok(match baseline {
-            // Those in another place may have: of the cluster before it was restored, or before its backups moved.
+            // Backups in another repository may have listed some: from before a restore, or before the backups moved.
             ErasureBaseline::Nothing => {
                 let cursors = self.record.cursors().await?.into_iter();
                 let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));

@@ -1,5 +1,5 @@
-//! What was erased, or went as its time was over: each backup says it of the time since the one before, so that a restore to an earlier
-//! moment does not bring it back.
+//! Each backup lists what was erased or has expired since the one before, so that a restore to an earlier moment does
+//! not bring erased contents back.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,9 +22,9 @@ const AT_ONCE: usize = 32;
 /// No backup takes longer, from its name to the moment that it is of.
 const LONGEST: Duration = Duration::from_secs(7 * 86_400);
 
-/// Contents that went together.
+/// Messages of one room whose contents one entry has erased or expired.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Gone")]
+#[serde(expecting = "struct Gone")] // What errors about a damaged file call it.
 pub(super) struct ErasedMessages {
     /// The room.
     pub(super) room: String,
@@ -35,19 +35,19 @@ pub(super) struct ErasedMessages {
     pub(super) ground: Option<String>,
 }
 
-/// Texts that were held and never said, and went together.
+/// Texts that were held for review and never released, and that one entry has erased.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(expecting = "struct Unsaid")]
+#[serde(expecting = "struct Unsaid")] // What errors about a damaged file call it.
 pub(super) struct ErasedHeldTexts {
     /// Their numbers in the shard's review queue, each with the hash of its leaf in the record: a restored cluster gives some numbers once
     /// more, to other texts.
     pub(super) items: BTreeMap<u64, String>,
-    /// As of [`ErasedMessages`].
+    /// The legal ground; none if their time was over.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) ground: Option<String>,
 }
 
-/// What went of a shard's contents between two sizes of its record.
+/// Finds the erasures and expiries between two sizes of a shard's record.
 pub(super) async fn between(
     record: &Record,
     shard: ShardId,
@@ -87,9 +87,10 @@ async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap
     Ok(items.into_iter().zip(hashes.iter().map(|hash| HEXLOWER.encode(hash))).collect())
 }
 
-/// All that was erased on legal grounds after a moment, as the backups in a place tell. What went as its time was over comes back: it may
-/// have gone by a wrong clock or rule, and goes once more by those that hold. A backup that can't be read is told: what went then is not known.
-/// `restored` leads to that moment; what has come further than it is later, though a clock that was ahead says otherwise.
+/// Collects all that a repository's backups list as erased on legal grounds after a moment. Expired contents are not
+/// included: they may have expired by a wrong clock or rule, and expire again by the valid ones. An unreadable manifest
+/// is skipped with a note. `restored` is the backup that leads to that moment; one whose logs have come further counts
+/// as later, whatever the clocks said.
 pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_us: i64) -> Result<Vec<rebuild::Gone>> {
     let begun_before_s = begun_s(&restored.id).unwrap_or(i64::MAX);
     let from_s = begun_before_s.min(moment_us / 1_000_000) - LONGEST.as_secs() as i64;

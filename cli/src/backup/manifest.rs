@@ -1,6 +1,8 @@
-//! What a backup holds, as JSON: `CHAIN/ID/manifest.json`. It is written last, so a backup is there when its manifest is.
+//! What a backup holds, as JSON: `CHAIN/ID/manifest.json`. It is written last, so a backup is there when its manifest
+//! is.
 //!
-//! A chain begins with a full backup, whose id it has. What follows it has the log alone: each goes on where the one before stopped.
+//! A chain begins with a full backup, whose id it has. What follows it has the log alone: each goes on where the one
+//! before stopped.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +16,7 @@ use super::pack::Part;
 
 const VERSION: u32 = 1;
 
-/// See the module.
+/// Describes one backup: its place in a chain, its cut, and the objects of each shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub(super) version: u32,
@@ -59,7 +61,7 @@ pub(super) struct Shard {
 impl Manifest {
     pub(super) const NAME: &'static str = "manifest.json";
 
-    /// Of a cut.
+    /// A manifest without shards for a cut; `place` is the chain and the backup's id.
     pub(super) fn new(place: (&str, &str), after: Option<String>, cluster: String, cut: &hansard_record::Cut) -> Self {
         Self {
             version: VERSION,

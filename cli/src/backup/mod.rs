@@ -1,4 +1,4 @@
-//! `hansard backup`: backups of a cluster, and a cluster from a backup.
+//! `hansard backup`: takes, lists and verifies backups, and makes a new cluster from one.
 
 mod create;
 mod erasures;
@@ -160,7 +160,7 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
 /// By how much clocks may differ that are right.
 const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
-/// Until when a chain goes on if nobody says otherwise.
+/// How old a chain may get before `backup create` takes a full backup.
 const FULL_EVERY: Duration = Duration::from_secs(86_400);
 
 async fn create(args: CreateArgs) -> Result<Exit> {
@@ -234,7 +234,8 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Tells of a state that seems to be of the future. The clock of that time may have been ahead, so it is no reason to refuse it.
+/// Warns if the restored state is dated in the future. The clock of that time may have been ahead, so it is not
+/// refused.
 fn warn_if_in_future(until_us: i64) {
     let now_us = Utc::now().timestamp_micros();
     if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {

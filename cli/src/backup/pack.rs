@@ -1,7 +1,8 @@
-//! The objects that a backup is made of: frames, one after the other, which are chunks of rows or entries of logs as storage has them.
+//! The objects that a backup is made of: frames, one after the other, which are chunks of rows or entries of logs as
+//! storage has them.
 //!
-//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the manifest has one of
-//! the whole.
+//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the
+//! manifest has one of the whole.
 
 use std::time::Duration;
 
@@ -55,7 +56,7 @@ pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
     Ok(frames)
 }
 
-/// Keeps to so many bytes a second.
+/// Limits the bytes per second that a backup reads.
 #[derive(Debug)]
 pub(super) struct Throttle {
     /// None: as fast as it goes.
@@ -70,7 +71,7 @@ impl Throttle {
         Self { bytes_per_second, due: tokio::sync::Mutex::new(Instant::now()) }
     }
 
-    /// Shards that are read at a time: nodes wait for no reader who takes next to nothing.
+    /// How many shards to read at a time: fewer at a low rate, since nodes do not wait for a very slow reader.
     pub(super) fn at_once(&self, most: usize) -> usize {
         let mib = self.bytes_per_second.map_or(u64::MAX, |bytes| bytes >> 20);
         usize::try_from(mib / 2).unwrap_or(most).clamp(1, most)
@@ -87,7 +88,7 @@ impl Throttle {
     }
 }
 
-/// Writes frames into objects whose names begin alike.
+/// Packs frames into numbered objects with a common prefix, and uploads them in the background.
 pub(super) struct PackWriter {
     objects: Objects,
     name: String,
@@ -137,7 +138,7 @@ impl PackWriter {
     }
 }
 
-/// Writes an object, once. A store that had answered in vain says of the next try that it is there already.
+/// Writes a new object. If the store's answer was lost, its retry finds the same bytes there, which counts as success.
 pub(super) async fn create(objects: &Objects, name: &str, bytes: Bytes) -> Result<()> {
     match objects.create(name, bytes.clone()).await {
         Err(ObjectsError::Exists(_)) if objects.read(name).await? == bytes => Ok(()),

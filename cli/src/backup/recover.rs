@@ -1,4 +1,4 @@
-//! `hansard recover`: a cluster whose quorum is lost for good goes on from the data directories that are left.
+//! `hansard recover`: makes a new cluster from the data directories that are left when a quorum is lost for good.
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
@@ -36,7 +36,7 @@ pub(crate) struct RecoverArgs {
     node: Box<OfflineNodeArgs>,
 }
 
-/// Says what is left and what will be missing; with the word, acts.
+/// Prints what is left and what will be missing, and recovers only if `--accept` has the matching word.
 pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
     let by = args.by.both()?;
     let config = args.node.config()?;
@@ -147,7 +147,7 @@ fn print_remains(remains: &Remains, folders: &[PathBuf]) -> Result<()> {
     Ok(())
 }
 
-/// A word for what is left: who accepts has seen this, and nothing else.
+/// A checksum of what is left, so that `--accept` confirms exactly the state that the operator was shown.
 fn word(remains: &Remains) -> String {
     let mut seen = format!("{:?}", remains.view.cluster);
     for (shard, left) in &remains.shards {

@@ -1,5 +1,5 @@
-//! Where backups lie: chains of them, in the order of their ids. These begin with a time, so that people find their way; a clock may have been
-//! wrong, so what is decided by it goes by what backups hold, or by the store's clock.
+//! The directory or bucket that holds backups, as chains in the order of their ids. Ids begin with a time so that
+//! people find their way. A clock may have been wrong, so decisions go by what backups hold, or by the store's clock.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::time::Duration;
@@ -23,7 +23,7 @@ const GIVEN_UP: Duration = Duration::from_secs(86_400);
 /// Objects that are deleted at a time: a day of backups has tens of thousands, and no backup is taken meanwhile.
 const DELETED_AT_ONCE: usize = 32;
 
-/// See the module.
+/// Lists, finds, reads and prunes the backups in one place.
 pub(crate) struct Repository {
     pub(super) objects: Objects,
 }
@@ -117,7 +117,7 @@ impl Repository {
         Manifest::decode(&name, &self.objects.read(&name).await?)
     }
 
-    /// From now on the backup is there.
+    /// Writes the manifest, which completes the backup.
     pub(super) async fn write(&self, manifest: &Manifest) -> Result<()> {
         create(&self.objects, &Manifest::path(&manifest.chain, &manifest.id), manifest.encode()?.into()).await
     }

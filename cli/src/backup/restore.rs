@@ -1,4 +1,4 @@
-//! Makes a cluster's state anew from a backup, and compares each record with what it was.
+//! Rebuilds a cluster's state from a backup, and compares each record with the root in the manifest.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -75,8 +75,8 @@ pub(super) fn give_up(rebuild: Rebuild) {
     }
 }
 
-/// Makes all shards; how many entries their records have. Nobody is at work any more when it returns: who still writes into what is emptied
-/// ends the process, and what was wrong is never told.
+/// Restores all shards, and returns how many entries their records have. No task is left running when it returns: a
+/// write into a directory that is being emptied would end the process before the error is printed.
 async fn restore_shards(
     repository: &Arc<Repository>,
     line: &Arc<[Manifest]>,

@@ -77,9 +77,10 @@ async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
     Ok(())
 }
 
-/// After so many backups it is looked whether all objects of their chain are there, for which all its manifests are read.
+/// After this many backups the chain is checked for missing objects, which reads all of its manifests.
 const UNCHECKED_BACKUPS: u32 = 10;
 
+/// The longest time between two such checks, for schedules that take few backups.
 const UNCHECKED: Duration = Duration::from_secs(600);
 
 /// Takes backups until it is told to stop. One that fails is told, and tried again.
@@ -135,11 +136,11 @@ fn is_restored(error: &anyhow::Error) -> bool {
 async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
     let taken = job.take(false, last).await?;
     tracing::info!(id = taken.id, until = taken.until, "a backup is there");
-    // It is, whatever comes of the rest.
+    // The backup exists, whatever becomes of the remaining steps.
     if let Err(error) = move_cursors(job.record, worker, &taken).await {
         tracing::warn!(error = format!("{error:#}"), "the cluster was not told of it; the next one tells");
     }
-    // They go by chains, so it is enough to look when one begins.
+    // Backups are deleted by whole chains, so it is enough to prune when a chain begins.
     if taken.after.is_none() {
         match job.prune(keep, &taken).await {
             Ok(gone) => tracing::info!(gone, "backups that were kept long enough are deleted"),

@@ -1,4 +1,5 @@
-//! Where a drill restores to: one folder for all drills, so that each empties what an aborted one has left of the record, in the clear.
+//! The folder into which `hansard backup verify` restores. All runs use the same one, so that each clears away the
+//! unsealed record that an aborted run has left.
 
 use std::fs::{self, DirBuilder};
 use std::io::ErrorKind;
@@ -24,7 +25,7 @@ pub(super) fn folder(dir: &Path) -> Result<PathBuf> {
             return Ok(folder);
         }
     }
-    // Whoever has the folder could read what is put into it, or have it go elsewhere.
+    // Another user who owned the folder could read what is put into it, or redirect it.
     let is_ours = |found: fs::Metadata| found.is_dir() && found.uid() == rustix::process::geteuid().as_raw();
     if !fs::symlink_metadata(&folder).is_ok_and(is_ours) {
         let what = format!("{} is somebody else's: name another directory by --scratch", folder.display());

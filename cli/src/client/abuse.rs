@@ -1,4 +1,4 @@
-//! `hansard operator cut …` and the like: what operators do about accounts that do harm.
+//! `hansard operator cut` and its relatives: what operators do about stolen or abusive accounts.
 
 use std::time::{Duration, SystemTime};
 
@@ -12,7 +12,7 @@ use crate::lookup::people::{NameCache, person_id};
 use crate::output::{Output, print, render};
 use crate::parse::duration;
 
-/// A day: who notices a stolen account mostly does so within one.
+/// The default span. A stolen account is mostly noticed within a day.
 const SINCE: &str = "1d";
 
 /// What to do with an account that does harm.
@@ -167,7 +167,7 @@ async fn warn_of_bots(client: &Client, person: &str) -> anyhow::Result<()> {
     }
 }
 
-/// What becomes of what somebody has sent, and why.
+/// Whether a person's sent messages are listed or redacted, with the reason for the record.
 #[derive(Clone, Copy)]
 enum SentAction<'a> {
     List(&'a str),

@@ -1,4 +1,4 @@
-//! What to do about a failure, beside what it was.
+//! The hint that is printed below an error, and says what to do about it.
 
 use hansard_client::ClientError;
 use hansard_domain::Refusal;

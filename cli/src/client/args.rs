@@ -1,4 +1,4 @@
-//! What the client commands take.
+//! The tree of client commands, and the arguments of those about messages, people and the cluster.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! `hansard operator busiest`: who floods the record.
+//! `hansard operator busiest`: shows which accounts have written the most.
 
 use std::time::{Duration, SystemTime};
 

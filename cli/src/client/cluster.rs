@@ -1,4 +1,4 @@
-//! `hansard cluster …`.
+//! `hansard cluster`: shows the cluster's status, and moves nodes, replicas and leaders.
 
 use hansard_client::{
     Client, look_at_cluster,

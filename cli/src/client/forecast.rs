@@ -1,4 +1,4 @@
-//! `hansard cluster forecast`: what a year of talking takes, from what was measured, and what all of it takes and costs over some years.
+//! `hansard cluster forecast`: projects storage and its cost over some years from the measured growth.
 
 use chrono::Utc;
 use clap::Args;

@@ -1,4 +1,4 @@
-//! `hansard history`.
+//! `hansard history`: prints a part of a room's history, read page by page.
 
 use std::{collections::HashMap, time::Duration};
 

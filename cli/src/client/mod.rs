@@ -1,4 +1,5 @@
-//! The commands that talk to a router, over the SDK.
+//! The commands for talking and for operating a cluster. They reach a router through the SDK, but for `operator invite`
+//! and `policy rehearse`, which ask nodes.
 
 mod abuse;
 mod advice;

@@ -1,4 +1,4 @@
-//! `hansard operator …`: who operates the cluster, which asks for two people.
+//! `hansard operator`: invites, adds and removes operators, and confirms the acts that need two people.
 
 use std::path::{Path, PathBuf};
 

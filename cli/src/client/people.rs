@@ -1,4 +1,4 @@
-//! `hansard people`.
+//! `hansard people`: lists, finds, invites and locks out people, and manages bots.
 
 use std::{collections::HashSet, time::Duration};
 

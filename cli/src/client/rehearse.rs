@@ -1,4 +1,5 @@
-//! `hansard policy rehearse`: a rule book is tried on the record. Whom would it have parted, and what would it have stopped?
+//! `hansard policy rehearse`: replays the record against a draft rule book, to show which people it would have
+//! separated and which messages it would have stopped.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 

@@ -1,4 +1,4 @@
-//! `hansard search`.
+//! `hansard search`: finds messages in the user's rooms.
 
 use chrono::Local;
 use hansard_client::v1::{RoomFilter, SearchHit, SearchMessagesRequest, SearchOrder};

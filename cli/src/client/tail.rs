@@ -1,4 +1,4 @@
-//! `hansard tail`.
+//! `hansard tail`: follows a room and prints its events. `history` and `thread` print theirs in the same way.
 
 use hansard_client::{
     Client, Item, Start,

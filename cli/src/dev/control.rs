@@ -1,5 +1,5 @@
-//! The socket through which `hansard dev restart`, `kill` and `status` reach a running `hansard dev`: a line of JSON
-//! there, a line of JSON back.
+//! The socket through which `hansard dev restart`, `kill` and `status` reach a running `hansard dev`. Request and
+//! response are a line of JSON each.
 
 use std::fs::File;
 use std::io;
@@ -41,7 +41,7 @@ enum Response {
     Failed(String),
 }
 
-/// What was asked, and where the answer goes.
+/// A request for the supervisor, with the channel for its reply.
 pub(super) enum ControlCommand {
     /// The process, and the id that the node is to give up, if any.
     Restart(String, Option<u64>, ReplySender),
@@ -85,7 +85,7 @@ async fn answer(mut stream: UnixStream, commands: mpsc::Sender<ControlCommand>) 
     };
     let mut text = serde_json::to_vec(&response).unwrap_or_default();
     text.push(b'\n');
-    // The asker may have gone.
+    // The requesting command may have ended.
     let _ = writer.write_all(&text).await;
 }
 

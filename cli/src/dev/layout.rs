@@ -1,4 +1,4 @@
-//! Where a development cluster keeps what.
+//! The paths in a development cluster's data directory.
 
 use std::path::{Path, PathBuf};
 
@@ -49,12 +49,12 @@ impl Layout {
         self.data.join("search")
     }
 
-    /// What people send besides words.
+    /// The store of files that people send.
     pub(crate) fn files(&self) -> PathBuf {
         self.data.join("files")
     }
 
-    /// What a process says.
+    /// A process's log.
     pub(crate) fn log(&self, name: &str) -> PathBuf {
         self.logs().join(format!("{name}.log"))
     }

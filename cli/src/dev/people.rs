@@ -1,4 +1,5 @@
-//! The people of a development cluster: alice, who may operate it, bob, others for its sign-in page, and whoever is asked for.
+//! The people of a development cluster: alice, who may operate it, bob, others for its sign-in page, and whoever is
+//! asked for.
 
 use std::collections::BTreeMap;
 use std::path::Path;

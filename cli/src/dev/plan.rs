@@ -1,4 +1,4 @@
-//! Which processes a development cluster has, and what each is told.
+//! The processes of a development cluster, and the settings files that they get.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -120,7 +120,7 @@ impl Plan {
     }
 }
 
-/// The name of the certificate and the settings for whoever works on the record.
+/// The name of the workers' certificate and settings file.
 const WORKER: &str = "worker";
 
 fn worker_settings(layout: &Layout, nodes: &[String]) -> String {

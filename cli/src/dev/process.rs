@@ -1,4 +1,4 @@
-//! One child process.
+//! Starts and signals one child process of a development cluster, and reads its log.
 
 use std::fs::{self, OpenOptions};
 use std::os::unix::process::ExitStatusExt;

@@ -1,4 +1,4 @@
-//! Finding out whether the cluster serves, and telling it to whoever started it.
+//! Waits until a development cluster serves, and writes the `--ready-file`.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,9 +17,9 @@ use super::plan::Plan;
 use crate::lookup::rooms::rooms;
 use crate::os::files;
 
-/// Between two looks.
+/// The interval between two probes.
 pub(super) const POLL: Duration = Duration::from_millis(50);
-/// The longest that one look may take.
+/// The longest that one probe may take.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Whether the process whose health listener is at `address` says that it is ready.

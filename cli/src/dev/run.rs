@@ -141,7 +141,7 @@ impl Cluster {
             }
             ControlCommand::Kill(name, answer) => self.supervisor.kill(&name, answer),
             ControlCommand::Status(answer) => {
-                // The asker may have gone.
+                // The requesting command may have ended.
                 let _ = answer.send(self.supervisor.status());
             }
         }

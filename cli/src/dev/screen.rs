@@ -1,4 +1,4 @@
-//! What a person sees of a development cluster.
+//! What `hansard dev` prints to the terminal.
 
 use std::io::{IsTerminal, Write};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! Keeps the children: starts them, notices their ends, leaves the dead down until told otherwise.
+//! Supervises the child processes: starts them, notices when they end, and leaves them down until they are restarted.
 
 use std::collections::BTreeMap;
 use std::process::ExitStatus;
@@ -27,13 +27,13 @@ pub(super) type ReplySender = oneshot::Sender<Result<String, String>>;
 
 /// What happens to children.
 pub(super) enum Event {
-    /// It is no more.
+    /// The process has ended.
     Ended { name: String, pid: u32, status: Option<ExitStatus> },
     /// It should have ended by now.
     Overdue { name: String, pid: u32 },
 }
 
-/// What a child does.
+/// Whether a child runs; if not, how it ended.
 enum State {
     Up(Running),
     Down(String),
@@ -81,7 +81,7 @@ impl Supervisor {
         self.states.insert(server.name, State::Up(running));
         tokio::spawn(async move {
             let status = child.wait().await.ok();
-            // Nobody listens once everything stops.
+            // The receiver is gone once the cluster has stopped.
             let _ = sender.send(Event::Ended { name, pid, status }).await;
         });
         self.remember()
@@ -141,7 +141,7 @@ impl Supervisor {
     /// Starts a child that is down; one that is up is stopped first. Answers when it is ready.
     pub(super) fn restart(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
         if rejoin.is_some() && self.server(name).is_some_and(|server| server.role != Role::Node) {
-            // The asker may have gone.
+            // The requesting command may have ended.
             let _ = answer.send(Err(format!("{name} is no node: it has nothing to give up")));
             return;
         }
@@ -152,7 +152,7 @@ impl Supervisor {
                 self.restarts.insert(name.to_owned(), (rejoin, answer));
             }
             Some(State::Down(_)) => self.start_and_answer(name, rejoin, answer),
-            // The asker may have gone.
+            // The requesting command may have ended.
             None => drop(answer.send(Err(self.no_such(name)))),
         }
     }
@@ -167,7 +167,7 @@ impl Supervisor {
             Some(State::Down(how)) => Err(format!("{name} is down: it {how}")),
             None => Err(self.no_such(name)),
         };
-        // The asker may have gone.
+        // The requesting command may have ended.
         let _ = answer.send(done);
     }
 
@@ -177,7 +177,7 @@ impl Supervisor {
     }
 
     fn start_and_answer(&mut self, name: &str, rejoin: Option<u64>, answer: ReplySender) {
-        // An asker that has gone does not want to know.
+        // Failed replies are ignored: the requesting command may have ended.
         if let Err(error) = self.start(name, rejoin) {
             let _ = answer.send(Err(format!("{error:#}")));
             return;
@@ -209,7 +209,7 @@ impl Supervisor {
         let sender = self.sender.clone();
         tokio::spawn(async move {
             tokio::time::sleep(GRACE).await;
-            // Nobody listens once everything stops.
+            // The receiver is gone once the cluster has stopped.
             let _ = sender.send(Event::Overdue { name, pid }).await;
         });
     }
@@ -238,7 +238,7 @@ impl Supervisor {
         for names in [routers, nodes] {
             self.stop(&names).await;
         }
-        // It told the next start whom to wait for, and nobody is left.
+        // The file tells the next start which processes to wait for, and none is left.
         let _ = std::fs::remove_file(self.layout.pids());
     }
 

@@ -1,4 +1,4 @@
-//! The files of an export's messages, out of the store where they lie sealed.
+//! Copies the files of an export's messages out of the sealed store.
 
 use std::collections::HashMap;
 use std::fs;
@@ -15,9 +15,9 @@ use hansard_files::{Files, FilesError, Ticket};
 use hansard_record::Record;
 use tokio::io::AsyncWriteExt;
 
-/// Writes the files of what is in a shard's lines, and counts them in `written`; which are there, and how many are left out. Nobody may open a
-/// file before a scanner's verdict, and none in which something was found: an export changes nothing about that. `end`: up to where the record
-/// was read.
+/// Writes the files of the messages in a shard's lines, and counts them in `written`. Returns which are present, and
+/// how many are left out. As everywhere else, only a file that a scanner has found clean may be opened. `end` is the
+/// index up to which the record was read.
 pub(crate) async fn write(
     record: &Record,
     store: &Files,
@@ -66,7 +66,8 @@ pub(crate) async fn write(
     Ok((present, left_out))
 }
 
-/// What is known of their files. An export of what one person did does not have all that says so.
+/// Reads the verdicts on the exported messages' files from the record, since an export of one person lacks some of
+/// those entries.
 async fn file_states(
     record: &Record,
     folder: &Path,
@@ -97,7 +98,7 @@ async fn file_states(
     Ok(states)
 }
 
-/// Writes a file out of the store. Why it can't be had, if that is so for good.
+/// Copies a file out of the store. Returns the reason if it is unavailable for good; other failures are errors.
 async fn fetch(store: &Files, file: &File, to: &Path) -> Result<Option<String>> {
     let Err(error) = copy(store, file, to).await else { return Ok(None) };
     match error.downcast_ref::<FilesError>() {
@@ -119,6 +120,6 @@ async fn copy(store: &Files, file: &File, to: &Path) -> Result<()> {
     }
     out.flush().await.with_context(no_room)?;
     out.sync_all().await.with_context(no_room)?;
-    // The line says what was sent, and is proved.
+    // The hash in the exported line is proved, so a file that differs from it is damaged.
     if hash.finish().as_ref() == file.sha256 { Ok(()) } else { Err(FilesError::Damaged.into()) }
 }

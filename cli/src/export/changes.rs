@@ -1,7 +1,7 @@
-//! What has become of a room's entries by the end of an export: its own lines say it, one by one, as edits, redactions and erasures.
+//! Works out each entry's final state from the edits, redactions and erasures among an export's lines.
 //!
-//! `state` and `changed_by_seq` say the same in the line of whatever was changed. They are hashed nowhere, so they count only as far as the
-//! other lines bear them out.
+//! A changed entry's own line repeats that in `state` and `changed_by_seq`. These fields are not hashed, so they count
+//! only as far as the other lines confirm them.
 
 use std::collections::{BTreeMap, HashMap};
 use std::fs::{self, File};
@@ -23,7 +23,7 @@ pub(crate) struct EntryState {
     pub(crate) changed_by: u64,
 }
 
-/// An entry whose line and whose changes do not say the same.
+/// An entry whose line states another state than the other lines imply.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Mismatch {
     pub(crate) room: String,
@@ -37,7 +37,7 @@ pub(crate) struct Mismatch {
 /// What a line would have to say.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Expected {
-    /// This. `was_so`: at an earlier time what it says was right.
+    /// It should state `due`. `was_so` is true if what it states was right at an earlier time.
     State { due: EntryState, was_so: bool },
     /// Its text is not there, and no entry tells that it was erased.
     Text,
@@ -88,7 +88,7 @@ struct Room {
     changes: HashMap<u64, (u64, Change)>,
 }
 
-/// Compares a record's lines with each other. `whole`: of its rooms all entries are there, so that none of the changes is missing.
+/// Finds the mismatches in a shard's file. `whole` says that it has all entries of its rooms, so no change is missing.
 ///
 /// # Errors
 /// The file can't be read.
@@ -136,7 +136,7 @@ impl Room {
 
     fn change(&mut self, target: u64, by: u64, change: Change) {
         let newest = self.changes.entry(target).or_insert((by, change));
-        // What is gone does not go again.
+        // An erasure is final: no later change replaces it.
         if newest.1 != Change::Erasure {
             *newest = (by, change);
         }
@@ -190,7 +190,7 @@ impl Room {
         found
     }
 
-    /// Of a choice: whether a line names a change that is not there, as somebody else made it.
+    /// In a partial export: whether the line names a change that is missing because another person made it.
     fn is_borne_out(&self, seq: u64, entry: &Entry, change: Option<(u64, Change)>) -> bool {
         let by = entry.stated.changed_by;
         let is_later = by > change.map_or(seq, |(newest, _)| newest);
@@ -211,11 +211,11 @@ pub(crate) fn put_state(line: &str, stated: &EntryState) -> Option<String> {
     Some(format!("{before}\"state\":\"{}\"{by}{rest}", stated.state))
 }
 
-/// Has each line of a record say what has become of its entry by the end of the export: what an earlier run wrote may have changed since. How many
-/// texts were erased by entries that are not there yet, so that the record has to be read on.
+/// Rewrites the states in a shard's file to match its end, since entries that an earlier run wrote may have changed.
+/// Returns how many texts were erased by entries that are not there yet; for those the record has to be read on.
 ///
 /// # Errors
-/// The file can't be read, or written anew.
+/// The file can't be read or rewritten.
 pub(crate) fn settle(path: &Path) -> Result<u64> {
     let (mut due, mut gone): (HashMap<(String, u64), EntryState>, _) = (HashMap::new(), 0);
     for differs in compare(path, true)? {

@@ -1,4 +1,4 @@
-//! What the cluster's own record says of people.
+//! Rebuilds the directory of people from the record of `meta`.
 
 use anyhow::Result;
 use hansard_domain::meta::MetaAction;
@@ -6,12 +6,12 @@ use hansard_domain::{Header, ShardId};
 use hansard_export::people::Directory;
 use hansard_record::Record;
 
-/// All that it said when it had so many entries.
+/// The directory after the first `size` entries.
 pub(crate) async fn read(record: &Record, size: u64) -> Result<Directory> {
     read_while(record, size, |_| true).await
 }
 
-/// All that it said before a time, microseconds UTC.
+/// The directory just before a time, in microseconds UTC.
 pub(crate) async fn read_until(record: &Record, until_us: i64) -> Result<Directory> {
     read_while(record, record.size(ShardId::META).await?, |header| header.time_us < until_us).await
 }

@@ -1,4 +1,5 @@
-//! What somebody wrote that was held and never said. It stands in no room, so it is asked for beside the record.
+//! Exports a person's texts that were held for review and never released. They are in no room, so the nodes are asked
+//! for them separately.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -7,7 +8,7 @@ use anyhow::Result;
 use hansard_domain::{PersonId, ShardId};
 use hansard_record::{Record, RecordError};
 
-/// Writes it for whoever has these ids.
+/// Writes the held texts of the person who has these ids.
 pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<PersonId>) -> Result<()> {
     let mut items = Vec::new();
     for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {

@@ -1,4 +1,4 @@
-//! A file of lines that is only ever appended to, and goes on after its last whole line.
+//! An append-only file of JSON Lines that resumes after its last whole line.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -23,7 +23,7 @@ struct LineIndex {
 }
 
 impl LinesFile {
-    /// Opens a file, made if it is not there. What was being written when its writer ended is cut off.
+    /// Opens or creates the file, and cuts off a line that an earlier writer left unfinished.
     pub(super) fn open(path: &Path) -> Result<Self> {
         let file = File::options().read(true).append(true).create(true).open(path);
         let mut file = file.with_context(|| format!("opening {}", path.display()))?;

@@ -1,4 +1,4 @@
-//! Who was in rooms when, as the record says.
+//! Rebuilds the membership history and the titles of rooms from the record.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
-//! The record as JSON Lines in a folder: a file for each shard, and `manifest.json`, which says what they hold once all is there.
-//! Here it is read from the nodes, as a worker does; `hansard_export` has the formats.
+//! Writes the record as JSON Lines into a folder: a file for each shard, and `manifest.json` once all is there. This
+//! module reads the record from the nodes, as a worker; `hansard_export` has the formats.
 //!
-//! The files themselves tell how far the export has come: it goes on after the last whole line.
+//! The files are their own cursor: an export resumes after the last whole line.
 
 pub(crate) mod attachments;
 pub(crate) mod changes;
@@ -30,7 +30,7 @@ use tokio::task::block_in_place;
 
 use self::lines_file::LinesFile;
 
-/// See the module.
+/// The worker that appends each shard's selected entries to that shard's file.
 pub(crate) struct Export {
     name: String,
     folder: PathBuf,
@@ -39,7 +39,7 @@ pub(crate) struct Export {
     /// Only what this person did, what was done to them, and their direct talks, by all ids that the record has for them; what everybody did if
     /// there are none.
     person: BTreeSet<PersonId>,
-    /// Direct talks of theirs, as far as they were met: each begins with an entry that names both.
+    /// The person's direct talks found so far. Each begins with an entry that names both people.
     talks: Mutex<BTreeSet<RoomId>>,
     files: Mutex<BTreeMap<ShardId, LinesFile>>,
     read: AtomicU64,
@@ -59,7 +59,7 @@ impl Export {
         }
     }
 
-    /// How many entries it has read, wanted or not, and earlier runs before it.
+    /// How many entries were read, selected or not, including those of earlier runs.
     pub(crate) fn read(&self) -> u64 {
         self.read.load(Ordering::Relaxed)
     }
@@ -112,7 +112,7 @@ impl Worker for Export {
             block_in_place(|| LinesFile::open(&path)).map_err(|error| RecordError::Work(format!("{error:#}")))?;
         let next = lines.next;
         if !self.person.is_empty() {
-            // An earlier run has met them.
+            // An earlier run may have found direct talks already.
             let met = block_in_place(|| direct_talks(&path)).map_err(|error| RecordError::Work(error.to_string()))?;
             self.talks.lock().unwrap_or_else(PoisonError::into_inner).extend(met);
         }
@@ -128,7 +128,7 @@ impl Worker for Export {
         if text.is_empty() {
             return Ok(());
         }
-        // One shard's entries come one batch after the other, so nobody waits for its file.
+        // A shard's batches arrive one after the other, so no other task needs its file meanwhile.
         let taken = self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&shard);
         let mut lines = taken.expect("its work has begun");
         let written = block_in_place(|| lines.append(&text));

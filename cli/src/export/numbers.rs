@@ -1,4 +1,5 @@
-//! docs/evidence.md has the numbers that lines are hashed with, for whoever reads exports by it alone: `HANSARD_GEN=1` writes them anew.
+//! Checks that docs/evidence.md lists the numbers that entries are hashed with, which independent verifiers need; with
+//! `HANSARD_GEN=1` it rewrites them.
 
 use std::fs;
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! What proves an export is asked of the nodes: each record's checkpoint, and the hashes that stand for what is not in it.
+//! Fetches an export's proofs from the nodes: each record's checkpoint, and the hashes of the entries left out.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -24,8 +24,8 @@ pub(crate) struct End {
     pub(crate) note: Option<String>,
 }
 
-/// The ends of all records: where their checkpoints are, which cover all that was acknowledged before the call. That of `meta` is the last,
-/// as it says who may sign the others.
+/// Finds for each record a checkpoint that covers all that was acknowledged before the call. `meta` comes last, since
+/// it says which nodes may sign the others.
 pub(crate) async fn ends(record: &Record) -> Result<BTreeMap<ShardId, End>> {
     let shards = record.shards().await?;
     let others = shards.iter().filter(|shard| **shard != ShardId::META);
@@ -55,7 +55,7 @@ async fn end(record: &Record, shard: ShardId) -> Result<(ShardId, End)> {
     Ok((shard, end))
 }
 
-/// Writes them. `partly`: not all entries are in the export.
+/// Writes the proofs, and returns the shards that have one. `partly` says that the export leaves entries out.
 pub(crate) async fn write(
     record: &Record,
     folder: &Path,
@@ -105,7 +105,7 @@ async fn write_ledger(record: &Record, folder: &Path, size: u64) -> Result<PathB
 /// The indexes of a file's lines.
 fn indexes(path: &Path) -> Result<Vec<u64>> {
     #[derive(Deserialize)]
-    #[serde(expecting = "struct Place")]
+    #[serde(expecting = "struct Place")] // What errors about a damaged file call it.
     struct LineIndex {
         index: u64,
     }

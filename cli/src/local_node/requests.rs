@@ -1,5 +1,5 @@
-//! What only somebody with access to a node's machine can ask of it: the first operator's invitation, and another key to sign with. Whoever
-//! may write into the node's data directory leaves a question there, and the node its answer.
+//! Requests that need write access to a node's data directory: inviting the first operator, and renewing the node's
+//! signing key. The command leaves a request file there; the node polls for it, and leaves an answer file.
 
 use std::convert::Infallible;
 use std::fs;
@@ -12,13 +12,13 @@ use tokio::time::{Instant, sleep};
 
 use crate::exit::Failure;
 
-/// The question: the SHA-256 of the invitation's secret, in hexadecimal digits.
+/// The request file for an invitation. It holds the SHA-256 of the invitation's secret, in hexadecimal digits.
 const INVITATION: &str = "operator-invitation";
-/// The question, which says nothing more.
+/// The request file for a new signing key. It is empty.
 const KEY: &str = "next-key";
-/// Between two looks.
+/// How often the node looks for request files.
 const ROUND: Duration = Duration::from_millis(500);
-/// How long somebody waits for the answer: an election, and a little.
+/// How long a command waits for the answer: an election, and a little more.
 const PATIENCE: Duration = Duration::from_secs(20);
 
 /// Answers for as long as the node runs.
@@ -74,12 +74,12 @@ async fn submit(data: &Path, question: &str, text: &str) -> Result<()> {
     .into())
 }
 
-/// Where the answer is: nothing, or what went wrong.
+/// The name of the answer file, which is empty on success and holds the error otherwise.
 fn answer_to(question: &str) -> String {
     format!("{question}.answer")
 }
 
-/// The answer is there as a whole, or not at all.
+/// Writes the answer file atomically.
 fn write_whole(data: &Path, question: &str, said: String) -> std::io::Result<()> {
     let unfinished: PathBuf = data.join(format!("{question}.new"));
     fs::write(&unfinished, said)?;

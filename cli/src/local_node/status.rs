@@ -1,4 +1,5 @@
-//! What a node tells on its own machine, to its own user and to root. It needs no token, no router and no quorum.
+//! The Unix socket on which a node reports its status to its own user, the owner of its directory, and root. It needs
+//! no token, no router and no quorum.
 
 use std::fs;
 use std::io;
@@ -16,14 +17,14 @@ use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 
-/// The socket's name in the data directory, where sockets need a file. Releases before have it everywhere.
+/// The socket's file in the data directory, on systems without abstract sockets. Earlier releases use it everywhere.
 const SOCKET: &str = "status.sock";
 
 /// How long either side waits for the other.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Where the node of a data directory answers. No file stands for it, which a killed node would leave, and which programs that copy the
-/// directory would stumble over.
+/// The abstract socket of a data directory's node. It has no file, which a killed node would leave behind and which
+/// would trouble programs that copy the directory.
 #[cfg(target_os = "linux")]
 fn address(data: &Path) -> io::Result<SocketAddr> {
     use std::os::linux::net::SocketAddrExt;
@@ -36,16 +37,16 @@ fn address(data: &Path) -> io::Result<SocketAddr> {
     SocketAddr::from_pathname(data.join(SOCKET))
 }
 
-/// Whether the other side is root, this process's user, or whom the directory belongs to.
+/// Whether the peer is root, this process's user, or the owner of the directory.
 fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
     let (uid, ours) = (other.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
     Ok(uid == 0 || uid == ours || uid == fs::metadata(data)?.uid())
 }
 
-/// Tells whoever asks, until the process ends.
+/// Answers each trusted connection with the node's status, until the process ends.
 ///
 /// # Errors
-/// The machine takes no socket.
+/// The socket can't be created.
 pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result<()> {
     match fs::remove_file(data.join(SOCKET)) {
         // An earlier process has left it.
@@ -62,7 +63,7 @@ pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result
             }
             let Some(look) = looker.look() else { return };
             let text = status_json(look, &looker, &settings).to_string();
-            // Who does not read is told nothing.
+            // A peer that does not read in time gets no answer.
             let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
         }
     });
@@ -99,10 +100,10 @@ fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
     })
 }
 
-/// What the node says that runs on this directory.
+/// Asks the node that runs on this directory for its status.
 ///
 /// # Errors
-/// None does, or it does not answer; what the directory says of itself is told then.
+/// The node does not answer, or none runs; in the latter case the error describes the directory.
 pub(crate) async fn query(data: &Path) -> Result<Value> {
     fs::metadata(data).with_context(|| format!("there is no data directory {}", data.display()))?;
     let read = async {
@@ -117,7 +118,7 @@ pub(crate) async fn query(data: &Path) -> Result<Value> {
     }
 }
 
-/// What a directory says on which no node answers.
+/// Describes a data directory on which no node answers.
 fn absent(data: &Path) -> Result<String> {
     let place = data.display();
     let disk = RealDisk::new(data);

@@ -1,4 +1,4 @@
-//! The names behind person ids, asked for in batches and kept; and the ids behind names.
+//! Finds the names behind person ids, in cached batches, and the ids behind names.
 
 use std::{
     collections::{HashMap, HashSet},
@@ -23,7 +23,7 @@ const MOST: usize = 100_000;
 /// How many ids one call may ask for, and how many people a page holds.
 const BATCH: usize = 1_000;
 
-/// See the module.
+/// The display names of people by id. It is emptied when it grows beyond [`MOST`].
 #[derive(Default)]
 pub(crate) struct NameCache {
     by_id: HashMap<String, String>,
@@ -65,14 +65,14 @@ impl NameCache {
     }
 }
 
-/// A person's id, and the name that others can type: where the company's sign-in or an invitation drew the subject, that is the user name.
+/// A person's id, and a name that others can type: the subject, or the user name if the subject is opaque.
 fn display_name(person: Person) -> (String, String) {
     let Person { id, subject, user_name, name, .. } = person;
     let names = [Some(subject.clone()).filter(|subject| !is_opaque(subject)), Some(user_name), Some(name)];
     (id, names.into_iter().flatten().find(|name| !name.is_empty()).unwrap_or(subject))
 }
 
-/// Whether a subject is an id that says nothing to people, as Entra, Google and Okta have them, and invitations.
+/// Whether a subject is a generated id that says nothing to people, as those of Entra, Google, Okta and invitations.
 fn is_opaque(subject: &str) -> bool {
     let plain: String = subject.chars().filter(|c| *c != '-').collect();
     let is_uuid = matches!(subject.len(), 32 | 36) && is_id(&plain);
@@ -80,7 +80,7 @@ fn is_opaque(subject: &str) -> bool {
     is_uuid || is_number || subject.len() == 20 && subject.starts_with("00u")
 }
 
-/// The one form of a name that Unicode writes in several: an ë is one character, or an e and two dots.
+/// Normalizes a name to NFC: Unicode can write an ë as one character, or as an e and two dots.
 pub(crate) fn normalized(name: &str) -> String {
     name.nfc().collect()
 }
@@ -90,14 +90,14 @@ pub(crate) fn is_id(text: &str) -> bool {
     text.len() == 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
-/// The id of a person who is given by id or by subject. Nobody gets an id by being misspelt.
+/// The id of a person who is given by id or by subject. An unknown subject is an error, so a typo creates no person.
 pub(crate) async fn person_id(client: &Client, person: &str) -> Result<String> {
     find(client, person).await?.map_err(|near| {
         Failure::not_found(format!("nobody is called {person:?}; see `hansard people`{}", near.question())).into()
     })
 }
 
-/// The same for somebody who may come later: a subject that nobody has had yet gets an id, and whoever typed it is told.
+/// Like [`person_id`], but an unknown subject gets a new id, with a note on standard error.
 pub(crate) async fn new_person_id(client: &Client, person: &str) -> Result<String> {
     let near = match find(client, person).await? {
         Ok(id) => return Ok(id),

@@ -1,5 +1,5 @@
-//! What people call rooms: a room's name, and for a direct room the other person's. It stands for the id wherever only one of one's own
-//! rooms is called so.
+//! Finds rooms by title: a room's name, or the other person's name for a direct room. A title stands for the id if only
+//! one of the user's rooms has it.
 
 use std::collections::HashMap;
 
@@ -69,7 +69,7 @@ fn pick(room: &str, titles: &HashMap<String, String>, whose: &str, list: &str) -
         [] => {
             let mut near = Suggestions::to(room);
             titles.values().for_each(|title| near.consider(title));
-            // As ever for a word that is no id: scripts rely on it.
+            // The exit code is "refused" rather than "not found", as it has always been: scripts rely on it.
             Err(Failure::refused(format!("no {whose} is called {room:?}; see `{list}`{}", near.question())))
         }
         _ => Err(Failure::usage(format!(

@@ -1,11 +1,11 @@
-//! Names that are close to one that was not found: a typo, or only the beginning.
+//! "Did you mean" suggestions for a name that was not found: names with a typo, or names that begin with it.
 
-/// How many are told.
+/// How many names are suggested at most.
 const MOST: usize = 3;
 /// How many letters of a name may be wrong, missing or too many, and how many letters it takes to allow one.
 const WRONG: (usize, usize) = (2, 3);
 
-/// See the module.
+/// The closest names among those considered so far.
 pub(crate) struct Suggestions {
     wanted: String,
     /// The closest first.

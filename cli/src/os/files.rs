@@ -1,4 +1,4 @@
-//! Small files that appear whole or not at all.
+//! Writes small files atomically, and makes private directories.
 
 use std::fs::{self, OpenOptions};
 use std::io::Write;

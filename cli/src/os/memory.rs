@@ -1,4 +1,4 @@
-//! How a server's memory is laid out.
+//! Turns transparent huge pages off for the servers.
 
 /// Asks the kernel for small pages. Buffers come and go by the kilobyte: huge pages are zeroed by two megabytes to hold little, which
 /// costs a third more memory and 5 % of a busy node's time. A kernel that has no say in it changes nothing.

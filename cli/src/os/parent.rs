@@ -1,5 +1,5 @@
-//! Ending with the parent: standard input is a pipe whose other end only the parent holds, so its end of file means
-//! that the parent is gone, however it went.
+//! Notices that the parent process has ended. Standard input is a pipe whose other end only the parent holds, so end of
+//! file means that the parent is gone, however it went.
 
 use std::io::Read;
 
@@ -8,7 +8,7 @@ pub(crate) fn exited() -> tokio::sync::oneshot::Receiver<()> {
     let (sender, receiver) = tokio::sync::oneshot::channel();
     std::thread::spawn(move || {
         wait();
-        // Nobody waits any more: the process is ending anyway.
+        // If the receiver was dropped, the process is ending anyway.
         let _ = sender.send(());
     });
     receiver

@@ -1,19 +1,19 @@
-//! Standard output. Whoever reads it may have enough at any time, as `head` has: that is no error.
+//! Writes to standard output. The reader may close the pipe at any time, as `head` does, and that is no error.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
 
 use anyhow::Result;
 
-/// Nobody reads any more: there is no point in going on that is only there to be read.
+/// Standard output was closed, so a command that only prints can stop.
 #[derive(Debug, thiserror::Error)]
 #[error("nobody reads standard output any more")]
 pub(crate) struct ReaderGone;
 
-/// Prints a line and flushes it, so that whoever reads a pipe has it at once.
+/// Prints a line and flushes it, so that the reader of a pipe has it at once.
 ///
 /// # Errors
-/// [`ReaderGone`], or what else became of standard output, such as a full disk.
+/// [`ReaderGone`], or another failure of standard output, such as a full disk.
 pub(crate) fn line(text: &str) -> Result<()> {
     let mut out = io::stdout().lock();
     let written = out.write_all(text.as_bytes()).and_then(|()| out.write_all(b"\n")).and_then(|()| out.flush());
@@ -23,8 +23,8 @@ pub(crate) fn line(text: &str) -> Result<()> {
     })
 }
 
-/// A word of a command that is printed to be typed: quoted where a shell would take it apart.
+/// Quotes a word of a suggested command line, if a shell would take it apart.
 pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
-    // A zero character alone cannot be quoted, and nobody can type it.
+    // Only NUL cannot be quoted, and it cannot be typed either.
     shlex::try_quote(text).unwrap_or(Cow::Borrowed(text))
 }

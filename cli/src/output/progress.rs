@@ -1,4 +1,4 @@
-//! How far something is that may take long, for whoever waits for it at a terminal.
+//! Progress lines on standard error for long operations.
 
 use std::io::{self, IsTerminal};
 use std::pin::pin;
@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use tokio::time::timeout;
 
-/// Between two lines.
+/// The interval between two progress lines.
 const EVERY: Duration = Duration::from_secs(5);
 
-/// Does the work, and says on standard error how far it is, each few seconds. Who reads that by a pipe or a file wants no such lines.
+/// Awaits `work` and prints `how_far` every few seconds, but only if standard error is a terminal.
 pub(crate) async fn with_progress<T>(work: impl Future<Output = T>, how_far: impl Fn() -> String) -> T {
     let is_watched = io::stderr().is_terminal();
     let tell = || {

@@ -1,4 +1,4 @@
-//! Printing: ProtoJSON lines, tables, and one line per event.
+//! Formats results as ProtoJSON lines, as tables, and as one line per event.
 
 use std::io::{self, IsTerminal};
 
@@ -46,7 +46,7 @@ pub(crate) fn table(headers: &[&str], rows: impl IntoIterator<Item = Vec<String>
     line(&lines.join("\n"))
 }
 
-/// Text of others without what could play tricks on a terminal: control characters, and those that turn the direction of what follows.
+/// Replaces control characters and bidirectional overrides, with which other people's text could trick a terminal.
 pub(crate) fn printable(text: &str) -> String {
     let tricky = |c: char| c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
     text.chars().map(|c| if tricky(c) { ' ' } else { c }).collect()
@@ -57,7 +57,7 @@ pub(crate) fn local_time(seconds: i64) -> String {
     time_at(seconds, &Local)
 }
 
-/// A time for whoever is elsewhere, from microseconds since 1970.
+/// Formats microseconds since 1970 as UTC, for readers in other time zones.
 pub(crate) fn utc_time(time_us: i64) -> String {
     let time = DateTime::from_timestamp_micros(time_us);
     time.map_or_else(|| format!("{time_us} us"), |time| time.format("%Y-%m-%d %H:%M:%S UTC").to_string())
@@ -68,7 +68,7 @@ fn time_at<Z: TimeZone<Offset: std::fmt::Display>>(seconds: i64, zone: &Z) -> St
     time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S").to_string())
 }
 
-/// The same with its zone, for whoever compares it with what others see elsewhere.
+/// Formats seconds since 1970 as local time with its offset, so that it can be compared across zones.
 pub(crate) fn zoned_time(seconds: i64) -> String {
     let time = DateTime::from_timestamp(seconds, 0).map(|time| time.with_timezone(&Local));
     time.map_or_else(|| format!("{seconds} s"), |time| time.format("%Y-%m-%d %H:%M:%S %:z").to_string())
@@ -79,7 +79,7 @@ pub(crate) fn event(event: &Event, sender: &str, person: &str) -> String {
     event_at(event, local_time, sender, person)
 }
 
-/// The same with its time written so.
+/// Like [`event`], with `time` formatting the timestamps.
 pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, person: &str) -> String {
     let held =
         event.written.map_or_else(String::new, |at| format!(" (written {}, and held for review)", time(at.seconds)));

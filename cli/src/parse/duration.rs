@@ -1,4 +1,4 @@
-//! Spans of time as people write them.
+//! Parses durations as people write them.
 
 use std::time::Duration;
 

@@ -1,9 +1,9 @@
-//! Times as people write them.
+//! Parses dates and times as people write them.
 
 use chrono::{DateTime, Local, NaiveDate, NaiveDateTime, TimeZone};
 use prost_types::Timestamp;
 
-/// A time where they are, unless they say a zone.
+/// Parses a date, a date with a time, or RFC 3339. Without an offset it is local time.
 pub(crate) fn time(text: &str) -> Result<Timestamp, String> {
     let wrong =
         || format!("{text:?} is no time; write it like 2026-03-01, \"2026-03-01 12:30\" or 2026-03-01T12:30:00Z");

@@ -1,4 +1,4 @@
-//! A node that a test of the fail points has started: its store is so small that the points are soon passed.
+//! Shrinks a node's store when a test of the fail points has started it, so that it reaches those points soon.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! `hansard node`.
+//! `hansard node`: starts a node and the workers that it hosts, and drains it when told to stop.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -127,7 +127,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
 /// How long a worker beside the node waits for others before it says so.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// The record as workers beside the node are to reach it, if there are to be any.
+/// The connection to the record for hosted workers; none if the settings ask for no worker.
 fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<Record>> {
     let NodeSettings { export_folder, digest_config, search_folder, files, .. } = settings;
     if export_folder.is_none() && digest_config.is_none() && search_folder.is_none() && files.is_none() {

@@ -1,4 +1,4 @@
-//! `hansard node status`.
+//! `hansard node status` and `hansard node new-key`, which ask the node on this machine.
 
 use std::path::PathBuf;
 

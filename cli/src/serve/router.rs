@@ -1,4 +1,4 @@
-//! `hansard router`.
+//! `hansard router`: starts a router, and drains it when told to stop.
 
 use std::path::PathBuf;
 use std::sync::Arc;

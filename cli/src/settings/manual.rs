@@ -1,4 +1,4 @@
-//! docs/settings.md is made of the tables of settings: `HANSARD_GEN=1` writes it anew.
+//! Checks that docs/settings.md matches the tables of settings; with `HANSARD_GEN=1` it rewrites the page.
 
 use std::fmt::Write;
 use std::path::Path;

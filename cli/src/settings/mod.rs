@@ -1,4 +1,6 @@
-//! What both kinds of server share in their settings.
+//! The settings of nodes, routers and workers: a table for each, read from a file, the environment and the flags.
+//!
+//! The scripts in `deploy/` find a program's table by its file's name, and read its lines.
 
 pub(crate) mod digest;
 #[cfg(test)]
@@ -24,17 +26,17 @@ use crate::output::print;
 /// Variables of the environment that belong to other commands.
 const FOREIGN: [&str; 8] = ["config", "router", "token", "token_file", "ca", "output", "gen", "files"];
 
-/// Reads the layers.
+/// Reads the file, then the environment, then the flags; a later one overrides an earlier one.
 pub(crate) fn load<T: Table + DeserializeOwned>(file: Option<&Path>, flags: &Flags<T>) -> Result<T> {
     config::load(&T::keys(), file, std::env::vars(), &FOREIGN, flags).context("bad configuration")
 }
 
-/// Prints what the settings come to, as a file that says the same, but for secrets.
+/// Prints the effective settings as TOML, without secrets.
 pub(crate) fn show<T: Table + Serialize>(settings: &T) -> Result<()> {
     print::line(&format!("# These settings are good.\n{}", toml_lines(&T::keys(), settings)?.join("\n")))
 }
 
-/// What the settings come to, for the line with which a process begins its log.
+/// The effective settings in one line, without secrets, for the start of a process's log.
 pub(crate) fn log_line<T: Table + Serialize>(settings: &T) -> Result<String> {
     Ok(in_a_line(&toml_lines(&T::keys(), settings)?))
 }

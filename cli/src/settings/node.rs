@@ -63,7 +63,7 @@ pub(crate) struct OfflineNodeArgs {
 }
 
 impl OfflineNodeArgs {
-    /// As the node would be started with them.
+    /// The configuration with which the node would start.
     pub(crate) fn config(&self) -> Result<NodeConfig> {
         config(&mut settings::load(self.config.as_deref(), &self.flags)?)
     }

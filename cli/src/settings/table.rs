@@ -1,5 +1,5 @@
-//! Settings, a line each: a line makes the flag, the variable of the environment, the key of the file, the default, the help, and the
-//! row in docs/settings.md.
+//! The `settings!` macro. One line of a table makes a setting's flag, environment variable, key in the file, default,
+//! help, and row in docs/settings.md.
 
 use std::marker::PhantomData;
 use std::path::PathBuf;
@@ -16,11 +16,11 @@ use serde_json::{Map, Value};
 pub(crate) struct Setting {
     /// Its name in the file, and its kind.
     pub(crate) key: Key,
-    /// What stands for its value in help.
+    /// The placeholder for its value in help, such as `HOST:PORT`.
     pub(crate) value: &'static str,
-    /// What holds if it is not set, as it is written in the environment; empty if that is nothing, or said by the help.
+    /// Its default, written as in the environment; empty if there is none, or if the help describes it.
     pub(crate) default: &'static str,
-    /// What it is for.
+    /// Its help text.
     pub(crate) help: &'static str,
 }
 
@@ -29,18 +29,18 @@ pub(crate) trait Table {
     /// In the order in which people are shown them.
     const SETTINGS: &'static [Setting];
 
-    /// As the layers of configuration know them.
+    /// The names and kinds that the loader of configuration accepts.
     fn keys() -> Vec<Key> {
         Self::SETTINGS.iter().map(|setting| setting.key).collect()
     }
 }
 
-/// A setting's type.
+/// A Rust type that a setting can have.
 pub(crate) trait SettingType {
-    /// How it is read.
+    /// How its value is parsed.
     const KIND: Kind;
 
-    /// Its default, as the table has it.
+    /// Parses the default column of a table.
     fn parse_default(text: &str) -> Self;
 }
 
@@ -113,7 +113,7 @@ fn number<T: std::str::FromStr>(text: &str) -> T {
 }
 
 impl Setting {
-    /// Its flag, without the dashes. What is secret has none: whoever is on the machine sees flags.
+    /// Its flag, without the dashes. Secrets have none, since every user of a machine can see a process's flags.
     pub(crate) fn flag(&self) -> Option<String> {
         let has_one = !matches!(self.key.kind, Kind::Secret | Kind::Table);
         has_one.then(|| self.key.name.replace('_', "-"))

@@ -53,7 +53,7 @@ impl WorkerArgs {
     }
 }
 
-/// The store of files that routers have. A directory must be there: one that is made now would hold none of them.
+/// Opens the routers' store of files. A directory must exist already: a new one would hold none of their files.
 pub(crate) fn open_file_store(place: &str) -> Result<Files> {
     if let Ok(Location::Directory(path)) = place.parse()
         && !path.is_dir()

@@ -1,4 +1,4 @@
-//! Making a token.
+//! Builds and signs a JWT.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use serde::Serialize;
 
 use super::SigningKey;
 
-/// What a token says.
+/// The claims of a token that is to be issued.
 #[derive(Debug)]
 pub(crate) struct Grant<'a> {
     pub(crate) issuer: &'a str,
@@ -20,7 +20,7 @@ pub(crate) struct Grant<'a> {
     pub(crate) ttl: Duration,
 }
 
-/// A token.
+/// A signed token.
 pub(crate) struct Issued {
     pub(crate) text: String,
     /// Its `jti`.

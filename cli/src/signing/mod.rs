@@ -10,9 +10,10 @@ pub(crate) use self::issue::{Grant, issue, now_s};
 pub(crate) use self::key::SigningKey;
 use crate::exit::Failure;
 
-/// Who issues the tokens of a development cluster.
+/// The issuer of a development cluster's tokens.
 pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
 
+/// The default audience of tokens.
 pub(crate) const AUDIENCE: &str = "hansard";
 
 /// Refuses a subject that would look like another, or like none.

@@ -1,4 +1,4 @@
-//! Tokens that the cluster itself knows: made, listed and ended without a signing key.
+//! `hansard token create`, `list` and `end`: credentials that the cluster itself keeps, and that need no signing key.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! `hansard token`: the first form of identity, tokens signed by a key of one's own.
+//! `hansard token`: issues tokens that a local key signs, revokes tokens, and manages the cluster's own credentials.
 
 mod credentials;
 

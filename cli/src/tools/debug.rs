@@ -1,4 +1,4 @@
-//! `hansard debug`: what support needs to see, without what it must not.
+//! `hansard debug bundle`: gathers what support needs to see, without messages or secrets.
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -152,7 +152,7 @@ fn random<const N: usize>() -> Result<[u8; N]> {
     Ok(bytes)
 }
 
-/// What is there may be the only copy of something.
+/// Refuses to overwrite a file, which may be the only copy of a key.
 fn write_new(path: &Path, text: &str) -> Result<()> {
     if path.exists() {
         let what =
@@ -189,7 +189,7 @@ fn key(passphrase: &[u8], salt: &[u8], rounds: u32) -> LessSafeKey {
     LessSafeKey::new(UnboundKey::new(&AES_256_GCM, &key).expect("it has 32 bytes"))
 }
 
-/// The salt is another one each time, and so is the key.
+/// A fixed nonce is safe here: each copy has a new salt, and so a new key.
 fn zero_nonce() -> Nonce {
     Nonce::assume_unique_for_key([0; NONCE_LEN])
 }

@@ -1,4 +1,4 @@
-//! `hansard proto`: what clients in other languages are generated from.
+//! `hansard proto export`: writes the `.proto` files from which clients in other languages are generated.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,5 +1,5 @@
-//! A draft of what a qualified person certifies of an export, so that it is evidence without a witness. The program writes what it has computed, and
-//! leaves to that person what only they know.
+//! Drafts the certificate by which a qualified person makes an export evidence without testifying. The program fills in
+//! what it has computed, and leaves blanks for what only that person knows.
 
 use std::fmt::Write as _;
 use std::fs::File;
@@ -15,7 +15,7 @@ use super::report::Report;
 use crate::exit::Failure;
 use crate::output::{print, render};
 
-/// What is left open.
+/// A blank for the signer to fill in.
 const OPEN: &str = "________________";
 
 /// Writes it beside an export with which nothing is wrong.

@@ -1,4 +1,4 @@
-//! `hansard audit verify`: finds out what it is given, and checks it.
+//! `hansard audit verify`: finds out what kind of path it was given, and runs the check for that kind.
 
 use std::path::PathBuf;
 

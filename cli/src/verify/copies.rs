@@ -1,5 +1,5 @@
-//! Whole records that whoever checks has from elsewhere: a witness's entries, or the lines of an earlier export. They tell what an export lacks,
-//! and whether a shorter history is the beginning of the one that is known.
+//! Compares an export with whole copies of its records from elsewhere: a witness's entries, or an earlier export. A
+//! copy shows what the export lacks, and whether a shorter history is a prefix of the trusted one.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -19,7 +19,7 @@ use crate::output::render;
 /// Bytes of an entry of a witness that are its commitment.
 const COMMITMENT: usize = 32;
 
-/// See the module.
+/// A trusted copy of the first `size` entries of one record.
 pub(super) struct RecordCopy {
     pub(super) origin: Origin,
     pub(super) size: u64,
@@ -40,18 +40,18 @@ pub(super) struct ExportedRecord<'a> {
     pub(super) end: u64,
     /// The root of its tree, if it was signed.
     pub(super) root: Option<Hash>,
-    /// Of a choice: the hashes of what was chosen, by index.
+    /// In a partial export: the leaf hashes of the selected entries, by index.
     pub(super) chosen: Option<&'a BTreeMap<u64, Hash>>,
     /// Whether an entry belongs into it.
     pub(super) wants: &'a dyn Fn(&Header) -> bool,
-    /// It is to go so far, microseconds UTC.
+    /// The time up to which it must be complete, in microseconds UTC.
     pub(super) due_us: i64,
 }
 
 /// What a copy says of an export.
 pub(super) struct Comparison {
     pub(super) wrong: Vec<String>,
-    /// What it knows of a later time.
+    /// A note about entries that the copy has from after the export's time.
     pub(super) later: Option<String>,
 }
 
@@ -75,13 +75,13 @@ impl MissingEntries {
     }
 }
 
-/// What a cluster's own work leaves in records: it goes on after every export, and says nothing of people.
+/// Whether the cluster writes such entries by itself. They go on after every export, and say nothing of people.
 pub(super) fn is_housekeeping(kind: Kind) -> bool {
     matches!(kind, Kind::CursorBegun | Kind::CursorEnded | Kind::HoldsFollowed)
 }
 
 impl RecordCopy {
-    /// That of a witness: the folder of one log.
+    /// Opens the copy in the folder of one of a witness's logs; none if the folder has no tiles.
     pub(super) fn of_witness(log: &Path) -> Result<Option<Self>> {
         let text = fs::read_to_string(log.join("checkpoint")).with_context(|| format!("reading {}", log.display()))?;
         if !log.join("tile").is_dir() {
@@ -91,7 +91,7 @@ impl RecordCopy {
         Ok(Some(Self { origin, size, source: CopySource::Witness(log.to_owned()) }))
     }
 
-    /// Those of an export, if all entries are in it.
+    /// Opens the copies in an export; none unless it is complete and has all entries.
     pub(super) fn of_export(folder: &Path) -> Result<Vec<Self>> {
         let manifest = Manifest::read(folder)?;
         if !manifest.complete || !manifest.is_whole() {
@@ -106,7 +106,7 @@ impl RecordCopy {
         manifest.shards.iter().map(copy).collect()
     }
 
-    /// Tells of each entry, in their order. What is no entry ends it: whoever gave the copy has to answer for it.
+    /// Visits each entry in order. An unreadable entry is an error of the copy, not a finding about the export.
     fn each(&self, visit: &mut dyn FnMut(&Header, Hash)) -> Result<()> {
         match &self.source {
             CopySource::Export(path) => {
@@ -137,7 +137,7 @@ impl RecordCopy {
         Ok(())
     }
 
-    /// What an export of the same record is not, or lacks, by this copy.
+    /// Finds where an export of the same record differs from this copy, and what it lacks.
     pub(super) fn compare(&self, exported: &ExportedRecord<'_>) -> Result<Comparison> {
         let (mut tree, mut root, mut other) = (Frontier::default(), None, None);
         let (mut left_out, mut cut_off, mut later) =
@@ -175,7 +175,7 @@ impl RecordCopy {
     }
 }
 
-/// A record does not begin with what is known of it.
+/// The finding that a record does not begin with its trusted prefix.
 pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
     format!(
         "{shard}.jsonl, entries 0 to {}: the first entries of this record are others than those that were signed at an earlier time: its history was \
@@ -184,7 +184,7 @@ pub(super) fn written_anew(shard: ShardId, size: u64) -> String {
     )
 }
 
-/// A record ends before the moment until which it is to go.
+/// The finding that a record ends before the time up to which it must be complete.
 pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries: {missing}. The export is to go further: this record is of an earlier time, or its end was cut off. \
@@ -192,7 +192,7 @@ pub(super) fn ends_early(shard: ShardId, end: u64, missing: &str) -> String {
     )
 }
 
-/// A record ends where the export does, and more is known of it.
+/// The note that a trusted source has entries from after the export's time.
 pub(super) fn ends_before(shard: ShardId, end: u64, missing: &str) -> String {
     format!(
         "{shard}.jsonl ends after {end} entries, and you know of a later state: {missing}. If the export is to have them, say until when it is to go: \

@@ -1,4 +1,4 @@
-//! The data directory of a node that is stopped: all hashes are computed from what is stored, in the order in which it is stored.
+//! Verifies the data directory of a stopped node by recomputing all hashes, in the order in which entries are stored.
 
 use std::collections::{BTreeMap, HashSet};
 use std::hash::{BuildHasher, RandomState};
@@ -70,7 +70,7 @@ struct Record<'a> {
     shard: ShardId,
     rows: &'a StillRows,
     known: Option<Checkpoint>,
-    /// Whether it was like that.
+    /// Whether the record's prefix has the root of the trusted checkpoint.
     same: bool,
     /// Where it goes on after restores.
     restored: Vec<Statement>,
@@ -148,7 +148,7 @@ impl Record<'_> {
             );
             self.report.signed.push(what);
         } else if from.is_none() && known.origin != self.origin {
-            // That it is a stranger's is said of all together.
+            // Checkpoints of another cluster are reported once, for all shards together.
         } else if !self.same {
             let what = "they are others than those that were signed at an earlier time: the history was written anew";
             self.wrong(&format!("entries 0 to {}", known.size - 1), &format!("{what}; {ADVICE}"));

@@ -1,4 +1,5 @@
-//! What lies beside an export's lines, and people look at first: files, e-mails, pages, RSMF, names, and what each line says has become of it.
+//! Checks what an export derives from its lines, and people read first: attachments, e-mails, pages, RSMF, names, and
+//! the state in each line.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -12,7 +13,7 @@ use hansard_export::{Manifest, RELEASE, attached, file_of, sums};
 use super::report::Report;
 use crate::export::changes::{self, Expected};
 
-/// Compares it with the lines. `directory`: whom the cluster's own record knows, as far as it is there.
+/// Compares the derived files with the lines. `directory` has the people of the exported part of `meta`'s record.
 pub(super) fn check(folder: &Path, manifest: &Manifest, directory: &Directory, report: &mut Report) -> Result<()> {
     // Where lines are wrong, all that is made of them is, too.
     if !report.wrong.is_empty() {

@@ -1,4 +1,4 @@
-//! A line of an export, read back into what was hashed.
+//! Parses a line of an export back into the header and body that were hashed.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -60,7 +60,8 @@ struct Refused<'a> {
     reason_number: u16,
 }
 
-/// Values by their names. Of two with one name one is hashed, and people may read the other.
+/// Reads the content's fields, and refuses a duplicate name: one value would be hashed, and people might read the
+/// other.
 fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>, D::Error> {
     struct Values;
     impl<'de> Visitor<'de> for Values {
@@ -83,7 +84,7 @@ fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>
     line.deserialize_map(Values)
 }
 
-/// What a line says.
+/// An entry as an export's line states it. Its hash is not checked yet.
 pub(super) struct ParsedEntry {
     pub(super) header: Header,
     pub(super) body: Body,

@@ -1,4 +1,4 @@
-//! The file of `hansard audit proof`: that a single entry is in a record that the nodes have signed.
+//! Verifies the file of `hansard audit proof`, which shows that one entry is in a record that the nodes have signed.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,13 +14,13 @@ use super::trusted::TrustedState;
 use crate::exit::{Exit, Failure};
 use crate::output::{print, render};
 
-/// What such a file adds for whoever checks it: the entry's line, and the keys of the nodes that keep its record.
+/// The extra data in a proof file: the entry's line, and the keys of the nodes that keep its record.
 pub(crate) fn proof_extra(line: &str, keys: &[Verifier]) -> String {
     let keys: String = keys.iter().map(|key| format!("{key}\n")).collect();
     format!("{}\n{keys}", line.trim_end())
 }
 
-/// Checks one. `line`: the file with the entry's line, where the proof does not hold it.
+/// Checks a proof file. `line` names a file with the entry's line, for proofs that do not hold it.
 pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> Result<Exit> {
     let shown = path.display();
     let text = fs::read_to_string(path).with_context(|| format!("reading {shown}"))?;
@@ -54,7 +54,7 @@ pub(super) fn verify(path: &Path, line: Option<&Path>, known: &TrustedState) -> 
         return Err(wrong("it is not in the record that was signed, or was changed afterwards".to_owned()).into());
     };
 
-    // Who votes is the word of whoever made the proof. At least as many have signed.
+    // The list of voters is only the claim of the proof's author. There are at least as many voters as signatures.
     let voters: BTreeSet<Verifier> = keys.lines().map(str::parse).collect::<Result<_, _>>()?;
     let (history, most) = (&known.history, voters.len().max(note.signatures.len()));
     let candidates: BTreeSet<Verifier> = if history.has_keys() { history.keys().collect() } else { voters };

@@ -1,4 +1,4 @@
-//! An export: its lines, what has signed them, and what is known of them from elsewhere.
+//! Verifies an export: its lines, the signatures over them, and their agreement with trusted sources.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -51,7 +51,7 @@ struct Export<'a> {
     report: Report,
 }
 
-/// Checks an export. `until_us`: it is to have all until then; none: until it was made.
+/// Checks an export, which must be complete up to `until_us`, or else up to when it was made.
 pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) -> Result<Report> {
     let manifest = Manifest::read(folder)?;
     if !manifest.complete {
@@ -74,7 +74,7 @@ pub(super) fn check(folder: &Path, known: &TrustedState, until_us: Option<i64>) 
     let (ledger, directory) = (Ledger::default(), Directory::default());
     let mut export = Export { folder, manifest, cluster, known, ledger, directory, noted_us: None, report };
     let (mut clusters, mut records) = (vec![cluster], Vec::new());
-    // First what says who may sign.
+    // `meta` comes first, since it says which nodes may sign.
     let mut shards: Vec<ShardId> = read_to.keys().copied().collect();
     shards.sort_by_key(|shard| *shard != ShardId::META);
     for shard in shards {
@@ -115,7 +115,7 @@ impl Export<'_> {
         self.noted_us.max(self.report.until_us.map(|newest| newest - APART_US)).unwrap_or(i64::MIN)
     }
 
-    /// Checks a record; none: it has nothing of it.
+    /// Checks a record. Returns none if the export has nothing of it.
     fn record(&mut self, shard: ShardId) -> Result<Option<CheckedRecord>> {
         let (whole, has_lines) = (self.manifest.is_whole(), self.manifest.shards[&shard.to_string()].lines > 0);
         let signed = self.checkpoint(shard)?;
@@ -198,7 +198,7 @@ impl Export<'_> {
         }
     }
 
-    /// Checks who has signed a checkpoint.
+    /// Checks the signatures of a checkpoint.
     fn check_signatures(&mut self, note: &Note, checkpoint: &Checkpoint, last_us: Option<i64>) {
         let history = &self.known.history;
         let knows = |key: &Verifier| history.knows(key);
@@ -224,7 +224,8 @@ impl Export<'_> {
         }
     }
 
-    /// Judges a record by what is known of it from elsewhere, or of the one that it goes on from after a restore. `due_us`: it is to go so far.
+    /// Compares a record with the trusted state of it, or of its predecessor before a restore. It must be complete up
+    /// to `due_us`.
     fn compare_with_trusted(&mut self, read: &CheckedRecord, due_us: i64) -> Result<()> {
         let CheckedRecord { shard, signed, checked, chosen } = read;
         let (shard, signed) = (*shard, *signed);
@@ -262,7 +263,7 @@ impl Export<'_> {
                     self.report.wrong.push(written_anew(shard, before.size));
                     break;
                 }
-                // Who knows each entry has compared them already.
+                // A whole copy was compared entry by entry above.
                 None if self.known.copies.iter().any(|copy| copy.origin == origin && copy.size >= before.size) => {}
                 // The longest says most; shorter ones may still be compared.
                 None if is_told => {}
@@ -280,7 +281,8 @@ impl Export<'_> {
         Ok(())
     }
 
-    /// Of what is known of a record, and not here, only the number is known, and of watchers the time of the newest.
+    /// Judges a record that is shorter than a trusted checkpoint. Only the number of missing entries is known, and,
+    /// from a watcher's file, the time of the newest.
     fn judge_shorter(&mut self, origin: Origin, (end, known): (u64, u64), due_us: i64) {
         let newest = self.known.watched.get(&origin);
         // The cluster's own work goes on after every export.
@@ -338,7 +340,7 @@ fn of_ledger(path: PathBuf, proved: &BTreeMap<u64, Hash>) -> Result<Vec<String>>
     Ok(lines::check(expected)?.wrong)
 }
 
-/// Entries of `meta` say who may sign, and who people are.
+/// Feeds an entry of `meta` to the ledger of keys and voters, or to the directory of people.
 fn learn(ledger: &mut Ledger, directory: &mut Directory, parsed: &ParsedEntry) -> Result<(), String> {
     if parsed.header.shard != ShardId::META {
         return Ok(());

@@ -1,4 +1,4 @@
-//! `hansard audit keys`.
+//! `hansard audit keys`: prints the public keys with which the nodes sign.
 
 use anyhow::Result;
 use hansard_domain::ShardId;

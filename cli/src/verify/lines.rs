@@ -1,4 +1,4 @@
-//! A file of an export, entry by entry: each must be what was hashed, in its place, and all of them what the nodes have signed.
+//! Verifies one file of an export: each line must match its hash and its position, and all together the signed root.
 
 use std::collections::HashMap;
 use std::fs::File;
@@ -18,7 +18,7 @@ use super::restored;
 /// Lines whose hashes are computed together.
 const TOGETHER: usize = 1_000;
 
-/// What a file is to be.
+/// A file, and what it is checked against.
 pub(super) struct Expectations<'a> {
     pub(super) path: PathBuf,
     pub(super) shard: ShardId,
@@ -28,13 +28,13 @@ pub(super) struct Expectations<'a> {
     pub(super) checkpoint: Option<Checkpoint>,
     /// The hashes that stand for what is not there.
     pub(super) fill: Vec<Hash>,
-    /// How it stood at times before, by what is known from elsewhere; the longest first.
+    /// Earlier checkpoints from trusted sources, the longest first.
     pub(super) known: Vec<Checkpoint>,
-    /// Is told of each entry that is what was hashed.
+    /// Is called for each entry that passes the checks.
     pub(super) visit: &'a mut dyn FnMut(&ParsedEntry) -> Result<(), String>,
 }
 
-/// What came of it.
+/// The counts and findings for one file.
 #[derive(Default)]
 pub(super) struct FileFindings {
     pub(super) entries: u64,
@@ -42,7 +42,7 @@ pub(super) struct FileFindings {
     /// The time of the last entry, microseconds UTC.
     pub(super) last_us: Option<i64>,
     pub(super) wrong: Vec<String>,
-    /// What is known from elsewhere and was met, and whether the record was that one.
+    /// The trusted checkpoints that were reached, each with whether the root matched.
     pub(super) met: Vec<(Checkpoint, bool)>,
     /// Where it goes on after restores.
     pub(super) restored: Vec<Statement>,
@@ -99,7 +99,7 @@ impl Pass<'_, '_> {
         self.checked.wrong.push(format!("{}, {place}: {what}", name(&self.expected.path)));
     }
 
-    /// Takes lines from this one on. False: there is no point in going on.
+    /// Checks a batch of lines, numbered from `first`. Returns false after a finding, when going on has no point.
     fn take(&mut self, first: u64, lines: Vec<Result<ParsedEntry, String>>) -> bool {
         let mut all = Vec::with_capacity(lines.len());
         for (line, number) in lines.into_iter().zip(first..) {
@@ -153,7 +153,7 @@ impl Pass<'_, '_> {
             let content =
                 if let Body::Kept { content, .. } = &parsed.body { content.open() } else { Default::default() };
             let statement = restored::statement(header, &content);
-            // Of a part of a record it can't be known.
+            // The root can be compared only if the tree has exactly that size, which it may not in a partial export.
             let fits = |stated: &Statement| {
                 stated.size <= header.index && (self.tree.size() != stated.size || self.tree.root() == stated.root)
             };
@@ -210,7 +210,7 @@ pub(super) fn name(path: &Path) -> String {
     path.file_name().unwrap_or_default().to_string_lossy().into_owned()
 }
 
-/// Where an entry is.
+/// Describes an entry's position for a finding.
 pub(super) fn place(header: &Header) -> String {
     match header.room.zip(header.seq) {
         Some((room, seq)) => format!("entry {}, seq {seq} of room {room}", header.index),

@@ -1,4 +1,4 @@
-//! What a check has found.
+//! The findings of a check, and how they are printed.
 
 use std::collections::BTreeSet;
 
@@ -10,7 +10,7 @@ use crate::output::{print, render};
 /// Findings beyond this are only counted: where one entry is wrong, a million may be.
 const SHOWN: usize = 20;
 
-/// See the module.
+/// What a check has counted, proved, found wrong, and left unchecked.
 #[derive(Debug, Default)]
 pub(super) struct Report {
     /// Entries whose hashes were computed.
@@ -19,7 +19,7 @@ pub(super) struct Report {
     pub(super) records: usize,
     /// Rooms.
     pub(super) rooms: usize,
-    /// What was chosen; none: it is everything.
+    /// Describes the selection of a partial export; none if it has everything.
     pub(super) choice: Option<String>,
     /// The time of the newest entry, microseconds UTC.
     pub(super) until_us: Option<i64>,
@@ -33,9 +33,9 @@ pub(super) struct Report {
     pub(super) checkpoints: Vec<String>,
     /// Keys that have signed it.
     pub(super) keys: BTreeSet<String>,
-    /// What speaks for it.
+    /// Lines about what was verified, such as signatures and restores.
     pub(super) signed: Vec<String>,
-    /// Keys that have signed it, and that nobody has named.
+    /// Keys that have signed it, if the user named no keys to compare them with.
     pub(super) unnamed_keys: BTreeSet<String>,
 }
 
@@ -77,7 +77,7 @@ impl Report {
         [what.to_owned()].into_iter().chain(entries).collect()
     }
 
-    /// Of what nothing is wrong with: what it is, and up to when.
+    /// The closing sentence of a check without findings: what was verified, and up to when.
     pub(super) fn verdict(&self) -> String {
         let Self { entries, records, rooms, choice, until_us, blackened, .. } = self;
         let until = until_us.map_or_else(String::new, |until_us| format!(", until {}", render::utc_time(until_us)));

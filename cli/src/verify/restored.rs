@@ -1,4 +1,4 @@
-//! Where a record goes on after a restore: its entry says so, and what is gone.
+//! Reads the entry that marks a restore: it says which record this one continues, and from which size.
 
 use chrono::DateTime;
 use hansard_domain::meta::MetaAction;
@@ -20,7 +20,7 @@ pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
     text.parse().ok()
 }
 
-/// For whoever reads the report.
+/// Describes a restore in a line of the report.
 pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     let Statement { cluster, size, until_us, source, by: [one, other], .. } = statement;
     let until =
@@ -31,7 +31,7 @@ pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     )
 }
 
-/// Of a checkpoint of before the restore: how many of its entries are gone.
+/// How many entries of an earlier checkpoint the restore has lost.
 pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> u64 {
     before.size.saturating_sub(statement.size)
 }

@@ -1,4 +1,4 @@
-//! Exports that somebody has tampered with, in each way that there is.
+//! Tests with exports that were tampered with, in every possible way.
 
 mod sample;
 mod tampers;

@@ -1,4 +1,4 @@
-//! The folder of a witness: tiles and entry bundles as C2SP's tlog-tiles has them, of each record.
+//! Verifies a witness's folder, which has each record's tiles and entry bundles in C2SP's tlog-tiles layout.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! What whoever checks knows from elsewhere: checkpoints of before, and keys.
+//! Reads what the user trusts from elsewhere, named by `--known`: earlier checkpoints, keys, and copies of records.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -29,7 +29,7 @@ struct Message {
     content: BTreeMap<String, String>,
 }
 
-/// See the module.
+/// Everything that the `--known` paths hold, merged.
 #[derive(Default)]
 pub(super) struct TrustedState {
     /// The newest checkpoint of each record, and keys.
@@ -38,7 +38,7 @@ pub(super) struct TrustedState {
     checkpoints: Vec<Checkpoint>,
     /// Records of which each entry is known.
     pub(super) copies: Vec<RecordCopy>,
-    /// Up to where a watcher has seen more than the cluster's own work.
+    /// For each record, the newest entry other than housekeeping that `hansard audit watch` has seen.
     pub(super) watched: BTreeMap<Origin, Newest>,
 }
 
@@ -68,8 +68,8 @@ impl TrustedState {
     }
 }
 
-/// Checkpoints of other clusters say nothing here, and whoever gave them thinks that they do. `clusters`: this one, and those that it was
-/// restored from.
+/// Reports it if all trusted checkpoints are of other clusters: they prove nothing here, though the user thinks so.
+/// `clusters` has this cluster and those that it was restored from.
 pub(super) fn check_cluster_ids(report: &mut Report, known: &TrustedState, clusters: &[ClusterId]) {
     let mut others = known.history.checkpoints().map(|known| known.origin.cluster);
     let first = others.next();
@@ -108,7 +108,7 @@ pub(super) fn read(paths: &[PathBuf]) -> Result<TrustedState> {
 /// Takes over what a text says: a checkpoint, or keys, a line each.
 pub(crate) fn learn(text: &str, known: &mut History) -> Result<()> {
     if text.contains("\n\n\u{2014} ") {
-        // Who carries it in a message may have taken the last newline away.
+        // A checkpoint that was posted as a message may have lost its last newline.
         return Ok(known.remember(&format!("{}\n", text.trim_end()))?);
     }
     let keys = text.lines().filter(|line| !line.trim().is_empty()).map(str::parse::<Verifier>);

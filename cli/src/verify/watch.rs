@@ -1,4 +1,5 @@
-//! `hansard audit watch`: computes the hashes of a running cluster's records, and compares them with what its nodes sign.
+//! `hansard audit watch`: computes the hashes of a running cluster's records, and compares them with what its nodes
+//! sign.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::fs;
@@ -30,7 +31,7 @@ use crate::settings::worker::WorkerArgs;
 /// Between two comparisons with what the nodes have signed.
 const ROUND: Duration = Duration::from_secs(5);
 
-/// Between two looks at a shard whose checkpoint lacks something: nodes sign what is new within a second.
+/// How often a shard is polled whose checkpoint is not sufficient yet: nodes sign new entries within a second.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `audit watch`
@@ -50,7 +51,7 @@ pub(crate) struct WatchArgs {
     common: WorkerArgs,
 }
 
-/// What it keeps.
+/// The contents of the `--state` file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct State {
     pub(super) history: History,
@@ -63,7 +64,7 @@ pub(super) struct State {
 struct Tree {
     size: u64,
     nodes: Vec<String>,
-    /// None: of an earlier release's file, which can't tell.
+    /// Missing in the files of earlier releases.
     said: Option<Newest>,
 }
 
@@ -87,7 +88,7 @@ impl State {
     }
 }
 
-/// What is known of a record.
+/// How far a record was read, with what is needed to check its next entries.
 #[derive(Default)]
 struct RecordProgress {
     tree: Frontier,
@@ -114,7 +115,7 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
     let seen = trees.iter().map(|(shard, tree)| Ok((shard.parse()?, tree.seen()?)));
     let mut seen: BTreeMap<ShardId, RecordProgress> =
         seen.collect::<Result<_>>().with_context(|| format!("{}", args.state.display()))?;
-    // That of the cluster says who may sign: it is read from its beginning each time.
+    // The record of `meta` says which nodes may sign, so it is read from its beginning at each start.
     seen.remove(&ShardId::META);
     // What was seen of another cluster is longer or shorter than this one's records: it would wait for entries that never come.
     if let Some(note) = record.checkpoint(ShardId::META).await? {
@@ -205,7 +206,7 @@ impl Worker for Watch {
 /// Compares all trees with what the nodes sign now, and that with what they signed before.
 async fn compare(record: &Record, watch: &Watch) -> Result<()> {
     let mut shards: BTreeSet<ShardId> = record.shards().await?.into_iter().collect();
-    // Whoever leaves a shard out has not ended it: none ever ends.
+    // Shards never end, so one that the cluster leaves out of its list is still checked.
     shards.extend(locked(&watch.ledger).shards());
     try_join_all(shards.into_iter().map(|shard| await_coverage(record, watch, shard))).await.map(drop)
 }
@@ -225,10 +226,10 @@ async fn await_leader(record: &Record, shard: ShardId) -> Result<()> {
     poll_checkpoint(shard, record.patience(), async || Ok(record.checkpoint(shard).await.map(|_| None)?)).await
 }
 
-/// Looks at a shard until its checkpoint lacks nothing.
+/// Polls a shard until `look` reports nothing lacking.
 ///
 /// # Errors
-/// What the look found; or the shard was silent for as long as `patience`, and since when.
+/// `look` fails, or the shard has shown no sufficient checkpoint for as long as `patience`.
 async fn poll_checkpoint(
     shard: ShardId,
     patience: Duration,
@@ -284,13 +285,13 @@ async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64
     let accepted = locked(&watch.history).accept(&note, &voters, &proof);
     match accepted {
         Ok(_) => Ok(None),
-        // For a moment so, where another node leads or votes.
+        // This happens briefly when the leader or the voters change.
         Err(error @ (Refused::Older { .. } | Refused::Unsigned { .. })) => Ok(Some(error.to_string())),
         Err(error) => Err(Failure::refused(error.to_string()).into()),
     }
 }
 
-/// The proof of consistency between two sizes, of hashes that the cluster tells: it holds, or shows that they are wrong.
+/// Builds the consistency proof between two sizes from the cluster's hashes. They need no trust: wrong ones fail it.
 pub(crate) async fn consistency_proof(record: &Record, shard: ShardId, old: u64, size: u64) -> Result<Vec<Hash>> {
     let mut proof = Vec::new();
     for range in consistency(old, size) {

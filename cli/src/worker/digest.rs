@@ -1,4 +1,4 @@
-//! `hansard worker digest`: e-mails to people who are away. `hansard node` hosts the same.
+//! `hansard worker digest`: sends e-mails to people who are away. A node can host it, too.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -62,7 +62,8 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
     }
 }
 
-/// What writes beside a node, by a file with the settings of `hansard worker digest`; how to reach the cluster the node itself knows.
+/// Builds the digest worker that a node hosts, from a file with the settings of `hansard worker digest`. The node
+/// supplies the connection to the cluster.
 pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
     // The environment and the flags are the node's.
     let (keys, nothing) = (DigestSettings::keys(), BTreeMap::<String, String>::new());
@@ -73,7 +74,7 @@ pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counte
         .with_context(|| format!("bad configuration: {}", file.display()))
 }
 
-/// Has it write until the node ends. What goes wrong is told, and tried again: the node goes on.
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
 pub(crate) async fn host(digest: Digest) {
     loop {
         match digest.run().await {
@@ -84,5 +85,5 @@ pub(crate) async fn host(digest: Digest) {
     }
 }
 
-/// Between two tries beside a node.
+/// How long the hosted worker waits after a failure before it starts again.
 const RESTART_DELAY: Duration = Duration::from_secs(10);

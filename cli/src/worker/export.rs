@@ -136,7 +136,8 @@ pub(super) async fn run(args: ExportArgs) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Lists an export for records officers; the request by which it did. Clusters that have no such list yet go on without.
+/// Records the export for records officers, and returns the request id of that entry. On a cluster of an earlier
+/// release it goes on without one.
 async fn note(record: &Record, worker: &str, (case, reason, what): (String, String, String)) -> Result<String> {
     let mut request = [0; 16];
     rand::fill(&mut request)?;
@@ -151,7 +152,8 @@ async fn note(record: &Record, worker: &str, (case, reason, what): (String, Stri
     }
 }
 
-/// Reads the record up to its end; up to where it was read. Texts that are erased meanwhile were erased by entries beyond, which are read as well.
+/// Exports the record up to its end, and returns those ends. A text that is erased meanwhile was erased by a later
+/// entry, so another pass reads up to the new end.
 async fn read_to_end(
     record: &Record,
     worker: &Arc<Export>,
@@ -182,7 +184,7 @@ async fn read_to_end(
     unreachable!("the last time ends it")
 }
 
-/// Says whose the ids of an export are: of all, or of those whom a choice speaks of.
+/// Writes the names of the people whom the export's lines and member lists mention.
 async fn write_people(
     record: &Record,
     folder: &Path,
@@ -216,7 +218,7 @@ async fn attach(
     Ok((present, (written.into_inner(), left_out)))
 }
 
-/// Runs an export beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+/// Runs a live export inside a node. A failure is logged and retried, so that the node goes on.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         let once = async {

@@ -1,4 +1,5 @@
-//! `hansard worker files`: keeps the store of files as the record has it, alone in a process or beside a node.
+//! `hansard worker files`: keeps the store of files in step with the record, by marking the files of messages as kept
+//! and deleting erased and unsent ones. A node can host it, too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,23 +16,23 @@ use hansard_runtime::{Clock, SystemClock, stop_signal};
 use super::{RESTART_DELAY, unsent};
 use crate::exit::Exit;
 
-/// How often it is looked for files that are in no message.
+/// The interval between two sweeps for files that are in no message.
 const SWEEP: Duration = Duration::from_secs(3_600);
-/// How soon after the start: a process that never lives for an hour looks, too.
+/// The delay of the first sweep: short, so that a process that never lives for an hour sweeps, too.
 const FIRST_SWEEP: Duration = Duration::from_secs(5);
-/// How soon after a look that failed, doubled with each further one: the cluster may only have been starting.
+/// The delay after a failed sweep, doubled with each further failure: the cluster may only have been starting.
 const SWEEP_RETRY: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// Applies the record's entries to the store of files.
 pub(crate) struct FileKeeper {
     name: String,
     files: Files,
-    /// Nobody looks into files, and the operator has said so: each is opened, and its verdict says why.
+    /// The operator has said that there is no scanner, so each file gets a clean verdict that says so.
     unscanned: bool,
 }
 
 impl FileKeeper {
-    /// Of a store. `scan`: `none`, or nothing where a scanner gives the verdicts.
+    /// Opens the store at `place`. `scan` is `none`, or absent if a scanner gives the verdicts.
     pub(crate) fn new(name: String, place: &str, scan: Option<&str>) -> Result<Self> {
         let unscanned = match scan {
             None | Some("") => false,
@@ -72,7 +73,7 @@ fn failed(error: FilesError) -> RecordError {
     RecordError::Work(format!("the store of files fails: {error}"))
 }
 
-/// A keeper at work on a record.
+/// A [`FileKeeper`] with the record that it follows.
 struct FileKeeperWorker {
     keeper: FileKeeper,
     record: Record,
@@ -133,7 +134,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, keeper: Fil
     Ok(Exit::Ok)
 }
 
-/// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
 pub(crate) async fn host(record: Record, keeper: FileKeeper) {
     loop {
         let again = FileKeeper { name: keeper.name.clone(), files: keeper.files.clone(), unscanned: keeper.unscanned };

@@ -1,4 +1,4 @@
-//! `hansard worker`: what works on the record, alone in a process; `hansard node` hosts the same.
+//! `hansard worker`: the processes that follow the whole record. A node can host several of them in its own process.
 
 pub(crate) mod digest;
 pub(crate) mod export;
@@ -146,5 +146,5 @@ async fn forget(record: &Record, name: &str) -> Result<Exit> {
     Ok(Exit::Ok)
 }
 
-/// Between two tries of a hosted worker.
+/// How long a hosted worker waits after a failure before it starts again.
 const RESTART_DELAY: Duration = Duration::from_secs(10);

@@ -1,4 +1,4 @@
-//! `hansard worker scan`: has each file scanned that people send. `hansard node` hosts the same.
+//! `hansard worker scan`: has a virus scanner check each file that people send. A node can host it, too.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -59,7 +59,7 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
         None => None,
     };
     let working = async {
-        // One that is away is waited for.
+        // Only an unfit scanner is an error here; an unreachable one is waited for.
         if let Err(error @ ProofError::Unfit { .. }) = scanner(&settings.scanner, most)?.prove().await {
             bail!("bad configuration: {error}");
         }
@@ -75,13 +75,13 @@ fn scanner(address: &str, most: u64) -> Result<Scanner> {
     Ok(Scanner::new(address.parse::<Address>().context("bad configuration")?, most))
 }
 
-/// What has the files of a store scanned.
+/// Builds the worker for the store at `place` and the scanner at `address`.
 fn build(name: String, record: Record, place: &str, address: &str, most: u64, counters: Counters) -> Result<Scan> {
     let files = Files::open(place).context("bad configuration: files")?;
     Ok(Scan::new(name, record, files, scanner(address, most)?, Arc::new(SystemClock), counters))
 }
 
-/// What does so beside a node, if a scanner is named: with the place where files are kept, and the record.
+/// Builds the worker that a node hosts, if its settings name a scanner. `place` is the store of files, with the record.
 pub(crate) fn for_node(
     node: &str,
     scanner: &str,
@@ -98,7 +98,7 @@ pub(crate) fn for_node(
     build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
 }
 
-/// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
 pub(crate) async fn host(scan: Scan) {
     loop {
         match scan.run().await {

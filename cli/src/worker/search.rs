@@ -1,4 +1,4 @@
-//! An index for searches, alone in a process or beside a node.
+//! `hansard worker search`: keeps a search index. A node can host it, too.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -21,7 +21,7 @@ pub(crate) async fn run(record: Record, telemetry: &TelemetryConfig, name: &str,
     Ok(Exit::Ok)
 }
 
-/// Runs it beside a node until the node ends. What goes wrong is told, and tried again: the node goes on.
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
 pub(crate) async fn host(record: Record, name: String, folder: PathBuf) {
     loop {
         if let Err(error) = hansard_search::run(record.clone(), &name, &folder, Arc::new(SystemClock)).await {

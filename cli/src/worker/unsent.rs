@@ -1,5 +1,5 @@
-//! Deletes files that are in no message. What the store notes of them is a reason to ask, and no proof: a copy of it has notes that were
-//! deleted since, and lacks what came later. So the record says what is in messages.
+//! Deletes uploads that are in no message. The store's own notes only name candidates: a copied store has notes that
+//! were deleted since, and lacks later ones. So the record decides which files are in messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use hansard_record::{Record, RecordError};
 
 /// Seconds after which an upload that no message has taken is deleted. A message can take one for a day.
 const UNSENT_S: i64 = 25 * 3_600;
-/// The same of one that a message had taken which never came to be.
+/// Seconds after which an upload is deleted that a message had taken, if that message never came to be.
 const REFUSED_S: i64 = 49 * 3_600;
 
 /// What the record says of files.
@@ -47,9 +47,9 @@ impl Messages for Record {
     }
 }
 
-/// Looks at all that is noted as being in no message. What is in one is noted so. What a reviewer has is set aside: it may yet be said, and
-/// what was rejected is kept as long as its text. The rest goes once it is old enough, by this
-/// machine's clock, which says `now_s`, and by the cluster's time.
+/// Goes through the files that the store notes as unsent. One that is in a message is marked as kept. One that waits
+/// for a reviewer is set aside: it may still be released, and a rejected one is kept as long as its text. The rest are
+/// deleted once they are old enough, both by this machine's clock (`now_s`) and by the cluster's time.
 pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -> Result<()> {
     let unsaid = files.unsaid().await?;
     if unsaid.is_empty() && files.abandoned(now_s - UNSENT_S).await?.is_empty() {
@@ -59,7 +59,7 @@ pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -
     let surely_us = messages.surely_us().await?.context("the cluster does not say yet what time it is")?;
     let now_s = now_s.min(surely_us / 1_000_000);
     let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
-    // Before messages are looked for: what is released meanwhile is in either.
+    // Held files are read before messages, so that a file that is released meanwhile shows in one of the two.
     let held = messages.held().await?;
     let is_held = |of: &Abandoned| held.contains(&FileId::from_bytes(of.file));
     let in_vain: BTreeSet<_> = unsaid.iter().chain(&in_vain).map(|of| of.file).collect();

@@ -1,4 +1,4 @@
-//! One small export with all that can become of a message, made as the product makes it.
+//! One small export with every change that a message can undergo, written as the product writes it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

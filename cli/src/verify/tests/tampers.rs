@@ -1,5 +1,5 @@
-//! Each way to tamper with an export, tried on one small export: `audit verify` finds it, or says of what it speaks; and so does the reader in another
-//! language, which shares no code.
+//! Tries each way to tamper with the sample export. `audit verify` must find it or state the limits of its proof, and
+//! so must the reader in another language, which shares no code.
 
 use std::path::PathBuf;
 use std::process::Command;

@@ -1,5 +1,5 @@
-//! `hansard worker figures`: how much is said, by office, department, where and hour, and by nobody's name. It is off until two people let it be
-//! counted for a case.
+//! `hansard worker figures`: anonymous counts of messages by office, department, kind of talk and hour. It is off until
+//! two people allow it for a case.
 
 mod parts;
 
@@ -26,7 +26,7 @@ use crate::output::progress::with_progress;
 use crate::output::{print, render};
 use crate::settings::worker::WorkerArgs;
 
-/// As what it stands in the record: it hands something on, as exports do.
+/// The worker's name in the record. Figures hand data on, so they are listed as exports are.
 const WORKER: &str = "export";
 
 /// `worker figures`
@@ -64,10 +64,10 @@ fn month(text: &str) -> Result<Month, String> {
     Ok(Month { from_us, until_us })
 }
 
-/// What was said in a month, as it is read.
+/// Counts a month's messages while the record is read.
 struct MonthTally<'a> {
     month: Month,
-    /// As people were at the month's end: told again later, it is the same.
+    /// People as they were at the month's end, so that a later run gives the same figures.
     directory: &'a Directory,
     /// Direct talks, with their two people.
     talks: HashMap<RoomId, [PersonId; 2]>,
@@ -95,7 +95,7 @@ impl MonthTally<'_> {
         *self.messages.entry((writer, self.place(room, header.actor, account), hour)).or_default() += 1;
     }
 
-    /// Where somebody writes, and to whom as far as that is nobody in particular.
+    /// The kind of talk that a message is in, coarse enough to identify no recipient.
     fn place(&self, room: RoomId, writer: PersonId, own: &Attributes) -> &'static str {
         let Some(pair) = self.talks.get(&room) else { return "rooms" };
         let other = pair.iter().find(|one| **one != writer).and_then(|other| self.directory.account(*other));

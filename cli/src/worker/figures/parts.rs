@@ -1,23 +1,23 @@
-//! How much was said is told by parts, each of which at least ten people have written. All that is told comes from one division of all messages, whose
-//! parts have none in common: so nothing can be reckoned from them but sums of them, and no smaller part.
+//! Groups counts of messages into parts with at least ten writers each. The parts are disjoint, so that no smaller
+//! group can be derived by subtracting one from another.
 
 use std::collections::{BTreeMap, HashMap};
 
 use hansard_domain::PersonId;
 
-/// By what messages are divided, one after the other.
+/// The dimensions by which messages are grouped, in order.
 pub(super) const DIMENSIONS: [&str; 4] = ["office", "department", "where", "hour"];
 
-/// People who have written a part, at least.
+/// The fewest writers that a part may have.
 const PEOPLE: usize = 10;
 
-/// What a part is called in which the others are that are too small.
+/// The label of the part into which groups are merged that are too small.
 const OTHERS: &str = "(others)";
 
-/// What it is called if all are in it.
+/// The label of that part if there is no other.
 const ALL: &str = "(all)";
 
-/// What somebody has written of one sort.
+/// How many messages one person has written with one combination of dimensions.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct WriterCount {
     pub(super) writer: PersonId,
@@ -25,7 +25,7 @@ pub(super) struct WriterCount {
     pub(super) messages: u64,
 }
 
-/// A line of what is told.
+/// A row of the report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Part {
     pub(super) dimensions: Vec<String>,
@@ -52,14 +52,15 @@ fn writers(counts: &[&WriterCount]) -> HashMap<PersonId, u64> {
     writers
 }
 
-/// Whether it may be told: it is by many, and not mostly by one of them.
+/// Whether a group may be shown: it has enough writers, and none of them wrote more than half of it.
 fn is_anonymous(counts: &[&WriterCount]) -> bool {
     let writers = writers(counts);
     let (all, most) = (writers.values().sum::<u64>(), writers.values().max().copied().unwrap_or_default());
     writers.len() >= PEOPLE && most <= all / 2
 }
 
-/// Divides what may be told by the next sort. What is too small goes together, with the smallest of the others if that is not enough.
+/// Splits a group by the next dimension. Groups that can't be shown are merged, with the smallest of the others if that
+/// is not enough.
 fn divide(counts: &[&WriterCount], dimensions: &mut Vec<String>, found: &mut Vec<Part>) {
     let at = dimensions.len();
     if at == DIMENSIONS.len() {

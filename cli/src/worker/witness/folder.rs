@@ -1,4 +1,4 @@
-//! Hashes and checkpoints in a folder or bucket, as <https://c2sp.org/tlog-tiles> has them.
+//! Keeps a witness's hashes and checkpoints in a folder or bucket, laid out as <https://c2sp.org/tlog-tiles> says.
 
 use anyhow::{Context, Result};
 use bytes::Bytes;
@@ -37,7 +37,7 @@ impl Folder {
         }
         let keys: String = extension.keys.iter().map(|key| format!("{key}\n")).collect();
         self.0.replace(&format!("{place}/keys"), keys.into()).await?;
-        // Last: what it speaks of is there.
+        // The checkpoint is written last, so that all tiles that it covers exist.
         let note = Bytes::copy_from_slice(extension.note.as_bytes());
         Ok(self.0.replace(&format!("{place}/checkpoint"), note).await?)
     }

@@ -1,4 +1,5 @@
-//! `hansard worker witness`: keeps the records' hashes and checkpoints where the cluster's administrators can't change them.
+//! `hansard worker witness`: keeps the records' hashes and checkpoints where the cluster's administrators can't change
+//! them.
 
 mod folder;
 mod room;
@@ -25,7 +26,7 @@ use crate::output::print;
 use crate::settings::worker::WorkerArgs;
 use crate::verify::{consistency_proof, read_ledger};
 
-/// Between two looks of whoever looks once, at a record that is shorter than it was.
+/// How often `--once` polls a record that is shorter than it was.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `worker witness`
@@ -95,7 +96,7 @@ enum Destination {
     Room(Room),
 }
 
-/// What is new of a record, and fits to what was there.
+/// A record's growth since the last round, verified against what the witness had.
 struct Extension<'a> {
     origin: Origin,
     /// Entries that it had before.
@@ -136,7 +137,7 @@ impl Witness {
     async fn round(&mut self, silences: &mut Silences) -> Result<BTreeMap<ShardId, u64>> {
         let (ledger, mut kept) = (read_ledger(&self.record).await?, BTreeMap::new());
         let mut shards: BTreeSet<ShardId> = self.record.shards().await?.into_iter().collect();
-        // Whoever leaves a shard out has not ended it: none ever ends.
+        // Shards never end, so one that the cluster leaves out of its list is still checked.
         shards.extend(ledger.shards());
         for shard in shards {
             let entries = self.record.size(shard).await?;
@@ -159,7 +160,7 @@ impl Witness {
         let mut history = self.destination.known(&origin).await?;
         let old = history.newest(&origin).map_or(0, |before| before.size);
         if old > size {
-            // For a moment so, where the leader is another one. It stays so where the cluster was put back to an earlier state.
+            // This happens briefly after a change of leader. It lasts if the cluster was put back to an earlier state.
             let since = *self.behind.entry(shard).or_insert_with(Instant::now);
             return match history.accept(note, keys, &[]) {
                 Err(error) if since.elapsed() >= self.record.patience() => Err(refused(&error)),
@@ -170,7 +171,7 @@ impl Witness {
         match history.accept(note, keys, &consistency_proof(&self.record, shard, old, size).await?) {
             Ok(Accepted::Grown(0)) => return Ok(size),
             Ok(_) => {}
-            // Those who know the new ones sign in the next round.
+            // The keys have changed; the next round reads the new ones.
             Err(Refused::Unsigned { .. }) if old > 0 => return Ok(old),
             Err(error) => return Err(refused(&error)),
         }

@@ -1,4 +1,4 @@
-//! Checkpoints as messages in a room of another cluster: its record keeps them, and proves itself in turn.
+//! Keeps a witness's checkpoints as messages in a room of another cluster, whose own record then proves them.
 
 use anyhow::Result;
 use hansard_client::Client;

@@ -1,4 +1,4 @@
-//! Which shards have stopped showing checkpoints, told once each time.
+//! Notices shards that have stopped showing checkpoints, and logs each silence once.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -7,7 +7,7 @@ use hansard_domain::ShardId;
 
 /// Shards that show no checkpoint of what their records have.
 pub(super) struct Silences {
-    /// For how long nodes may take to sign. Zero: whoever looks once can't tell, and expects any checkpoint.
+    /// How long nodes may take to sign. Zero is for `--once`, which can't wait, and accepts any checkpoint.
     patience: Duration,
     owed: BTreeMap<ShardId, Owed>,
 }
