@@ -1,8 +1,9 @@
 //! Takes a backup while the cluster works.
 //!
-//! A full one copies each shard's rows, as some replica has them, and the log that follows them, up to a moment at which all shards stood
-//! still. The log is followed while rows are on their way, as it is not kept for as long as they may take. The next ones take the log alone,
-//! up to another such moment. Each says what was erased since the one before.
+//! A full backup copies each shard's rows from some replica, and the log that follows them, up to a cut: a moment at
+//! which all shards stood still. The log is copied while the rows are still arriving, since nodes may purge it before
+//! the rows are done. An increment copies only the log up to another cut. Each backup lists what was erased since the
+//! one before.
 
 use std::time::Duration;
 
@@ -17,16 +18,16 @@ use hansard_record::{Cut, Record, RecordError, ShardRows};
 use hansard_storage::{ChunkHead, LogEntry};
 use tokio::sync::{Mutex, watch};
 
-use super::gone;
+use super::erasures;
 use super::manifest::{Manifest, Shard};
-use super::pack::{Pace, Packing, Part};
+use super::pack::{PackWriter, Part, Throttle};
 use super::repository::Repository;
 use crate::exit::Failure;
 
-/// Shards whose rows are copied at a time: while some are waited for others come.
+/// How many shards' rows are copied at a time, so that waiting for one does not hold up the others.
 const AT_ONCE: usize = 4;
 
-/// Shards whose logs are.
+/// How many shards' logs are copied at a time.
 const LOGS_AT_ONCE: usize = 4;
 
 /// How often logs are followed while rows come.
@@ -35,37 +36,37 @@ const FOLLOWING: Duration = Duration::from_secs(5);
 /// How often a shard's rows are begun anew, elsewhere, before it fails.
 const TRIES: usize = 5;
 
-/// See the module.
-pub(super) struct Taking<'a> {
+/// Takes backups of one cluster into one repository.
+pub(super) struct BackupJob<'a> {
     pub(super) record: &'a Record,
     pub(super) repository: &'a Repository,
-    pub(super) pace: Pace,
+    pub(super) pace: Throttle,
     /// After so long the next backup is a full one.
     pub(super) full_every: Duration,
 }
 
-/// Up to where the backups of a place say what was erased.
-enum Told<'a> {
-    /// There are none.
+/// From where a new backup must list erasures: up to there, earlier backups have listed them.
+enum ErasureBaseline<'a> {
+    /// The repository has no backups.
     Nothing,
-    /// This is the newest.
+    /// The newest backup has listed them up to its cut.
     Until(&'a Manifest),
     /// The newest can't be read.
     Unknown,
 }
 
-/// A shard that is copied.
-struct Copying {
+/// The progress of copying one shard.
+struct ShardCopy {
     shard: ShardId,
     rows: Vec<Part>,
     /// The newest entry that is there.
     index: u64,
-    log: Packing,
+    log: PackWriter,
 }
 
-impl Taking<'_> {
-    /// Goes on from the newest backup, or takes a full one: if that is wanted, if it is time, or if nothing can be gone on from. `last`: the
-    /// newest one, if it is known to be whole; the store is searched otherwise, which takes long where there are many.
+impl BackupJob<'_> {
+    /// Takes an increment on the newest backup, or a full one if that is asked for, due, or the only way. `last` is the
+    /// newest backup if it is known to be intact; otherwise the store is searched, which is slow where there are many.
     pub(super) async fn take(&self, full: bool, last: Option<Manifest>) -> Result<Manifest> {
         let cluster = self.record.cluster().await?;
         let is_whole = last.is_some();
@@ -75,12 +76,12 @@ impl Taking<'_> {
                 // A damaged one is no reason to take none.
                 Err(error) if !error.is::<ObjectsError>() => {
                     tracing::warn!(error = format!("{error:#}"), "the next backup is a full one");
-                    return self.full(cluster, &Told::Unknown, None).await;
+                    return self.full(cluster, &ErasureBaseline::Unknown, None).await;
                 }
                 found => found?,
             },
         };
-        let Some(newest) = newest else { return self.full(cluster, &Told::Nothing, None).await };
+        let Some(newest) = newest else { return self.full(cluster, &ErasureBaseline::Nothing, None).await };
         if newest.cluster != cluster {
             let what = format!(
                 "{} has backups of cluster {}, and this is {cluster}",
@@ -90,13 +91,13 @@ impl Taking<'_> {
             let advice = "give each cluster a place of its own; one that was restored is another cluster";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
-        let told = Told::Until(&newest);
+        let baseline = ErasureBaseline::Until(&newest);
         if full {
-            return self.full(cluster, &told, Some(&newest)).await;
+            return self.full(cluster, &baseline, Some(&newest)).await;
         }
         if !is_whole {
-            // An increment of a chain with a hole would help nobody.
-            let lost = match self.repository.lacks(&newest).await {
+            // An increment on a chain with a hole could not be restored.
+            let lost = match self.repository.first_missing_object(&newest).await {
                 Err(error) if !error.is::<ObjectsError>() => Some(format!("{error:#}")),
                 lost => lost?,
             };
@@ -106,7 +107,7 @@ impl Taking<'_> {
                     backup = newest.id,
                     "the newest backup can't be restored any more: the next one is a full one"
                 );
-                return self.full(cluster, &told, None).await;
+                return self.full(cluster, &baseline, None).await;
             }
         }
         let cut = self.record.cut().await?;
@@ -114,12 +115,12 @@ impl Taking<'_> {
         // By the nodes' clocks. If they were ahead when the chain began, it ends now.
         let age_us = first.ok().and_then(|first| u64::try_from(cut.at_us - first.until_us).ok());
         if age_us.is_none_or(|age_us| Duration::from_micros(age_us) >= self.full_every) {
-            return self.full(cluster, &told, Some(&newest)).await;
+            return self.full(cluster, &baseline, Some(&newest)).await;
         }
         match self.increment(&newest, &cut).await {
             Err(error) if is_purged(&error) => {
                 tracing::info!(%error, "the next backup is a full one");
-                self.full(cluster, &told, None).await
+                self.full(cluster, &baseline, None).await
             }
             taken => taken,
         }
@@ -140,15 +141,15 @@ impl Taking<'_> {
             let place = format!("{}/{id}", before.chain);
             async move {
                 let (rows, index) = (Vec::new(), before.shard(shard)?.index);
-                let mut copying = Copying { shard, rows, index, log: self.log(&place, shard) };
+                let mut copying = ShardCopy { shard, rows, index, log: self.log(&place, shard) };
                 let stand = cut.shards.get(&shard).with_context(|| format!("shard {shard} is gone"))?;
                 self.follow(&mut copying, stand.index).await?;
                 anyhow::Ok(copying)
             }
         });
-        let shards: Vec<Copying> = shards.buffer_unordered(LOGS_AT_ONCE).try_collect().await?;
+        let shards: Vec<ShardCopy> = shards.buffer_unordered(LOGS_AT_ONCE).try_collect().await?;
         for copying in shards {
-            let (shard, copied) = self.end(copying, cut, &Told::Until(before)).await?;
+            let (shard, copied) = self.end(copying, cut, &ErasureBaseline::Until(before)).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
@@ -156,9 +157,9 @@ impl Taking<'_> {
     }
 
     /// The rows of all shards, with their logs until a moment ago.
-    async fn all_rows(&self, id: &str) -> Result<Vec<Copying>> {
+    async fn all_rows(&self, id: &str) -> Result<Vec<ShardCopy>> {
         let shards = self.record.shards().await?;
-        let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<Copying>::new()), watch::channel(false));
+        let (all, (ended, mut is_ended)) = (Mutex::new(Vec::<ShardCopy>::new()), watch::channel(false));
         let copied = &all;
         let rows = async {
             let each = stream::iter(shards).map(|shard| async move {
@@ -170,7 +171,7 @@ impl Taking<'_> {
             ended.send_replace(true);
             done
         };
-        // It comes to its end by itself: a log of which a part was taken would be no log.
+        // This loop is never cancelled, since stopping within a batch would leave a hole in the copied log.
         let logs = async {
             while tokio::time::timeout(FOLLOWING, is_ended.wait_for(|ended| *ended)).await.is_err() {
                 for copying in copied.lock().await.iter_mut() {
@@ -188,8 +189,14 @@ impl Taking<'_> {
         Ok(copied)
     }
 
-    /// All of it. The chain before is brought to the same moment, so that none between is left out.
-    async fn full(&self, cluster: String, told: &Told<'_>, before: Option<&Manifest>) -> Result<Manifest> {
+    /// Takes a full backup. The previous chain gets an increment to the same cut, so that no moment between is left
+    /// out.
+    async fn full(
+        &self,
+        cluster: String,
+        baseline: &ErasureBaseline<'_>,
+        before: Option<&Manifest>,
+    ) -> Result<Manifest> {
         let id = self.repository.next_id(None).await?;
         let copied = self.all_rows(&id).await?;
         let cut = self.record.cut().await?;
@@ -197,7 +204,7 @@ impl Taking<'_> {
         for mut copying in copied {
             let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} is gone", copying.shard))?;
             self.follow(&mut copying, stand.index).await?;
-            let (shard, copied) = self.end(copying, &cut, told).await?;
+            let (shard, copied) = self.end(copying, &cut, baseline).await?;
             manifest.shards.insert(shard, copied);
         }
         self.repository.write(&manifest).await?;
@@ -209,11 +216,11 @@ impl Taking<'_> {
         Ok(manifest)
     }
 
-    fn log(&self, place: &str, shard: ShardId) -> Packing {
-        Packing::new(&self.repository.objects, format!("{place}/{shard}-log"))
+    fn log(&self, place: &str, shard: ShardId) -> PackWriter {
+        PackWriter::new(&self.repository.objects, format!("{place}/{shard}-log"))
     }
 
-    async fn follow_or_begin_anew(&self, id: &str, copying: &mut Copying) -> Result<()> {
+    async fn follow_or_begin_anew(&self, id: &str, copying: &mut ShardCopy) -> Result<()> {
         for anew in 1..TRIES {
             match self.follow(copying, 0).await {
                 Err(error) if is_purged(&error) => *copying = self.rows(id, copying.shard, anew).await?,
@@ -227,11 +234,11 @@ impl Taking<'_> {
     }
 
     /// Copies a shard's rows, and the log that has followed them until then. `anew`: how often they were copied before, in vain.
-    async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<Copying> {
+    async fn rows(&self, id: &str, shard: ShardId, anew: usize) -> Result<ShardCopy> {
         let mut tries = 0;
         loop {
             match self.rows_once(id, shard, (anew, tries)).await {
-                Err(error) if (is_for_now(&error) || is_purged(&error)) && tries + 1 < TRIES => {
+                Err(error) if (is_transient(&error) || is_purged(&error)) && tries + 1 < TRIES => {
                     tracing::info!(%shard, error = format!("{error:#}"), "a shard's rows are read elsewhere");
                     tries += 1;
                 }
@@ -240,13 +247,13 @@ impl Taking<'_> {
         }
     }
 
-    async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<Copying> {
+    async fn rows_once(&self, id: &str, shard: ShardId, (anew, tries): (usize, usize)) -> Result<ShardCopy> {
         let packing =
-            |what: &str| Packing::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
+            |what: &str| PackWriter::new(&self.repository.objects, format!("{id}/{id}/{shard}-{what}-{anew}{tries}"));
         let mut rows = self.record.rows(shard, tries).await?;
         let first = rows.next().await?.with_context(|| format!("shard {shard} has no rows"))?;
         let mark = head(shard, &first)?.mark.with_context(|| format!("the rows of shard {shard} came out of order"))?;
-        let mut copying = Copying { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
+        let mut copying = ShardCopy { shard, rows: Vec::new(), index: mark.index, log: packing("log") };
         let (ended, mut is_ended) = watch::channel(false);
         let rows = async {
             let parts = self.all_chunks(shard, first, rows, packing("rows")).await?;
@@ -269,7 +276,7 @@ impl Taking<'_> {
         shard: ShardId,
         first: Bytes,
         mut rows: ShardRows,
-        mut packing: Packing,
+        mut packing: PackWriter,
     ) -> Result<Vec<Part>> {
         let (mut chunk, mut number) = (first, 0);
         loop {
@@ -292,7 +299,7 @@ impl Taking<'_> {
     }
 
     /// Adds a shard's log up to an entry; 0: up to the newest.
-    async fn follow(&self, copying: &mut Copying, to: u64) -> Result<()> {
+    async fn follow(&self, copying: &mut ShardCopy, to: u64) -> Result<()> {
         if to != 0 && to <= copying.index {
             return Ok(());
         }
@@ -310,30 +317,31 @@ impl Taking<'_> {
         Ok(())
     }
 
-    /// All of a shard is durable.
-    async fn end(&self, copying: Copying, cut: &Cut, told: &Told<'_>) -> Result<(String, Shard)> {
-        let Copying { shard, rows, index, log } = copying;
+    /// Makes a shard's copy durable, and returns its part of the manifest.
+    async fn end(&self, copying: ShardCopy, cut: &Cut, baseline: &ErasureBaseline<'_>) -> Result<(String, Shard)> {
+        let ShardCopy { shard, rows, index, log } = copying;
         let stand = &cut.shards[&shard];
         if index < stand.index {
             bail!("the log of shard {shard} ended at {index}, before the moment of the backup");
         }
         let (term, size) = (stand.term, stand.size);
-        let (gone, unsaid) = gone::between(self.record, shard, self.told(told, shard, size).await?, size).await?;
+        let (gone, unsaid) =
+            erasures::between(self.record, shard, self.baseline_size(baseline, shard, size).await?, size).await?;
         let (root, log) = (HEXLOWER.encode(&stand.root), log.finish().await?);
         Ok((shard.to_string(), Shard { term, index: stand.index, size, root, gone, unsaid, rows, log }))
     }
 
-    /// The size that a record had when backups said last what was erased from it, if it has this one now.
-    async fn told(&self, told: &Told<'_>, shard: ShardId, now: u64) -> Result<u64> {
-        Ok(match told {
-            // Those in another place may have: of the cluster before it was restored, or before its backups moved.
-            Told::Nothing => {
+    /// The size of the record up to which earlier backups have listed erasures; `now` is its current size.
+    async fn baseline_size(&self, baseline: &ErasureBaseline<'_>, shard: ShardId, now: u64) -> Result<u64> {
+        Ok(match baseline {
+            // Backups in another repository may have listed some: from before a restore, or before the backups moved.
+            ErasureBaseline::Nothing => {
                 let cursors = self.record.cursors().await?.into_iter();
                 let reached = cursors.filter(|cursor| cursor.shard == shard && takes_backups(&cursor.worker));
                 reached.map(|cursor| cursor.index).min().unwrap_or(now)
             }
-            Told::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
-            Told::Unknown => 0,
+            ErasureBaseline::Until(newest) => newest.shard(shard).map_or(0, |shard| shard.size),
+            ErasureBaseline::Unknown => 0,
         })
     }
 }
@@ -346,6 +354,6 @@ fn is_purged(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Purged { .. }))
 }
 
-fn is_for_now(error: &anyhow::Error) -> bool {
+fn is_transient(error: &anyhow::Error) -> bool {
     matches!(error.downcast_ref(), Some(RecordError::Unreachable { .. }))
 }

@@ -1,6 +1,8 @@
-//! What a backup holds, as JSON: `CHAIN/ID/manifest.json`. It is written last, so a backup is there when its manifest is.
+//! What a backup holds, as JSON: `CHAIN/ID/manifest.json`. It is written last, so a backup is there when its manifest
+//! is.
 //!
-//! A chain begins with a full backup, whose id it has. What follows it has the log alone: each goes on where the one before stopped.
+//! A chain begins with a full backup, whose id it has. What follows it has the log alone: each goes on where the one
+//! before stopped.
 
 use std::collections::BTreeMap;
 
@@ -9,12 +11,12 @@ use chrono::{DateTime, NaiveDateTime, SecondsFormat};
 use hansard_domain::ShardId;
 use serde::{Deserialize, Serialize};
 
-use super::gone::{Gone, Unsaid};
+use super::erasures::{ErasedHeldTexts, ErasedMessages};
 use super::pack::Part;
 
 const VERSION: u32 = 1;
 
-/// See the module.
+/// Describes one backup: its place in a chain, its cut, and the objects of each shard.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Manifest {
     pub(super) version: u32,
@@ -44,10 +46,10 @@ pub(super) struct Shard {
     pub(super) root: String,
     /// What was erased, or went as its time was over, since the backup before: earlier ones still have it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) gone: Vec<Gone>,
+    pub(super) gone: Vec<ErasedMessages>,
     /// The same of texts that were held and never said.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(super) unsaid: Vec<Unsaid>,
+    pub(super) unsaid: Vec<ErasedHeldTexts>,
     /// Its rows, in a full backup; they stand somewhere below the log that follows.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) rows: Vec<Part>,
@@ -59,7 +61,7 @@ pub(super) struct Shard {
 impl Manifest {
     pub(super) const NAME: &'static str = "manifest.json";
 
-    /// Of a cut.
+    /// A manifest without shards for a cut; `place` is the chain and the backup's id.
     pub(super) fn new(place: (&str, &str), after: Option<String>, cluster: String, cut: &hansard_record::Cut) -> Self {
         Self {
             version: VERSION,
@@ -68,7 +70,7 @@ impl Manifest {
             after,
             cluster,
             level: cut.level,
-            until: shown(cut.at_us),
+            until: format_time(cut.at_us),
             until_us: cut.at_us,
             shards: BTreeMap::new(),
         }
@@ -96,7 +98,7 @@ impl Manifest {
         if Self::path(&manifest.chain, &manifest.id) != name {
             bail!("{name} is the manifest of {}: it was moved or copied; put it back", manifest.id);
         }
-        if shown(manifest.until_us) != manifest.until {
+        if format_time(manifest.until_us) != manifest.until {
             bail!(damaged());
         }
         Ok(manifest)
@@ -129,7 +131,7 @@ impl Manifest {
 }
 
 /// A time for people and scripts.
-pub(super) fn shown(us: i64) -> String {
+pub(super) fn format_time(us: i64) -> String {
     let time = DateTime::from_timestamp_micros(us);
     time.map_or_else(|| format!("{us} us"), |time| time.to_rfc3339_opts(SecondsFormat::Micros, true))
 }

@@ -1,40 +1,38 @@
-//! `hansard backup`: backups of a cluster, and a cluster from a backup.
+//! `hansard backup`: takes, lists and verifies backups, and makes a new cluster from one.
 
 mod create;
-mod gone;
+mod erasures;
 mod manifest;
 mod pack;
 mod recover;
 mod repository;
 mod restore;
+pub(crate) mod schedule;
 mod scratch;
 
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use chrono::Utc;
 use clap::{Args, Subcommand};
 use hansard_domain::restored;
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{BACKUPS, Told};
-use hansard_record::{Record, RecordError};
-use hansard_runtime::stop_signal;
+use hansard_node::rebuild::Told;
 use hansard_runtime::telemetry;
 
-use self::create::Taking;
-use self::manifest::{Manifest, moment, shown};
-use self::pack::Pace;
+use self::create::BackupJob;
+use self::manifest::{format_time, moment};
+use self::pack::Throttle;
 pub(crate) use self::recover::{RecoverArgs, run as recover};
 use self::repository::Repository;
-use crate::client::render;
-use crate::connect::Output;
-use crate::descriptors;
 use crate::exit::{Exit, Failure};
-use crate::print;
-use crate::serve::{OwnNode, worker};
-use crate::token::duration;
+use crate::os::descriptors;
+use crate::output::{Output, print, render};
+use crate::parse::duration;
+use crate::settings::node::OfflineNodeArgs;
+use crate::settings::worker::WorkerArgs;
 
 /// What can be done with backups.
 #[derive(Debug, Subcommand)]
@@ -46,7 +44,7 @@ pub(crate) enum BackupCommand {
     /// List the backups that are there.
     List {
         #[command(flatten)]
-        place: Place,
+        place: StoreArgs,
         /// How results are written.
         #[arg(long, value_enum, default_value_t)]
         output: Output,
@@ -62,7 +60,7 @@ pub(crate) enum BackupCommand {
 
 /// Where backups are.
 #[derive(Debug, Args)]
-pub(crate) struct Place {
+pub(crate) struct StoreArgs {
     /// Where the backups are: a directory, or s3://BUCKET/PREFIX?region=REGION&endpoint=URL. Keys of a bucket come from AWS_ACCESS_KEY_ID
     /// and AWS_SECRET_ACCESS_KEY, or from AWS_SHARED_CREDENTIALS_FILE.
     #[arg(long, value_name = "PLACE")]
@@ -72,7 +70,7 @@ pub(crate) struct Place {
 #[derive(Debug, Args)]
 pub(crate) struct CreateArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Copy everything, whatever was copied before.
     #[arg(long)]
     full: bool,
@@ -83,13 +81,13 @@ pub(crate) struct CreateArgs {
     #[arg(long, value_name = "TIME", value_parser = duration::parse)]
     keep: Option<Duration>,
     #[command(flatten)]
-    common: worker::Common,
+    common: WorkerArgs,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Which backup [default: the newest].
     #[arg(value_name = "ID")]
     id: Option<String>,
@@ -101,7 +99,7 @@ pub(crate) struct VerifyArgs {
 #[derive(Debug, Args)]
 pub(crate) struct RestoreArgs {
     #[command(flatten)]
-    place: Place,
+    place: StoreArgs,
     /// Which backup [default: the newest].
     #[arg(long, value_name = "ID", conflicts_with = "moment")]
     id: Option<String>,
@@ -115,7 +113,7 @@ pub(crate) struct RestoreArgs {
     #[command(flatten)]
     by: Operators,
     #[command(flatten)]
-    node: OwnNode,
+    node: OfflineNodeArgs,
 }
 
 /// Who has it done. A cluster that is down can't ask them, so they say it themselves.
@@ -160,21 +158,21 @@ pub(crate) async fn run(command: BackupCommand) -> Result<Exit> {
 }
 
 /// By how much clocks may differ that are right.
-const RIGHT: Duration = Duration::from_secs(60);
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(60);
 
-/// Until when a chain goes on if nobody says otherwise.
+/// How old a chain may get before `backup create` takes a full backup.
 const FULL_EVERY: Duration = Duration::from_secs(86_400);
 
 async fn create(args: CreateArgs) -> Result<Exit> {
     let (record, telemetry) = args.common.connect()?;
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", "backup")?;
     let repository = Repository::open(&args.place.store)?;
-    let taking =
-        Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: FULL_EVERY };
-    let taken = taking.take(args.full, None).await?;
+    let job =
+        BackupJob { record: &record, repository: &repository, pace: Throttle::new(args.pace), full_every: FULL_EVERY };
+    let taken = job.take(args.full, None).await?;
     print::line(&format!("{} has all that was acknowledged until {}", taken.id, taken.until))?;
     if let Some(keep) = args.keep {
-        taking.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
+        job.prune(keep, &taken).await.context("the backup is there, and none that is too old was deleted")?;
     }
     Ok(Exit::Ok)
 }
@@ -220,10 +218,10 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let target = repository.find(args.id.as_deref(), args.moment).await?;
     let until_us = args.moment.unwrap_or(target.until_us);
     let moment = args.moment.filter(|moment_us| *moment_us < target.until_us);
-    doubt_clock(until_us);
-    let mut gone = gone::since(&repository, &target, until_us).await?;
+    warn_if_in_future(until_us);
+    let mut gone = erasures::since(&repository, &target, until_us).await?;
     for place in &args.erased_in {
-        gone.extend(gone::since(&Repository::open(place)?, &target, until_us).await?);
+        gone.extend(erasures::since(&Repository::open(place)?, &target, until_us).await?);
     }
     let source = format!("backup {}", target.id);
     let end_tokens = args.by.end_tokens();
@@ -231,186 +229,28 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let lacks_decisions = true;
     let told = Told { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
     let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
-    print::line(&format!("{} entries of the record are there, until {}", restored.entries, shown(until_us)))?;
-    said_next(&restored.cluster.unwrap_or_default(), &config)?;
+    print::line(&format!("{} entries of the record are there, until {}", restored.entries, format_time(until_us)))?;
+    print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;
     Ok(Exit::Ok)
 }
 
-/// Tells of a state that seems to be of the future. The clock of that time may have been ahead, so it is no reason to refuse it.
-fn doubt_clock(until_us: i64) {
+/// Warns if the restored state is dated in the future. The clock of that time may have been ahead, so it is not
+/// refused.
+fn warn_if_in_future(until_us: i64) {
     let now_us = Utc::now().timestamp_micros();
-    if until_us > now_us + RIGHT.as_micros() as i64 {
+    if until_us > now_us + CLOCK_TOLERANCE.as_micros() as i64 {
         eprintln!(
             "note: what is restored is dated until {}, and this machine's clock says {}. If it is this clock that is wrong, set it right and \
              begin anew: tokens of before would count on",
-            shown(until_us),
-            shown(now_us)
+            format_time(until_us),
+            format_time(now_us)
         );
     }
 }
 
-fn said_next(cluster: &str, config: &NodeConfig) -> Result<()> {
+fn print_next_steps(cluster: &str, config: &NodeConfig) -> Result<()> {
     print::line(&format!(
         "{} is the first node of cluster {cluster}. Start it, then the others with empty data directories; restart all routers.",
         config.name
     ))
-}
-
-/// `hansard worker backup`.
-#[derive(Debug, Args)]
-pub(crate) struct ScheduleArgs {
-    #[command(flatten)]
-    place: Place,
-    /// What this schedule is called among others of the same cluster; metrics and alerts name it `backup-NAME` [default: a bucket's name; of a
-    /// directory none].
-    #[arg(long, value_name = "NAME", value_parser = schedule_name)]
-    name: Option<String>,
-    /// How often; what was said since the last backup is what a disaster can take.
-    #[arg(long, value_name = "TIME", default_value = "1m", value_parser = duration::parse)]
-    every: Duration,
-    /// How often everything is copied anew.
-    #[arg(long, value_name = "TIME", default_value = "1d", value_parser = duration::parse)]
-    full_every: Duration,
-    /// How long backups are kept; the newest full one is in any case.
-    #[arg(long, value_name = "TIME", default_value = "30d", value_parser = duration::parse)]
-    keep: Duration,
-    /// Read no more than so many MiB a second [default: as fast as the disks allow].
-    #[arg(long, value_name = "MIB")]
-    pace: Option<u64>,
-    #[command(flatten)]
-    common: worker::Common,
-}
-
-/// What a schedule may be called.
-fn schedule_name(text: &str) -> Result<String, String> {
-    let fits = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte);
-    match (1..=64).contains(&text.len()) && text.bytes().all(fits) {
-        true => Ok(text.to_owned()),
-        false => Err("1 to 64 letters, digits, dots, dashes and underscores".to_owned()),
-    }
-}
-
-/// The name of the cursors that tell how far a schedule has come.
-fn worker_of(name: Option<&str>, store: &str) -> String {
-    let bucket = || store.strip_prefix("s3://")?.split(['/', '?']).next();
-    name.or_else(bucket).map_or_else(|| BACKUPS.to_owned(), |name| format!("{BACKUPS}-{name}"))
-}
-
-/// Begins the cursors of a schedule that has none, so that it is missed if it never takes a backup. Before schedules had names they shared
-/// one cursor, which says how far backups had come.
-async fn begin(record: &Record, worker: &str) -> Result<(), RecordError> {
-    for shard in record.shards().await? {
-        if record.cursor(worker, shard).await?.is_some() {
-            continue;
-        }
-        let shared = record.cursor(BACKUPS, shard).await?;
-        let reached = match shared {
-            Some(index) => index,
-            None => record.size(shard).await?,
-        };
-        record.move_cursor(worker, shard, reached).await?;
-        if shared.is_some() {
-            record.end_cursor(BACKUPS, shard).await?;
-        }
-    }
-    Ok(())
-}
-
-/// After so many backups it is looked whether all objects of their chain are there, for which all its manifests are read.
-const UNCHECKED_BACKUPS: u32 = 10;
-/// And after so long, where they are few.
-const UNCHECKED: Duration = Duration::from_secs(600);
-
-/// Takes backups until it is told to stop. One that fails is told, and tried again.
-pub(crate) async fn schedule(args: ScheduleArgs) -> Result<Exit> {
-    let (record, telemetry) = args.common.connect()?;
-    let worker = worker_of(args.name.as_deref(), &args.place.store);
-    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &worker)?;
-    let introduce = async || {
-        let begun = begin(&record, &worker).await;
-        begun.inspect_err(|error| tracing::warn!(%error, "the cluster does not know of this schedule yet")).is_ok()
-    };
-    let mut is_introduced = introduce().await;
-    let repository = Repository::open(&args.place.store)?;
-    let taking =
-        Taking { record: &record, repository: &repository, pace: Pace::new(args.pace), full_every: args.full_every };
-    let mut rounds = tokio::time::interval(args.every);
-    rounds.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-    let checking = args.every.saturating_mul(UNCHECKED_BACKUPS).min(UNCHECKED);
-    let work = async {
-        let (mut last, mut checked) = (None, Instant::now());
-        loop {
-            rounds.tick().await;
-            // The nodes may have been away at the start, as after a power cut.
-            is_introduced = is_introduced || introduce().await;
-            if checked.elapsed() > checking {
-                (last, checked) = (None, Instant::now());
-            }
-            last = match once(&taking, &worker, args.keep, last).await {
-                Ok(taken) => Some(taken),
-                // Another try gives the same answer.
-                Err(error) if error.is::<Failure>() || is_restored(&error) => return Err(error),
-                Err(error) => {
-                    tracing::error!(error = format!("{error:#}"), "no backup was taken; it is tried again");
-                    None
-                }
-            };
-        }
-    };
-    tokio::select! {
-        refused = work => refused,
-        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
-    }
-}
-
-fn is_restored(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref(), Some(RecordError::Restored { .. }))
-}
-
-async fn once(taking: &Taking<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {
-    let taken = taking.take(false, last).await?;
-    tracing::info!(id = taken.id, until = taken.until, "a backup is there");
-    // It is, whatever comes of the rest.
-    if let Err(error) = tell(taking.record, worker, &taken).await {
-        tracing::warn!(error = format!("{error:#}"), "the cluster was not told of it; the next one tells");
-    }
-    // They go by chains, so it is enough to look when one begins.
-    if taken.after.is_none() {
-        match taking.prune(keep, &taken).await {
-            Ok(gone) => tracing::info!(gone, "backups that were kept long enough are deleted"),
-            Err(error) => tracing::error!(
-                error = format!("{error:#}"),
-                "no backup was deleted, however old; it is tried again after the next full one"
-            ),
-        }
-    }
-    Ok(taken)
-}
-
-/// Moves the cursors, so that an alert tells when backups stand still.
-async fn tell(record: &Record, worker: &str, taken: &Manifest) -> Result<()> {
-    for shard in taken.ids()? {
-        match record.move_cursor(worker, shard, taken.shard(shard)?.size).await {
-            // The cluster's feature level has no cursors yet.
-            Err(RecordError::Refused { .. }) => return Ok(()),
-            moved => moved?,
-        };
-    }
-    Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_schedule_has_a_name_of_its_own() {
-        let bucket = "s3://acme-chat/backup?region=eu-central-1";
-        assert_eq!(worker_of(None, "/srv/backup"), "backup");
-        assert_eq!(worker_of(None, bucket), "backup-acme-chat");
-        assert_eq!(worker_of(Some("night"), bucket), "backup-night");
-        let names = ["backup", "backup-night", "backups", "export"].map(hansard_node::rebuild::takes_backups);
-        assert_eq!(names, [true, true, false, false]);
-        assert!(schedule_name("a b").is_err() && schedule_name("").is_err());
-    }
 }

@@ -1,7 +1,8 @@
-//! The objects that a backup is made of: frames, one after the other, which are chunks of rows or entries of logs as storage has them.
+//! The objects that a backup is made of: frames, one after the other, which are chunks of rows or entries of logs as
+//! storage has them.
 //!
-//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the manifest has one of
-//! the whole.
+//! `HANSARDB ‖ version u8 ‖ (length u32 ‖ bytes)*`, integers big-endian. Frames carry checksums of their own; the
+//! manifest has one of the whole.
 
 use std::time::Duration;
 
@@ -55,22 +56,22 @@ pub(super) fn open(part: &Part, bytes: &Bytes) -> Result<Vec<Bytes>> {
     Ok(frames)
 }
 
-/// Keeps to so many bytes a second.
+/// Limits the bytes per second that a backup reads.
 #[derive(Debug)]
-pub(super) struct Pace {
+pub(super) struct Throttle {
     /// None: as fast as it goes.
     bytes_per_second: Option<u64>,
     /// When what was let through is due.
     due: tokio::sync::Mutex<Instant>,
 }
 
-impl Pace {
+impl Throttle {
     pub(super) fn new(mib_per_second: Option<u64>) -> Self {
         let bytes_per_second = mib_per_second.map(|mib| mib.clamp(1, 1 << 20) << 20);
         Self { bytes_per_second, due: tokio::sync::Mutex::new(Instant::now()) }
     }
 
-    /// Shards that are read at a time: nodes wait for no reader who takes next to nothing.
+    /// How many shards to read at a time: fewer at a low rate, since nodes do not wait for a very slow reader.
     pub(super) fn at_once(&self, most: usize) -> usize {
         let mib = self.bytes_per_second.map_or(u64::MAX, |bytes| bytes >> 20);
         usize::try_from(mib / 2).unwrap_or(most).clamp(1, most)
@@ -87,8 +88,8 @@ impl Pace {
     }
 }
 
-/// Writes frames into objects whose names begin alike.
-pub(super) struct Packing {
+/// Packs frames into numbered objects with a common prefix, and uploads them in the background.
+pub(super) struct PackWriter {
     objects: Objects,
     name: String,
     parts: Vec<Part>,
@@ -96,12 +97,12 @@ pub(super) struct Packing {
     under_way: Vec<JoinHandle<Result<()>>>,
 }
 
-impl Packing {
+impl PackWriter {
     pub(super) fn new(objects: &Objects, name: String) -> Self {
         Self { objects: objects.clone(), name, parts: Vec::new(), filling: Vec::new(), under_way: Vec::new() }
     }
 
-    pub(super) async fn add(&mut self, frame: &[u8], pace: &Pace) -> Result<()> {
+    pub(super) async fn add(&mut self, frame: &[u8], pace: &Throttle) -> Result<()> {
         pace.pass(frame.len()).await;
         if self.filling.is_empty() {
             self.filling.reserve(FULL + frame.len());
@@ -137,7 +138,7 @@ impl Packing {
     }
 }
 
-/// Writes an object, once. A store that had answered in vain says of the next try that it is there already.
+/// Writes a new object. If the store's answer was lost, its retry finds the same bytes there, which counts as success.
 pub(super) async fn create(objects: &Objects, name: &str, bytes: Bytes) -> Result<()> {
     match objects.create(name, bytes.clone()).await {
         Err(ObjectsError::Exists(_)) if objects.read(name).await? == bytes => Ok(()),
@@ -154,10 +155,10 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let place = folder.path().to_str().unwrap().parse().unwrap();
         let objects = Objects::open(&place, || panic!("no credentials")).unwrap();
-        let mut packing = Packing::new(&objects, "b/rows".to_owned());
+        let mut packing = PackWriter::new(&objects, "b/rows".to_owned());
         let frames: Vec<Vec<u8>> = (0..20_u8).map(|n| vec![n; 1 << 20]).collect();
         for frame in &frames {
-            packing.add(frame, &Pace::new(None)).await.unwrap();
+            packing.add(frame, &Throttle::new(None)).await.unwrap();
         }
         let parts = packing.finish().await.unwrap();
         let mut found = Vec::new();

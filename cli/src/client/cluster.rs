@@ -1,4 +1,4 @@
-//! `hansard cluster …`.
+//! `hansard cluster`: shows the cluster's status, and moves nodes, replicas and leaders.
 
 use hansard_client::{
     Client, look_at_cluster,
@@ -7,10 +7,11 @@ use hansard_client::{
 use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
-use super::{args::ClusterCommand, forecast, render};
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use super::args::ClusterCommand;
+use super::forecast;
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
-use crate::print;
+use crate::output::{Output, print, render};
 
 /// Runs a cluster command.
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: ClusterCommand) -> anyhow::Result<()> {

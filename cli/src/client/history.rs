@@ -1,4 +1,4 @@
-//! `hansard history`.
+//! `hansard history`: prints a part of a room's history, read page by page.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -8,9 +8,12 @@ use hansard_client::{
     v1::{Event, Gap, ListHistoryResponse, ReactionCount},
 };
 
-use super::{args::HistoryArgs, names::Names, render, tail::Printer, titles::room_id};
-use crate::connect::Output;
-use crate::print::{self, word};
+use super::args::HistoryArgs;
+use super::tail::Printer;
+use crate::lookup::people::NameCache;
+use crate::lookup::rooms::room_id;
+use crate::output::print::{self, shell_word};
+use crate::output::{Output, render};
 
 /// The most that a page may hold.
 const PAGE: usize = 1_000;
@@ -31,7 +34,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     if for_people {
         reader.put_edits(&mut part.events).await?;
     }
-    let mut printer = Printer { output: args.options.output, names: Names::default() };
+    let mut printer = Printer { output: args.options.output, names: NameCache::default() };
     printer.names.learn_events(&client, &part.events).await;
     if for_people && let Some(before) = part.older {
         tell_more(args, "older", "--before", before);
@@ -58,7 +61,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
 }
 
 fn tell_more(args: &HistoryArgs, which: &str, flag: &str, seq: u64) {
-    eprintln!("({which} ones: hansard history {} {flag} {seq} --limit {})", word(&args.room), args.limit);
+    eprintln!("({which} ones: hansard history {} {flag} {seq} --limit {})", shell_word(&args.room), args.limit);
 }
 
 /// What was read, oldest first.

@@ -1,15 +1,12 @@
-//! `hansard search`.
+//! `hansard search`: finds messages in the user's rooms.
 
 use chrono::Local;
 use hansard_client::v1::{RoomFilter, SearchHit, SearchMessagesRequest, SearchOrder};
 
-use super::{
-    args::SearchArgs,
-    names::Names,
-    render,
-    titles::{rooms, titles},
-};
-use crate::connect::Output;
+use super::args::SearchArgs;
+use crate::lookup::people::NameCache;
+use crate::lookup::rooms::{rooms, titles};
+use crate::output::{Output, render};
 
 /// The most that a page may hold.
 const PAGE: usize = 100;
@@ -42,7 +39,7 @@ pub(crate) async fn run(args: &SearchArgs) -> anyhow::Result<()> {
     if args.options.output == Output::Json {
         return hits.iter().try_for_each(render::message);
     }
-    let mut names = Names::default();
+    let mut names = NameCache::default();
     names.learn(&client, hits.iter().filter_map(|hit| Some(hit.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
     let rows = hits.into_iter().map(|SearchHit { event, excerpt }| {

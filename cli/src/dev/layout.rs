@@ -1,8 +1,8 @@
-//! Where a development cluster keeps what.
+//! The paths in a development cluster's data directory.
 
 use std::path::{Path, PathBuf};
 
-use crate::print::word;
+use crate::output::print::shell_word;
 
 /// The data directory of a development cluster: `node1` and so on hold the nodes' data, `logs` what the processes said,
 /// `dev` everything else.
@@ -26,7 +26,7 @@ impl Layout {
         if Self::new(Path::new("./data")).data == self.data {
             String::new()
         } else {
-            format!(" --data {}", word(&self.data.to_string_lossy()))
+            format!(" --data {}", shell_word(&self.data.to_string_lossy()))
         }
     }
 
@@ -49,12 +49,12 @@ impl Layout {
         self.data.join("search")
     }
 
-    /// What people send besides words.
+    /// The store of files that people send.
     pub(crate) fn files(&self) -> PathBuf {
         self.data.join("files")
     }
 
-    /// What a process says.
+    /// A process's log.
     pub(crate) fn log(&self, name: &str) -> PathBuf {
         self.logs().join(format!("{name}.log"))
     }

@@ -1,4 +1,5 @@
-//! The people of a development cluster: alice, who may operate it, bob, others for its sign-in page, and whoever is asked for.
+//! The people of a development cluster: alice, who may operate it, bob, others for its sign-in page, and whoever is
+//! asked for.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -8,13 +9,13 @@ use anyhow::Result;
 use hansard_client::{Client, Config};
 use hansard_runtime::text;
 
-use super::files;
 use super::layout::Layout;
 use super::ports::Ports;
-use crate::client::composed;
 use crate::exit::Failure;
-use crate::print::word;
-use crate::token::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
+use crate::lookup::people::normalized;
+use crate::os::files;
+use crate::output::print::shell_word;
+use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 /// Who gets a token at every start, and whether they are operators.
 const PEOPLE: [(&str, bool); 2] = [(OPERATOR, true), ("bob", false)];
@@ -59,12 +60,12 @@ pub(super) async fn environment(data: &Path, person: &str) -> Result<String> {
     let kept = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
     let token = match kept {
         Some(token) => token,
-        None => admit(&layout, &routers, &composed(person)).await?,
+        None => admit(&layout, &routers, &normalized(person)).await?,
     };
     let (urls, token) = (routers.join(","), token.trim());
-    let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", word(&urls), word(token));
+    let mut lines = format!("export HANSARD_ROUTER={}\nexport HANSARD_TOKEN={}", shell_word(&urls), shell_word(token));
     if let Some(directory) = unknown_directory() {
-        lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", word(&directory)));
+        lines.push_str(&format!("\nexport PATH={}:\"$PATH\"", shell_word(&directory)));
     }
     Ok(lines)
 }
@@ -122,7 +123,7 @@ mod tests {
         let lines = environment(directory.path(), "bob").await.unwrap();
         let set = |lines: &str, name: &str| {
             let words = shlex::split(lines).unwrap();
-            words.into_iter().find_map(|word| word.strip_prefix(name).map(str::to_owned)).unwrap()
+            words.into_iter().find_map(|shell_word| shell_word.strip_prefix(name).map(str::to_owned)).unwrap()
         };
         assert_eq!(set(&lines, "HANSARD_ROUTER="), "http://127.0.0.1:12,http://127.0.0.1:13,http://127.0.0.1:11");
         assert_eq!(set(&lines, "HANSARD_TOKEN="), tokens["bob"]);

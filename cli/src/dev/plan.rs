@@ -1,4 +1,4 @@
-//! Which processes a development cluster has, and what each is told.
+//! The processes of a development cluster, and the settings files that they get.
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -8,11 +8,10 @@ use anyhow::Result;
 use hansard_runtime::net::Role;
 
 use super::ca::Ca;
-use super::files;
 use super::layout::Layout;
-use super::people;
-use super::ports;
-use crate::token::{AUDIENCE, DEV_ISSUER};
+use super::{people, ports};
+use crate::os::files;
+use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 /// Where nodes stand, in turn.
 const NODE_SITES: [&str; 3] = ["boston", "denver", "bangalore"];
@@ -121,7 +120,7 @@ impl Plan {
     }
 }
 
-/// The name of the certificate and the settings for whoever works on the record.
+/// The name of the workers' certificate and settings file.
 const WORKER: &str = "worker";
 
 fn worker_settings(layout: &Layout, nodes: &[String]) -> String {

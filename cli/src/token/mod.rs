@@ -1,9 +1,6 @@
-//! `hansard token`: the first form of identity, tokens signed by a key of one's own.
+//! `hansard token`: issues tokens that a local key signs, revokes tokens, and manages the cluster's own credentials.
 
-pub(crate) mod duration;
-mod issue;
-mod key;
-mod own;
+mod credentials;
 
 use std::path::PathBuf;
 
@@ -11,20 +8,14 @@ use anyhow::Result;
 use clap::{Args, Subcommand, ValueEnum};
 use hansard_client::v1::{RevokedToken, revoke_token_request::Target};
 use hansard_proto::convert::timestamp;
-use hansard_router::is_visible;
-pub(crate) use issue::{Grant, issue, now_s};
-pub(crate) use key::SigningKey;
 
-use crate::client::{new_person_id, person_id};
-use crate::connect::{ConnectArgs, Output, RepeatArgs};
+use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::dev::Layout;
 use crate::exit::{Exit, Failure};
-use crate::print;
-
-/// Who issues the tokens of a development cluster.
-pub(crate) const DEV_ISSUER: &str = "https://dev.hansard.internal";
-/// What tokens are for, unless somebody says otherwise.
-pub(crate) const AUDIENCE: &str = "hansard";
+use crate::lookup::people::{new_person_id, person_id};
+use crate::output::{Output, print};
+use crate::parse::duration;
+use crate::signing::{AUDIENCE, DEV_ISSUER, Grant, SigningKey, check_subject, issue, now_s};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
@@ -46,11 +37,11 @@ pub(crate) enum TokenCommand {
     /// Needs the token of an operator.
     Revoke(RevokeArgs),
     /// Make a token that the cluster itself knows, for you or a bot of yours, and print it.
-    Create(own::CreateArgs),
+    Create(credentials::CreateArgs),
     /// List by what you come in: browsers, tokens, passkeys, invitations.
-    List(own::ListArgs),
+    List(credentials::ListArgs),
     /// End one of them. Live sessions that came by it end within a second.
-    End(own::EndArgs),
+    End(credentials::EndArgs),
 }
 
 /// What a person may do beyond talking.
@@ -115,9 +106,9 @@ pub(crate) async fn run(command: TokenCommand) -> Result<Exit> {
         TokenCommand::Issue(args) => issue_token(&args)?,
         TokenCommand::Keys { key } => print::line(&SigningKey::load_or_create(&key)?.jwks().to_string())?,
         TokenCommand::Revoke(args) => revoke(args).await?,
-        TokenCommand::Create(args) => own::create(args).await?,
-        TokenCommand::List(args) => own::list(args).await?,
-        TokenCommand::End(args) => own::end(args).await?,
+        TokenCommand::Create(args) => credentials::create(args).await?,
+        TokenCommand::List(args) => credentials::list(args).await?,
+        TokenCommand::End(args) => credentials::end(args).await?,
     }
     Ok(Exit::Ok)
 }
@@ -142,15 +133,6 @@ fn issue_token(args: &IssueArgs) -> Result<()> {
             print::line(&object.to_string())
         }
     }
-}
-
-/// Refuses a subject that would look like another, or like none.
-pub(crate) fn check_subject(subject: &str) -> Result<()> {
-    if is_visible(subject) {
-        return Ok(());
-    }
-    let wanted = "it must have no control characters, and no blanks or invisible ones at its ends";
-    Err(Failure::usage(format!("nobody can be called {subject:?}: {wanted}")).into())
 }
 
 async fn revoke(args: RevokeArgs) -> Result<()> {

@@ -1,0 +1,149 @@
+//! Each backup lists what was erased or has expired since the one before, so that a restore to an earlier moment does
+//! not bring erased contents back.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use data_encoding::HEXLOWER;
+use futures_util::{StreamExt, stream};
+use hansard_domain::tree::Hash;
+use hansard_domain::{Content, Kind, ShardId, content};
+use hansard_node::rebuild::{self, Contents};
+use hansard_record::{Record, Run};
+use serde::{Deserialize, Serialize};
+
+use super::manifest::{Manifest, Shard, format_time};
+use super::repository::{Repository, begun_s};
+
+/// Manifests that are read at a time: there may be one for each minute of a month.
+const AT_ONCE: usize = 32;
+
+/// No backup takes longer, from its name to the moment that it is of.
+const LONGEST: Duration = Duration::from_secs(7 * 86_400);
+
+/// Messages of one room whose contents one entry has erased or expired.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Gone")] // What errors about a damaged file call it.
+pub(super) struct ErasedMessages {
+    /// The room.
+    pub(super) room: String,
+    /// Of these entries, as `3,7-12`.
+    pub(super) seqs: String,
+    /// The legal ground; none if their time was over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ground: Option<String>,
+}
+
+/// Texts that were held for review and never released, and that one entry has erased.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(expecting = "struct Unsaid")] // What errors about a damaged file call it.
+pub(super) struct ErasedHeldTexts {
+    /// Their numbers in the shard's review queue, each with the hash of its leaf in the record: a restored cluster gives some numbers once
+    /// more, to other texts.
+    pub(super) items: BTreeMap<u64, String>,
+    /// The legal ground; none if their time was over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ground: Option<String>,
+}
+
+/// Finds the erasures and expiries between two sizes of a shard's record.
+pub(super) async fn between(
+    record: &Record,
+    shard: ShardId,
+    from: u64,
+    to: u64,
+) -> Result<(Vec<ErasedMessages>, Vec<ErasedHeldTexts>)> {
+    let (mut gone, mut unsaid) = (Vec::new(), Vec::new());
+    if shard == ShardId::META || from >= to {
+        return Ok((gone, unsaid));
+    }
+    let (mut follow, mut next) = (record.follow(shard, from), from);
+    while next < to {
+        for entry in follow.next().await? {
+            next = entry.header.index + 1;
+            if next > to {
+                break;
+            }
+            if !matches!(entry.header.kind, Kind::Erased | Kind::Expired | Kind::UnsaidErased) {
+                continue;
+            }
+            let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
+            let (Some(seqs), ground) = (content.gone, content.reason) else { continue };
+            match entry.header.room {
+                Some(room) => gone.push(ErasedMessages { room: room.to_string(), seqs, ground }),
+                None => unsaid.push(ErasedHeldTexts { items: leaves(record, shard, &seqs).await?, ground }),
+            }
+        }
+    }
+    Ok((gone, unsaid))
+}
+
+/// The hashes of these leaves of a shard's record.
+async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap<u64, String>> {
+    let items = content::seqs(items).unwrap_or_default();
+    let runs: Vec<Run> = items.iter().map(|item| Run { height: 0, first: *item, count: 1 }).collect();
+    let hashes = record.tree(shard, &runs).await?;
+    Ok(items.into_iter().zip(hashes.iter().map(|hash| HEXLOWER.encode(hash))).collect())
+}
+
+/// Collects all that a repository's backups list as erased on legal grounds after a moment. Expired contents are not
+/// included: they may have expired by a wrong clock or rule, and expire again by the valid ones. An unreadable manifest
+/// is skipped with a note. `restored` is the backup that leads to that moment; one whose logs have come further counts
+/// as later, whatever the clocks said.
+pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_us: i64) -> Result<Vec<rebuild::Gone>> {
+    let begun_before_s = begun_s(&restored.id).unwrap_or(i64::MAX);
+    let from_s = begun_before_s.min(moment_us / 1_000_000) - LONGEST.as_secs() as i64;
+    let mut backups = Vec::new();
+    for chain in repository.newest_first().await? {
+        let mut late = repository.objects.folders(&chain).await?;
+        late.retain(|id| begun_s(id).is_some_and(|begun_s| begun_s > from_s));
+        backups.extend(late.into_iter().map(|id| (chain.clone(), id)));
+    }
+    let read = backups.iter().map(|(chain, id)| async move { (id, repository.read_if_whole(chain, id).await) });
+    let mut read = stream::iter(read.collect::<Vec<_>>()).buffered(AT_ONCE);
+    let mut found = Vec::new();
+    while let Some((id, manifest)) = read.next().await {
+        let manifest = match manifest {
+            Ok(Some(manifest)) => manifest,
+            Ok(None) => continue,
+            Err(error) => {
+                eprintln!(
+                    "note: what was erased before backup {id} may come back, as its manifest can't be read: {error:#}"
+                );
+                continue;
+            }
+        };
+        let has_come_further = manifest.cluster == restored.cluster && manifest.progress() > restored.progress();
+        if manifest.until_us <= moment_us && !has_come_further {
+            continue;
+        }
+        for (shard, told) in manifest.shards {
+            let gone = gone_of(&shard, told).with_context(|| {
+                format!(
+                    "backup {id}, of {}, says what was erased in words that make no sense",
+                    format_time(manifest.until_us)
+                )
+            })?;
+            found.extend(gone);
+        }
+    }
+    Ok(found)
+}
+
+/// What a manifest says of erasures in a shard; none if it makes no sense.
+fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Gone>> {
+    let shard: ShardId = shard.parse().ok()?;
+    let gone = told.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));
+    let gone = gone.map(|(room, seqs, ground)| {
+        let contents = Contents::Said(room.parse().ok()?, content::seqs(&seqs)?);
+        Some(rebuild::Gone { contents, ground })
+    });
+    let unsaid = told.unsaid.into_iter().filter_map(|ErasedHeldTexts { items, ground }| Some((items, ground?)));
+    let unsaid = unsaid.map(|(items, ground)| {
+        let leaf = |hex: &str| -> Option<Hash> { HEXLOWER.decode(hex.as_bytes()).ok()?.try_into().ok() };
+        let items = items.into_iter().map(|(item, hex)| Some((item, leaf(&hex)?)));
+        Some(rebuild::Gone { contents: Contents::Unsaid(shard, items.collect::<Option<_>>()?), ground })
+    });
+    gone.chain(unsaid).collect()
+}

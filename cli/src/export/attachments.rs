@@ -1,0 +1,125 @@
+//! Copies the files of an export's messages out of the sealed store.
+
+use std::collections::HashMap;
+use std::fs;
+use std::path::Path;
+use std::pin::pin;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use anyhow::{Context, Result};
+use aws_lc_rs::digest;
+use futures_util::TryStreamExt;
+use hansard_domain::{Content, File, FileState, FileStates, Kind, ShardId, Verdict};
+use hansard_export::attached::{FOLDER, Message, Present, messages, place_of};
+use hansard_files::{Files, FilesError, Ticket};
+use hansard_record::Record;
+use tokio::io::AsyncWriteExt;
+
+/// Writes the files of the messages in a shard's lines, and counts them in `written`. Returns which are present, and
+/// how many are left out. As everywhere else, only a file that a scanner has found clean may be opened. `end` is the
+/// index up to which the record was read.
+pub(crate) async fn write(
+    record: &Record,
+    store: &Files,
+    folder: &Path,
+    (shard, end): (ShardId, u64),
+    written: &AtomicU64,
+) -> Result<(Present, u64)> {
+    let states = file_states(record, folder, (shard, end)).await?;
+    let (mut present, mut left_out) = (Present::new(), 0);
+    // Files come one after the other, and no room has this name.
+    let unfinished = folder.join(FOLDER).join("unfinished");
+    for message in messages(folder.into(), shard)? {
+        let message = message?;
+        let Message { room, seq, .. } = &message;
+        let states = states.get(&(room.clone(), *seq)).copied().unwrap_or_default();
+        for (file, place) in message.files() {
+            let to = folder.join(place_of(room, *seq, place, &file.name));
+            to.parent().map_or(Ok(()), fs::create_dir_all)?;
+            let lacks = match states.of(place) {
+                FileState::Clean if to.exists() => None,
+                FileState::Clean => fetch(store, &file, &unfinished).await?,
+                state => Some(format!("it is {}, so nobody may open it", state.name())),
+            };
+            match lacks {
+                None => {
+                    if unfinished.exists() {
+                        fs::rename(&unfinished, &to)?;
+                    }
+                    written.fetch_add(1, Ordering::Relaxed);
+                    message.note(place, &mut present);
+                }
+                Some(why) => {
+                    // An earlier run may have had it, or a part of it.
+                    for left in [&to, &unfinished].into_iter().filter(|left| left.exists()) {
+                        fs::remove_file(left)?;
+                    }
+                    left_out += 1;
+                    eprintln!("note: file {place} of message {seq} in room {room} is left out: {why}");
+                }
+            }
+        }
+    }
+    if unfinished.exists() {
+        fs::remove_file(&unfinished)?;
+    }
+    Ok((present, left_out))
+}
+
+/// Reads the verdicts on the exported messages' files from the record, since an export of one person lacks some of
+/// those entries.
+async fn file_states(
+    record: &Record,
+    folder: &Path,
+    (shard, end): (ShardId, u64),
+) -> Result<HashMap<(String, u64), FileStates>> {
+    let (mut states, mut next) = (HashMap::new(), end);
+    for message in messages(folder.into(), shard)? {
+        let Message { index, room, seq, .. } = message?;
+        next = next.min(index);
+        states.insert((room, seq), FileStates::default());
+    }
+    let mut follow = record.follow(shard, next);
+    while next < end {
+        for entry in follow.next().await? {
+            next = entry.header.index + 1;
+            let (Kind::FileJudged | Kind::FileReleased, Some(room), Some(target)) =
+                (entry.header.kind, entry.header.room, entry.header.target)
+            else {
+                continue;
+            };
+            let content = entry.content().and_then(|content| Content::decode(&content).ok()).unwrap_or_default();
+            let said = content.verdict.as_deref().and_then(Verdict::read);
+            if let (Some(said), Some(known)) = (said, states.get_mut(&(room.to_string(), target))) {
+                *known = known.with(said.file, said.state);
+            }
+        }
+    }
+    Ok(states)
+}
+
+/// Copies a file out of the store. Returns the reason if it is unavailable for good; other failures are errors.
+async fn fetch(store: &Files, file: &File, to: &Path) -> Result<Option<String>> {
+    let Err(error) = copy(store, file, to).await else { return Ok(None) };
+    match error.downcast_ref::<FilesError>() {
+        None | Some(FilesError::Store(_)) => Err(error),
+        Some(why) => Ok(Some(why.to_string())),
+    }
+}
+
+async fn copy(store: &Files, file: &File, to: &Path) -> Result<()> {
+    let ticket = Ticket { id: *file.id.as_bytes(), key: file.key.0 };
+    let info = store.info(&ticket).await?;
+    let no_room = || format!("writing {}: make room, and start again", to.display());
+    let mut out = tokio::fs::File::create(to).await.with_context(no_room)?;
+    let mut pieces = pin!(store.opened(&ticket, &info).read(0..file.bytes));
+    let mut hash = digest::Context::new(&digest::SHA256);
+    while let Some(piece) = pieces.try_next().await? {
+        hash.update(&piece);
+        out.write_all(&piece).await.with_context(no_room)?;
+    }
+    out.flush().await.with_context(no_room)?;
+    out.sync_all().await.with_context(no_room)?;
+    // The hash in the exported line is proved, so a file that differs from it is damaged.
+    if hash.finish().as_ref() == file.sha256 { Ok(()) } else { Err(FilesError::Damaged.into()) }
+}

@@ -1,0 +1,26 @@
+//! Exports a person's texts that were held for review and never released. They are in no room, so the nodes are asked
+//! for them separately.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use anyhow::Result;
+use hansard_domain::{PersonId, ShardId};
+use hansard_record::{Record, RecordError};
+
+/// Writes the held texts of the person who has these ids.
+pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<PersonId>) -> Result<()> {
+    let mut items = Vec::new();
+    for shard in record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+        match record.unsaid(shard, person).await {
+            Err(RecordError::Refused { why, .. }) => {
+                eprintln!(
+                    "note: what was held and never said is left out, as the nodes are of an earlier release: {why}"
+                );
+                return Ok(());
+            }
+            found => items.extend(found?),
+        }
+    }
+    Ok(hansard_export::unsaid::write(folder, &items)?)
+}

@@ -1,0 +1,143 @@
+//! The Unix socket on which a node reports its status to its own user, the owner of its directory, and root. It needs
+//! no token, no router and no quorum.
+
+use std::fs;
+use std::io;
+use std::os::unix::fs::MetadataExt;
+use std::os::unix::net::{self, SocketAddr};
+use std::path::Path;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use hansard_node::{Look, Looker};
+use hansard_proto::json;
+use hansard_proto::v1::GetClusterStatusResponse;
+use hansard_storage::{Preview, RealDisk};
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::{UnixListener, UnixStream};
+
+/// The socket's file in the data directory, on systems without abstract sockets. Earlier releases use it everywhere.
+const SOCKET: &str = "status.sock";
+
+/// How long either side waits for the other.
+const PATIENCE: Duration = Duration::from_secs(5);
+
+/// The abstract socket of a data directory's node. It has no file, which a killed node would leave behind and which
+/// would trouble programs that copy the directory.
+#[cfg(target_os = "linux")]
+fn address(data: &Path) -> io::Result<SocketAddr> {
+    use std::os::linux::net::SocketAddrExt;
+    let directory = fs::metadata(data)?;
+    SocketAddr::from_abstract_name(format!("hansard/{:x}/{:x}", directory.dev(), directory.ino()))
+}
+
+#[cfg(not(target_os = "linux"))]
+fn address(data: &Path) -> io::Result<SocketAddr> {
+    SocketAddr::from_pathname(data.join(SOCKET))
+}
+
+/// Whether the peer is root, this process's user, or the owner of the directory.
+fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
+    let (uid, ours) = (other.peer_cred()?.uid(), UnixStream::pair()?.0.peer_cred()?.uid());
+    Ok(uid == 0 || uid == ours || uid == fs::metadata(data)?.uid())
+}
+
+/// Answers each trusted connection with the node's status, until the process ends.
+///
+/// # Errors
+/// The socket can't be created.
+pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result<()> {
+    match fs::remove_file(data.join(SOCKET)) {
+        // An earlier process has left it.
+        Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
+        _ => {}
+    }
+    let listener = net::UnixListener::bind_addr(&address(data)?)?;
+    listener.set_nonblocking(true)?;
+    let (listener, data) = (UnixListener::from_std(listener)?, data.to_owned());
+    tokio::spawn(async move {
+        while let Ok((mut peer, _)) = listener.accept().await {
+            if !is_trusted(&peer, &data).unwrap_or(false) {
+                continue;
+            }
+            let Some(look) = looker.look() else { return };
+            let text = status_json(look, &looker, &settings).to_string();
+            // A peer that does not read in time gets no answer.
+            let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
+        }
+    });
+    Ok(())
+}
+
+/// A connection to the node of a data directory.
+async fn connect(data: &Path) -> io::Result<UnixStream> {
+    let Ok(stream) = net::UnixStream::connect_addr(&address(data)?) else {
+        return UnixStream::connect(data.join(SOCKET)).await;
+    };
+    stream.set_nonblocking(true)?;
+    let stream = UnixStream::from_std(stream)?;
+    if is_trusted(&stream, data)? { Ok(stream) } else { Err(io::ErrorKind::PermissionDenied.into()) }
+}
+
+fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
+    let cluster = look.cluster.map(|status| hansard_router::shown_status(status, true));
+    let cluster = cluster.and_then(|status| json::encode_all_fields(&status).ok());
+    json!({
+        "node": {
+            "id": look.id.to_string(),
+            "name": look.name,
+            "site": look.site,
+            "release": env!("CARGO_PKG_VERSION"),
+            "ready": look.lacks.is_none(),
+            "lacks": look.lacks,
+            "freeBytes": look.free_bytes.to_string(),
+            "diskBytes": look.disk_bytes.to_string(),
+        },
+        "cluster": cluster.and_then(|text| serde_json::from_str::<Value>(&text).ok()),
+        "settings": settings,
+        "metrics": looker.metrics(),
+    })
+}
+
+/// Asks the node that runs on this directory for its status.
+///
+/// # Errors
+/// The node does not answer, or none runs; in the latter case the error describes the directory.
+pub(crate) async fn query(data: &Path) -> Result<Value> {
+    fs::metadata(data).with_context(|| format!("there is no data directory {}", data.display()))?;
+    let read = async {
+        let mut text = String::new();
+        connect(data).await?.read_to_string(&mut text).await?;
+        io::Result::Ok(text)
+    };
+    match tokio::time::timeout(PATIENCE, read).await {
+        Ok(Ok(text)) => serde_json::from_str(&text).context("the node's answer can't be read"),
+        Ok(Err(_)) => bail!("{}", absent(data)?),
+        Err(_) => bail!("the node that runs on {} does not answer: its log may say why", data.display()),
+    }
+}
+
+/// Describes a data directory on which no node answers.
+fn absent(data: &Path) -> Result<String> {
+    let place = data.display();
+    let disk = RealDisk::new(data);
+    Ok(match Preview::of(&disk)? {
+        Some(Preview { identity, found, .. }) => {
+            let cluster = identity.cluster.map_or_else(|| "no cluster".to_owned(), |id| format!("cluster {id}"));
+            format!(
+                "no node runs on {place}; it is that of node {} of {cluster}, at feature level {}, and its log ends at record {found}",
+                identity.node, identity.level
+            )
+        }
+        None if data.join("IDENTITY").exists() => {
+            format!("the node on {place} does not answer yet: it reads its log, and says in its own how far it is")
+        }
+        None => format!("no node has ever run on {place}"),
+    })
+}
+
+/// The cluster in an answer, as clients get it.
+pub(crate) fn cluster_of(answer: &Value) -> Option<GetClusterStatusResponse> {
+    json::decode(&answer.get("cluster").filter(|cluster| !cluster.is_null())?.to_string()).ok()
+}

@@ -1,0 +1,30 @@
+//! Writes to standard output. The reader may close the pipe at any time, as `head` does, and that is no error.
+
+use std::borrow::Cow;
+use std::io::{self, Write};
+
+use anyhow::Result;
+
+/// Standard output was closed, so a command that only prints can stop.
+#[derive(Debug, thiserror::Error)]
+#[error("nobody reads standard output any more")]
+pub(crate) struct ReaderGone;
+
+/// Prints a line and flushes it, so that the reader of a pipe has it at once.
+///
+/// # Errors
+/// [`ReaderGone`], or another failure of standard output, such as a full disk.
+pub(crate) fn line(text: &str) -> Result<()> {
+    let mut out = io::stdout().lock();
+    let written = out.write_all(text.as_bytes()).and_then(|()| out.write_all(b"\n")).and_then(|()| out.flush());
+    written.map_err(|error| match error.kind() {
+        io::ErrorKind::BrokenPipe => ReaderGone.into(),
+        _ => anyhow::Error::new(error).context("cannot write to standard output"),
+    })
+}
+
+/// Quotes a word of a suggested command line, if a shell would take it apart.
+pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
+    // Only NUL cannot be quoted, and it cannot be typed either.
+    shlex::try_quote(text).unwrap_or(Cow::Borrowed(text))
+}

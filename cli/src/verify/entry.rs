@@ -1,0 +1,224 @@
+//! Parses a line of an export back into the header and body that were hashed.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use chrono::DateTime;
+use data_encoding::HEXLOWER;
+use hansard_domain::level::COMMITMENTS_ALONE;
+use hansard_domain::record::RefusedCount;
+use hansard_domain::{Body, Commitment, Content, Header, Kind, Refusal, Role, Salt, Sealed, ShardId, Visibility};
+use hansard_export::line::{role, visibility};
+use serde::de::{Error, MapAccess, Visitor};
+use serde::{Deserialize, Deserializer};
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Line<'a> {
+    shard: &'a str,
+    index: u64,
+    time: &'a str,
+    kind: &'a str,
+    actor: &'a str,
+    request_id: &'a str,
+    level: u64,
+    rule: u16,
+    room: Option<&'a str>,
+    seq: Option<u64>,
+    person: Option<&'a str>,
+    target_seq: Option<u64>,
+    role: Option<&'a str>,
+    visibility: Option<&'a str>,
+    #[serde(borrow)]
+    refused: Option<Refused<'a>>,
+    node: Option<&'a str>,
+    subject_shard: Option<&'a str>,
+    epoch: Option<u64>,
+    state: &'a str,
+    /// Compared with other lines: see `export::changes`.
+    #[serde(rename = "changed_by_seq")]
+    _changed_by_seq: Option<u64>,
+    #[serde(default)]
+    blackened: Vec<String>,
+    #[serde(default, deserialize_with = "values")]
+    content: BTreeMap<String, String>,
+    content_hex: Option<&'a str>,
+    leaf: &'a str,
+    kind_number: Option<u16>,
+    salt: Option<&'a str>,
+    commitment: Option<&'a str>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Refused<'a> {
+    reason: &'a str,
+    count: u64,
+    first: &'a str,
+    last: &'a str,
+    action_number: u16,
+    reason_number: u16,
+}
+
+/// Reads the content's fields, and refuses a duplicate name: one value would be hashed, and people might read the
+/// other.
+fn values<'de, D: Deserializer<'de>>(line: D) -> Result<BTreeMap<String, String>, D::Error> {
+    struct Values;
+    impl<'de> Visitor<'de> for Values {
+        type Value = BTreeMap<String, String>;
+
+        fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+            f.write_str("texts by their names")
+        }
+
+        fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Self::Value, A::Error> {
+            let mut values = BTreeMap::new();
+            while let Some((name, text)) = map.next_entry::<String, String>()? {
+                if values.insert(name, text).is_some() {
+                    return Err(A::Error::custom("a part of its `content` is there twice"));
+                }
+            }
+            Ok(values)
+        }
+    }
+    line.deserialize_map(Values)
+}
+
+/// An entry as an export's line states it. Its hash is not checked yet.
+pub(super) struct ParsedEntry {
+    pub(super) header: Header,
+    pub(super) body: Body,
+    /// The hash that the line says it has.
+    pub(super) leaf: [u8; 32],
+    /// On what grounds parts of its content are kept back: what is left of it was not hashed.
+    pub(super) blackened: Vec<String>,
+}
+
+/// Reads a line.
+///
+/// # Errors
+/// What is wrong with it.
+pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
+    let line: Line<'_> = serde_json::from_slice(line).map_err(|error| match error.to_string() {
+        told if told.starts_with("unknown field") => {
+            let field = told.split(',').next().unwrap_or_default();
+            format!("it has an {field}: that was put in, or the export is of a later release")
+        }
+        told => format!("it can't be read ({told})"),
+    })?;
+    let number =
+        line.kind_number.ok_or("it has no `kind_number`: it was exported by an earlier release, without proofs")?;
+    let kind = Kind::from_number(number).ok_or("its kind is of a later release: verify it with that")?;
+    if kind.name() != line.kind {
+        return Err(format!("its kind is written {:?}, and was {:?}", line.kind, kind.name()));
+    }
+    let shard: ShardId = id("shard", line.shard)?;
+    let (time_us, actor, request) = (time(line.time)?, id("actor", line.actor)?, id("request_id", line.request_id)?);
+    let header = Header {
+        level: line.level,
+        rule: line.rule,
+        room: line.room.map(|room| id("room", room)).transpose()?,
+        seq: line.seq,
+        person: line.person.map(|person| id("person", person)).transpose()?,
+        target: line.target_seq,
+        role: named("role", line.role, &[Role::Owner, Role::Member, Role::Guest], role)?,
+        visibility: named(
+            "visibility",
+            line.visibility,
+            &[Visibility::Public, Visibility::Private, Visibility::Direct],
+            visibility,
+        )?,
+        refused: line.refused.map(refused).transpose()?,
+        node: line.node.map(|node| node.parse().map_err(|_| "its `node` is no id".to_owned())).transpose()?,
+        subject_shard: line.subject_shard.map(|shard| id("subject_shard", shard)).transpose()?,
+        epoch: line.epoch,
+        ..Header::new(shard, line.index, time_us, kind, actor, request)
+    };
+    let is_black = !line.blackened.is_empty();
+    let can_be = kind.is_message() || matches!(kind, Kind::Edit | Kind::Redaction);
+    if is_black && !(can_be && line.commitment.is_some()) {
+        return Err("it says that a part of it is blackened, which does not fit to what it is".to_owned());
+    }
+    // One of them is hashed. People would read the others.
+    let told = [!line.content.is_empty() && !is_black, line.content_hex.is_some(), line.commitment.is_some()];
+    if told.into_iter().filter(|told| *told).count() > 1 {
+        return Err("beside what was recorded it has a content that was not: it was put in".to_owned());
+    }
+    if !fits(line.state, line.commitment.is_some() && !is_black, &header) {
+        return Err(format!("its `state` is {:?}, which does not fit to what it is", line.state));
+    }
+    let content = match line.content_hex {
+        Some(hex) => HEXLOWER.decode(hex.as_bytes()).map_err(|_| "its `content_hex` is none")?.into(),
+        None => {
+            let content = Content::of_named(line.content.iter().map(|(name, text)| (&**name, &**text)));
+            content.ok_or("its content has a field that this program does not know")?.encode()
+        }
+    };
+    let body = match (line.salt, line.commitment) {
+        (Some(salt), None) => Body::Kept { salt: Salt(hash("salt", salt)?), content: Sealed::clear(content) },
+        (None, Some(commitment)) => Body::Erased(Commitment(hash("commitment", commitment)?)),
+        _ => return Err("it has neither a `salt` nor a `commitment`".to_owned()),
+    };
+    Ok(ParsedEntry { header, body, leaf: hash("leaf", line.leaf)?, blackened: line.blackened })
+}
+
+/// Whether an entry can be in a state. Of what was refused, and of claims, the record never had more than the commitment; else a text is there unless
+/// it was erased.
+fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
+    let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed);
+    match state {
+        "withheld" => has_commitment && withheld && header.level >= COMMITMENTS_ALONE && header.shard != ShardId::META,
+        "erased" => has_commitment && header.kind.is_erasable() && header.seq.is_some(),
+        "edited" => !has_commitment && header.kind.is_message(),
+        "redacted" => !has_commitment && header.seq.is_some(),
+        "shown" => !has_commitment,
+        _ => false,
+    }
+}
+
+fn refused(refused: Refused<'_>) -> Result<RefusedCount, String> {
+    let name = Refusal::from_number(refused.reason_number)
+        .map_or_else(|| refused.reason_number.to_string(), |known| known.reason().to_owned());
+    if name != refused.reason {
+        return Err(format!("it was refused as {name}, and {:?} is written", refused.reason));
+    }
+    Ok(RefusedCount {
+        action: refused.action_number,
+        reason: refused.reason_number,
+        count: refused.count,
+        first_us: time(refused.first)?,
+        last_us: time(refused.last)?,
+    })
+}
+
+fn id<T: std::str::FromStr>(field: &str, text: &str) -> Result<T, String> {
+    text.parse().map_err(|_| format!("its `{field}` is no id"))
+}
+
+fn hash(field: &str, text: &str) -> Result<[u8; 32], String> {
+    let mut hash = [0; 32];
+    let wrong = || format!("its `{field}` is no hash");
+    if text.len() != 64 {
+        return Err(wrong());
+    }
+    HEXLOWER.decode_mut(text.as_bytes(), &mut hash).map_err(|_| wrong())?;
+    Ok(hash)
+}
+
+/// Times are written to the microsecond; those that no calendar has, as a number.
+fn time(text: &str) -> Result<i64, String> {
+    let number = text.strip_suffix(" us").and_then(|number| number.parse().ok());
+    let time = || DateTime::parse_from_rfc3339(text).ok().map(|time| time.timestamp_micros());
+    number.or_else(time).ok_or_else(|| format!("{text:?} is no time"))
+}
+
+fn named<T: Copy>(
+    field: &str,
+    text: Option<&str>,
+    all: &[T],
+    name: fn(T) -> &'static str,
+) -> Result<Option<T>, String> {
+    let Some(text) = text else { return Ok(None) };
+    let found = all.iter().copied().find(|value| name(*value) == text);
+    found.map(Some).ok_or_else(|| format!("{text:?} is no {field}"))
+}

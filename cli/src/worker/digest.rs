@@ -1,0 +1,89 @@
+//! `hansard worker digest`: sends e-mails to people who are away. A node can host it, too.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use clap::Args;
+use hansard_digest::{Counters, Digest};
+use hansard_record::{Record, RecordConfig};
+use hansard_runtime::drain::drain;
+use hansard_runtime::net::{Role, TcpTransport};
+use hansard_runtime::telemetry::{self, TelemetryConfig};
+use hansard_runtime::{Health, Metrics, SystemClock, config, serve_health, stop_signal};
+
+use crate::exit::Exit;
+use crate::settings;
+use crate::settings::digest::{DigestSettings, digest_config};
+use crate::settings::table::{Flags, Table};
+
+/// `hansard worker digest`
+#[derive(Debug, Args)]
+pub(crate) struct DigestArgs {
+    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, smtp_url.
+    #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
+    config: Option<PathBuf>,
+    #[command(flatten)]
+    flags: Flags<DigestSettings>,
+}
+
+/// Writes to people until it is told to stop.
+pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
+    let settings = settings::load(args.config.as_deref(), &args.flags)?;
+    let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
+    if let Some(tls) = &tls {
+        tls.check(Role::Worker).context("bad configuration")?;
+    }
+    let (nodes, site, patience) = (settings.nodes.clone(), settings.site.clone(), settings.patience_seconds);
+    let record = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience) };
+    let record = Record::new(record, Arc::new(TcpTransport))?;
+    let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
+    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
+    let (metrics, health) = (Metrics::new(), Health::new());
+    metrics.introduce("worker", &settings.name, &settings.site);
+    let counters = Counters::default();
+    counters.register(&metrics);
+    let digest = Digest::new(digest_config(&settings, settings.name.clone()), record, Arc::new(SystemClock), counters);
+    let digest = digest.context("bad configuration")?;
+    let (_serving, ended) = drain();
+    let _probes = match &settings.metrics_listen {
+        Some(address) => {
+            health.set_started();
+            health.set_ready(Ok(()));
+            Some(serve_health(&TcpTransport, address, health, metrics, ended).await?)
+        }
+        None => None,
+    };
+    tokio::select! {
+        ended = digest.run() => match ended? {},
+        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    }
+}
+
+/// Builds the digest worker that a node hosts, from a file with the settings of `hansard worker digest`. The node
+/// supplies the connection to the cluster.
+pub(crate) fn for_node(file: &Path, name: &str, record: Record, counters: Counters) -> Result<Digest> {
+    // The environment and the flags are the node's.
+    let (keys, nothing) = (DigestSettings::keys(), BTreeMap::<String, String>::new());
+    let settings: DigestSettings =
+        config::load(&keys, Some(file), std::iter::empty(), &[], &nothing).context("bad configuration")?;
+    let name = format!("{}@{name}", settings.name);
+    Digest::new(digest_config(&settings, name), record, Arc::new(SystemClock), counters)
+        .with_context(|| format!("bad configuration: {}", file.display()))
+}
+
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+pub(crate) async fn host(digest: Digest) {
+    loop {
+        match digest.run().await {
+            Ok(never) => match never {},
+            Err(error) => tracing::error!(%error, "nobody is written to; it begins again"),
+        }
+        tokio::time::sleep(RESTART_DELAY).await;
+    }
+}
+
+/// How long the hosted worker waits after a failure before it starts again.
+const RESTART_DELAY: Duration = Duration::from_secs(10);

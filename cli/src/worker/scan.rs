@@ -1,0 +1,110 @@
+//! `hansard worker scan`: has a virus scanner check each file that people send. A node can host it, too.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context, Result, bail};
+use clap::Args;
+use hansard_antivirus::{Address, ProofError, Scanner};
+use hansard_domain::file::NO_SCANNER;
+use hansard_files::Files;
+use hansard_record::{Record, RecordConfig};
+use hansard_runtime::drain::drain;
+use hansard_runtime::net::{Role, TcpTransport};
+use hansard_runtime::telemetry::{self, TelemetryConfig};
+use hansard_runtime::{Health, Metrics, SystemClock, serve_health, stop_signal};
+use hansard_scan::{Counters, Scan};
+
+use super::RESTART_DELAY;
+use crate::exit::Exit;
+use crate::settings;
+use crate::settings::scan::ScanSettings;
+use crate::settings::table::Flags;
+
+/// `hansard worker scan`
+#[derive(Debug, Args)]
+pub(crate) struct ScanArgs {
+    /// A TOML file with settings, whose keys are the flags' names with underscores: nodes, scanner.
+    #[arg(long, env = "HANSARD_CONFIG", value_name = "FILE")]
+    config: Option<PathBuf>,
+    #[command(flatten)]
+    flags: Flags<ScanSettings>,
+}
+
+/// Has files scanned until it is told to stop. A scanner that would let viruses pass is refused.
+pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
+    let settings = settings::load(args.config.as_deref(), &args.flags)?;
+    let tls = settings::mutual_tls(&settings.tls_cert, &settings.tls_key, &settings.tls_ca)?;
+    if let Some(tls) = &tls {
+        tls.check(Role::Worker).context("bad configuration")?;
+    }
+    let patience = Duration::from_secs(settings.patience_seconds);
+    let record = RecordConfig { nodes: settings.nodes.clone(), site: settings.site.clone(), tls, patience };
+    let record = Record::new(record, Arc::new(TcpTransport))?;
+    let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
+    let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
+    let (metrics, health, counters) = (Metrics::new(), Health::new(), Counters::default());
+    metrics.introduce("worker", &settings.name, &settings.site);
+    counters.register(&metrics);
+    let (place, most) = (&*settings.files, settings.files_max_bytes);
+    let scan = build(settings.name.clone(), record, place, &settings.scanner, most, counters)?;
+    let (_serving, ended) = drain();
+    let _probes = match &settings.metrics_listen {
+        Some(address) => {
+            health.set_started();
+            health.set_ready(Ok(()));
+            Some(serve_health(&TcpTransport, address, health, metrics, ended).await?)
+        }
+        None => None,
+    };
+    let working = async {
+        // Only an unfit scanner is an error here; an unreachable one is waited for.
+        if let Err(error @ ProofError::Unfit { .. }) = scanner(&settings.scanner, most)?.prove().await {
+            bail!("bad configuration: {error}");
+        }
+        match scan.run().await? {}
+    };
+    tokio::select! {
+        ended = working => ended,
+        signal = stop_signal() => signal.map(|_| Exit::Ok).map_err(Into::into),
+    }
+}
+
+fn scanner(address: &str, most: u64) -> Result<Scanner> {
+    Ok(Scanner::new(address.parse::<Address>().context("bad configuration")?, most))
+}
+
+/// Builds the worker for the store at `place` and the scanner at `address`.
+fn build(name: String, record: Record, place: &str, address: &str, most: u64, counters: Counters) -> Result<Scan> {
+    let files = Files::open(place).context("bad configuration: files")?;
+    Ok(Scan::new(name, record, files, scanner(address, most)?, Arc::new(SystemClock), counters))
+}
+
+/// Builds the worker that a node hosts, if its settings name a scanner. `place` is the store of files, with the record.
+pub(crate) fn for_node(
+    node: &str,
+    scanner: &str,
+    place: Option<(&str, &Record)>,
+    most: u64,
+    counters: &Counters,
+) -> Result<Option<Scan>> {
+    if scanner.is_empty() || scanner == NO_SCANNER {
+        return Ok(None);
+    }
+    let Some((place, record)) = place else {
+        bail!("bad configuration: scan is set, and files is not: say where files are kept");
+    };
+    build(format!("scan@{node}"), record.clone(), place, scanner, most, counters.clone()).map(Some)
+}
+
+/// Runs the worker inside a node. A failure is logged and retried, so that the node goes on.
+pub(crate) async fn host(scan: Scan) {
+    loop {
+        match scan.run().await {
+            Ok(never) => match never {},
+            Err(error) => tracing::error!(%error, "files are not scanned, and wait; it begins again"),
+        }
+        tokio::time::sleep(RESTART_DELAY).await;
+    }
+}

@@ -1,0 +1,174 @@
+//! Deletes uploads that are in no message. The store's own notes only name candidates: a copied store has notes that
+//! were deleted since, and lacks later ones. So the record decides which files are in messages.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, Result};
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::read::Attached;
+use hansard_domain::{FileId, PersonId, ShardId};
+use hansard_files::{Abandoned, Files};
+use hansard_record::{Record, RecordError};
+
+/// Seconds after which an upload that no message has taken is deleted. A message can take one for a day.
+const UNSENT_S: i64 = 25 * 3_600;
+/// Seconds after which an upload is deleted that a message had taken, if that message never came to be.
+const REFUSED_S: i64 = 49 * 3_600;
+
+/// What the record says of files.
+pub(super) trait Messages {
+    /// See [`Record::surely_us`].
+    fn surely_us(&self) -> impl Future<Output = Result<Option<i64>, RecordError>> + Send;
+    /// Files of messages that were held and never said.
+    fn held(&self) -> impl Future<Output = Result<BTreeSet<FileId>, RecordError>> + Send;
+    /// The messages of a person that have any of these.
+    fn sent(
+        &self,
+        person: PersonId,
+        files: &[FileId],
+    ) -> impl Future<Output = Result<Vec<Attached>, RecordError>> + Send;
+}
+
+impl Messages for Record {
+    async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
+        Record::surely_us(self).await
+    }
+
+    async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
+        let mut held = BTreeSet::new();
+        for shard in self.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
+            held.extend(self.unsaid_files(shard).await?);
+        }
+        Ok(held)
+    }
+
+    async fn sent(&self, person: PersonId, files: &[FileId]) -> Result<Vec<Attached>, RecordError> {
+        self.attached(person, files).await
+    }
+}
+
+/// Goes through the files that the store notes as unsent. One that is in a message is marked as kept. One that waits
+/// for a reviewer is set aside: it may still be released, and a rejected one is kept as long as its text. The rest are
+/// deleted once they are old enough, both by this machine's clock (`now_s`) and by the cluster's time.
+pub(super) async fn sweep(files: &Files, messages: &impl Messages, now_s: i64) -> Result<()> {
+    let unsaid = files.unsaid().await?;
+    if unsaid.is_empty() && files.abandoned(now_s - UNSENT_S).await?.is_empty() {
+        return Ok(());
+    }
+    // By a clock that is ahead a file would go whose message is just being sent.
+    let surely_us = messages.surely_us().await?.context("the cluster does not say yet what time it is")?;
+    let now_s = now_s.min(surely_us / 1_000_000);
+    let (unsent, in_vain) = (files.abandoned(now_s - UNSENT_S).await?, files.abandoned(now_s - REFUSED_S).await?);
+    // Held files are read before messages, so that a file that is released meanwhile shows in one of the two.
+    let held = messages.held().await?;
+    let is_held = |of: &Abandoned| held.contains(&FileId::from_bytes(of.file));
+    let in_vain: BTreeSet<_> = unsaid.iter().chain(&in_vain).map(|of| of.file).collect();
+    let mut noted: BTreeMap<_, Vec<Abandoned>> = BTreeMap::new();
+    for of in unsent.into_iter().chain(unsaid.into_iter().filter(|of| !is_held(of))) {
+        noted.entry(of.uploader).or_default().push(of);
+    }
+    for (uploader, noted) in noted {
+        let ids: Vec<FileId> = noted.iter().map(|of| FileId::from_bytes(of.file)).collect();
+        let mut sent = BTreeSet::new();
+        let asked = if bug::is(Bug::NoteDeletesFile) { &[] } else { &ids[..] };
+        for message in messages.sent(PersonId::from_bytes(uploader), asked).await? {
+            let ids = || message.files.iter().map(|file| *file.as_bytes());
+            files.keep(message.room.as_bytes(), message.seq, &uploader, message.was_held, ids()).await?;
+            sent.extend(ids());
+        }
+        for of in noted.iter().filter(|of| !sent.contains(&of.file)) {
+            if is_held(of) {
+                files.set_aside(of).await?;
+            } else {
+                files.discard(of, in_vain.contains(&of.file)).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::RoomId;
+    use hansard_files::{About, Ticket};
+    use hansard_runtime::{Clock, SystemClock};
+
+    use super::*;
+
+    const ANN: [u8; 16] = [0xa1; 16];
+    const ROOM: [u8; 16] = [7; 16];
+
+    /// A record with one message, and one that is held.
+    struct FakeRecord {
+        sent: Vec<FileId>,
+        held: BTreeSet<FileId>,
+        surely_us: Option<i64>,
+    }
+
+    impl Messages for FakeRecord {
+        async fn surely_us(&self) -> Result<Option<i64>, RecordError> {
+            Ok(self.surely_us)
+        }
+
+        async fn held(&self) -> Result<BTreeSet<FileId>, RecordError> {
+            Ok(self.held.clone())
+        }
+
+        async fn sent(&self, person: PersonId, files: &[FileId]) -> Result<Vec<Attached>, RecordError> {
+            let is_in_it = *person.as_bytes() == ANN && files.iter().any(|file| self.sent.contains(file));
+            let message =
+                Attached { room: RoomId::from_bytes(ROOM), seq: 3, files: self.sent.clone(), was_held: false };
+            Ok(is_in_it.then_some(message).into_iter().collect())
+        }
+    }
+
+    async fn uploaded(files: &Files) -> Ticket {
+        let ticket = Ticket::draw();
+        let about = About { name: "plan.txt".to_owned(), bytes: 5, uploader: ANN, begun_s: 0 };
+        files.begin(&ticket, &about).await.unwrap();
+        let mut upload = files.upload(&ticket).await.unwrap();
+        upload.write(b"hello").await.unwrap();
+        upload.flush().await.unwrap();
+        upload.finish().await.unwrap();
+        ticket
+    }
+
+    /// The bug `note-deletes-file` makes it fail; see docs/testing.md.
+    #[tokio::test]
+    async fn no_file_of_a_message_goes_by_what_a_copied_store_notes() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::open(folder.path().to_str().unwrap()).unwrap();
+        // As a copy has them that was made before the message took the second one, and that lacks no deleted object.
+        let (claimed, unclaimed) = (uploaded(&files).await, uploaded(&files).await);
+        let (held, refused, unsent) = (uploaded(&files).await, uploaded(&files).await, uploaded(&files).await);
+        for ticket in [&claimed, &held, &refused] {
+            files.claim(&ticket.id, &[&ROOM, &ticket.id], true).await.unwrap();
+        }
+        let id = |ticket: &Ticket| FileId::from_bytes(ticket.id);
+        let sent = vec![id(&claimed), id(&unclaimed)];
+        let said = FakeRecord { sent, held: [id(&held)].into(), surely_us: Some(i64::MAX) };
+        for _ in 0..2 {
+            sweep(&files, &said, i64::MAX).await.unwrap();
+            for kept in [&claimed, &unclaimed, &held] {
+                assert!(files.info(kept).await.is_ok());
+            }
+            for gone in [&refused, &unsent] {
+                assert!(files.info(gone).await.is_err());
+            }
+            assert!(files.abandoned(i64::MAX).await.unwrap().is_empty(), "nothing keeps anybody from sending more");
+        }
+        assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "they go with the message");
+    }
+
+    #[tokio::test]
+    async fn no_file_goes_by_the_clock_of_its_keeper_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let files = Files::open(folder.path().to_str().unwrap()).unwrap();
+        let on_its_way = uploaded(&files).await;
+        files.claim(&on_its_way.id, &[&ROOM, &on_its_way.id], true).await.unwrap();
+        let at = |surely_us| FakeRecord { sent: Vec::new(), held: BTreeSet::new(), surely_us };
+        sweep(&files, &at(Some(SystemClock.now_us())), i64::MAX).await.unwrap();
+        sweep(&files, &at(None), i64::MAX).await.unwrap_err();
+        assert!(files.info(&on_its_way).await.is_ok());
+    }
+}
