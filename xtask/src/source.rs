@@ -70,12 +70,6 @@ pub fn has_word(line: &str, word: &str) -> bool {
     })
 }
 
-/// Whether a file defines a function of this name.
-pub fn defines_function(text: &str, name: &str) -> bool {
-    let head = format!("fn {name}");
-    code_lines(text).any(|(_, line)| has_word(line, &head))
-}
-
 /// The modules that a file declares for its tests only: `#[cfg(test)]`, then `mod name;`.
 pub fn test_modules(text: &str) -> impl Iterator<Item = &str> {
     let pairs = text.lines().zip(text.lines().skip(1));
@@ -111,13 +105,6 @@ mod tests {
     fn comments_are_no_code() {
         let lines: Vec<_> = code_lines("a // b\n// c").collect();
         assert_eq!(lines, [(1, "a "), (2, "")]);
-    }
-
-    #[test]
-    fn finds_functions_by_their_whole_name() {
-        assert!(defines_function("    async fn kill_leader() {", "kill_leader"));
-        assert!(!defines_function("fn kill_leader_twice() {}", "kill_leader"));
-        assert!(!defines_function("// fn kill_leader()", "kill_leader"));
     }
 
     #[test]

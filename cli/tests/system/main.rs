@@ -1,7 +1,8 @@
 //! The product as its users meet it: the real binary, real sockets, real processes.
 //!
-//! Every promise of `docs/promises.md` has its test here or beside the code. A test that speaks to a router is written
-//! once, over [`harness::Conn`], and runs over gRPC and over WebSocket: `both!` makes the two.
+//! Every promise of `docs/promises.md` has tests, here or beside the code, that name it in a comment. A test that
+//! speaks to a router is written once, over [`harness::Conn`], and runs over gRPC and over WebSocket: `both!` makes
+//! the two.
 
 // What the harness offers is public to the modules beside it.
 #![allow(unreachable_pub)]

@@ -1,83 +1,216 @@
-//! Every promise names a test that exists.
+//! Every promise has a test, and tests name only promises that exist.
 //!
-//! `docs/promises.md` is made of tables. In each row the first cell is the promise; the others name, in backticks, the tests
-//! that fail when it breaks: `crate::module::test`, `path/to/file.rs::test`, or the path of a script.
+//! `docs/promises.md` lists the promises, each as an item that begins with its id in backticks. A test says which one
+//! it holds in a plain comment above it: `Promise ID: SENTENCE`, or `Promise ID.` where its name says enough.
 
-use crate::{finding::Finding, source::defines_function, tree::Tree};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt,
+};
 
-const PATH: &str = "docs/promises.md";
+use crate::{finding::Finding, tree::Tree};
 
-/// Checks every row, if the file exists.
+const PAGE: &str = "docs/promises.md";
+
+/// The kinds of files that hold tests, by extension, and what begins a plain comment in each.
+const COMMENT_MARKS: [(&str, &str); 6] =
+    [("rs", "// "), ("ts", "// "), ("tsx", "// "), ("py", "# "), ("sh", "# "), ("toml", "# ")];
+
+/// An item of the page, with the tests that name it.
+#[derive(Debug)]
+pub struct Promise<'a> {
+    id: &'a str,
+    line: usize,
+    text: String,
+    tests: Vec<Tag<'a>>,
+}
+
+/// A comment by which a test names a promise.
+#[derive(Debug)]
+struct Tag<'a> {
+    id: &'a str,
+    path: &'a str,
+    line: usize,
+    /// The comment's sentence, or else the test's name. Empty for a whole file without a sentence.
+    text: String,
+}
+
+impl fmt::Display for Promise<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}: {}", self.id, self.text)?;
+        self.tests.iter().try_for_each(|Tag { path, line, text, .. }| {
+            let colon = if text.is_empty() { "" } else { ": " };
+            writeln!(f, "  {path}:{line}{colon}{text}")
+        })
+    }
+}
+
+/// Finds promises without a test, ids that the page has twice, and comments that name no promise of the page.
 pub fn check(tree: &Tree) -> Vec<Finding> {
-    let Some(text) = tree.get(PATH) else { return vec![] };
-    let rows = text.lines().enumerate().filter(|(_, line)| line.starts_with('|'));
+    let (promises, unknown) = collect(tree);
     let mut findings = vec![];
-    let mut in_body = false;
-    let mut last = 0;
-    for (index, row) in rows {
-        in_body &= index == last + 1;
-        last = index;
-        if in_body {
-            check_row(tree, index + 1, row, &mut findings);
+    let mut ids = BTreeSet::new();
+    for Promise { id, line, tests, .. } in promises {
+        if !ids.insert(id) {
+            findings.push(Finding::at(PAGE, line, format!("`{id}` is the id of an earlier promise: choose another")));
+        } else if tests.is_empty() {
+            findings.push(Finding::at(PAGE, line, format!("`{id}` has no test: write `// Promise {id}.` above one")));
         }
-        in_body |= row.chars().all(|c| "|-: ".contains(c));
+    }
+    for Tag { id, path, line, .. } in unknown {
+        findings.push(Finding::at(path, line, format!("there is no promise `{id}` in {PAGE}")));
     }
     findings
 }
 
-fn check_row(tree: &Tree, line: usize, row: &str, findings: &mut Vec<Finding>) {
-    let cells = row.trim_matches('|').split_once('|').map_or("", |(_, rest)| rest);
-    let named: Vec<_> = cells.split('`').skip(1).step_by(2).collect();
-    if named.is_empty() {
-        findings.push(Finding::at(PATH, line, "this promise names no test"));
-    }
-    let missing = named.into_iter().filter(|name| !exists(tree, name));
-    findings.extend(missing.map(|name| Finding::at(PATH, line, format!("there is no test `{name}`"))));
+/// The promises in the order of the page, each with its tests in the order of their paths.
+pub fn list(tree: &Tree) -> Vec<Promise<'_>> {
+    collect(tree).0
 }
 
-fn exists(tree: &Tree, name: &str) -> bool {
-    if tree.files.contains_key(name) {
-        return true;
+/// Reads each file once. Returns the promises with their tests, and the comments that belong to none.
+fn collect(tree: &Tree) -> (Vec<Promise<'_>>, Vec<Tag<'_>>) {
+    let mut tags_by_id: BTreeMap<&str, Vec<Tag<'_>>> = BTreeMap::new();
+    for tag in tree.files.iter().flat_map(|(path, text)| tags(path, text)) {
+        tags_by_id.entry(tag.id).or_default().push(tag);
     }
-    let (place, function) = name.rsplit_once("::").unwrap_or(("", name));
-    if place.ends_with(".rs") {
-        return tree.get(place).is_some_and(|text| defines_function(text, function));
+    let mut promises = promises(tree.get(PAGE).unwrap_or_default());
+    for promise in &mut promises {
+        promise.tests = tags_by_id.remove(promise.id).unwrap_or_default();
     }
-    tree.with_extension("rs").any(|(_, text)| defines_function(text, function))
+    (promises, tags_by_id.into_values().flatten().collect())
+}
+
+/// The items of the page, without their tests. An item goes on over the indented lines below it.
+fn promises(page: &str) -> Vec<Promise<'_>> {
+    let mut promises = vec![];
+    let mut lines = page.lines().zip(1..).peekable();
+    while let Some((item, line)) = lines.next() {
+        let Some((id, rest)) = item.strip_prefix("- `").and_then(|rest| rest.split_once('`')) else { continue };
+        let mut parts = vec![rest.trim_start_matches([':', ' '])];
+        while let Some((more, _)) = lines.next_if(|(next, _)| next.starts_with(' ')) {
+            parts.push(more.trim());
+        }
+        promises.push(Promise { id, line, text: parts.join(" "), tests: vec![] });
+    }
+    promises
+}
+
+/// The comments of a file that name a promise. A sentence goes on until the comment ends or the next tag begins.
+fn tags<'a>(path: &'a str, text: &'a str) -> Vec<Tag<'a>> {
+    let extension = path.rsplit('.').next().unwrap_or_default();
+    let Some(&(_, mark)) = COMMENT_MARKS.iter().find(|(kind, _)| *kind == extension) else { return vec![] };
+    let mut tags = vec![];
+    // The tags that wait for the line of code below them.
+    let mut pending: Vec<Tag<'a>> = vec![];
+    let mut in_sentence = false;
+    for (source, line) in text.lines().map(str::trim).zip(1..) {
+        let comment = source.strip_prefix(mark);
+        if let Some((id, sentence)) = comment.and_then(split_tag) {
+            in_sentence = !sentence.is_empty();
+            pending.push(Tag { id, path, line, text: sentence.to_owned() });
+        } else if let (Some(more), Some(tag)) = (comment.filter(|_| in_sentence), pending.last_mut()) {
+            tag.text.push(' ');
+            tag.text.push_str(more);
+        } else {
+            in_sentence = false;
+            if !source.starts_with(['/', '#']) {
+                for tag in pending.iter_mut().filter(|tag| tag.text.is_empty()) {
+                    tag.text.push_str(test_name(source).unwrap_or_default());
+                }
+                tags.append(&mut pending);
+            }
+        }
+    }
+    tags.append(&mut pending);
+    tags
+}
+
+/// The id and the sentence of a comment, unless it is prose that happens to begin with the same word.
+fn split_tag(comment: &str) -> Option<(&str, &str)> {
+    let rest = comment.strip_prefix("Promise ")?;
+    let (id, sentence) = rest.split_once(':').unwrap_or((rest.trim_end_matches('.'), ""));
+    (!id.contains(' ')).then_some((id, sentence.trim()))
+}
+
+/// The name in the first line of a function, or in an entry of a macro that defines tests.
+fn test_name(code: &str) -> Option<&str> {
+    match code.split_once("fn ") {
+        Some((_, signature)) => signature.split(['(', '<']).next(),
+        None => code.strip_suffix(','),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn found(rows: &str) -> Vec<String> {
-        let table = format!("# Promises\n\n| promise | gRPC | WebSocket |\n|---|---|---|\n{rows}\n");
-        let tree = Tree::of(&[
-            (PATH, &table),
-            ("cli/tests/kill.rs", "#[test]\nfn kills_the_leader() {}"),
-            ("proto/lint.sh", "#!/bin/sh"),
-        ]);
-        check(&tree).into_iter().map(|finding| finding.what).collect()
+    const TWO_PROMISES: &str = "# Promises\n\n- `durable`: Nothing\n  is lost.\n- `ordered`: One order.\n";
+
+    fn findings(page: &str, path: &str, text: &str) -> Vec<String> {
+        check(&Tree::of(&[(PAGE, page), (path, text)])).iter().map(ToString::to_string).collect()
     }
 
     #[test]
-    fn accepts_tests_that_exist() {
-        let rows =
-            "| acked is kept | `cli/tests/kill.rs::kills_the_leader` | `kill::kills_the_leader`, `proto/lint.sh` |";
-        assert_eq!(found(rows), [""; 0]);
-    }
-
-    #[test]
-    fn refuses_tests_that_do_not() {
-        assert_eq!(found("| a | `gone` | `cli/tests/gone.rs::kills_the_leader` |").len(), 2);
-        assert_eq!(
-            found("| a | `kills_the_leader` | `cli/tests/kill.rs::kills` |"),
-            ["there is no test `cli/tests/kill.rs::kills`"]
-        );
+    fn accepts_both_forms_in_code_and_in_scripts() {
+        for (path, mark) in [("a.rs", "    //"), ("a.ts", "//"), ("a.sh", "#"), ("a.py", "#"), ("a.toml", "#")] {
+            let text = format!("{mark} Promise durable: It is kept.\n{mark} Promise ordered.");
+            assert_eq!(findings(TWO_PROMISES, path, &text), [""; 0], "{path}");
+        }
     }
 
     #[test]
     fn refuses_a_promise_without_a_test() {
-        assert_eq!(found("| we try hard | | |"), ["this promise names no test"]);
+        assert_eq!(
+            findings(TWO_PROMISES, "a.rs", "// Promise durable.\nfn a() {}"),
+            ["docs/promises.md:5: `ordered` has no test: write `// Promise ordered.` above one"]
+        );
+    }
+
+    #[test]
+    fn refuses_an_unknown_promise() {
+        let text = "// Promise durable.\n// Promise ordered.\n// Promise Durable: It is kept.\nfn a() {}";
+        assert_eq!(findings(TWO_PROMISES, "a.rs", text), ["a.rs:3: there is no promise `Durable` in docs/promises.md"]);
+    }
+
+    #[test]
+    fn refuses_an_id_that_is_used_twice() {
+        assert_eq!(
+            findings("- `durable`: One.\n- `durable`: Two.", "a.rs", "// Promise durable."),
+            ["docs/promises.md:2: `durable` is the id of an earlier promise: choose another"]
+        );
+    }
+
+    #[test]
+    fn prose_strings_and_documents_name_no_promise() {
+        let text = "// Promise nothing here: it may fail.\n/// Promise a.\nlet text = \"// Promise b.\";";
+        assert_eq!(findings("", "a.rs", text), [""; 0]);
+        assert_eq!(findings("", "a.md", "// Promise a.\n# Promise b."), [""; 0]);
+    }
+
+    #[test]
+    fn lists_each_test_by_its_sentence_or_else_its_name() {
+        let code = [
+            "// Promise durable: It is kept",
+            "// over a restart.",
+            "// Promise ordered.",
+            "/// No part of a sentence.",
+            "#[tokio::test]",
+            "async fn restarts() {}",
+            "both! {",
+            "    // Promise ordered.",
+            "    pipelines,",
+            "}",
+        ]
+        .join("\n");
+        let tree = Tree::of(&[(PAGE, TWO_PROMISES), ("a.rs", &code), ("b.sh", "# Promise durable.\nset -e")]);
+        let listed: Vec<_> = list(&tree).iter().map(ToString::to_string).collect();
+        assert_eq!(
+            listed,
+            [
+                "durable: Nothing is lost.\n  a.rs:1: It is kept over a restart.\n  b.sh:1\n",
+                "ordered: One order.\n  a.rs:3: restarts\n  a.rs:8: pipelines\n",
+            ]
+        );
     }
 }
