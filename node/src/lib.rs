@@ -3,38 +3,34 @@
 //! `raft` adapts openraft's traits; `shard` drives one group with its proposals and reads; `meta` founds the cluster,
 //! places shards and moves them; `fanout` feeds rooms to routers; `links` are those routers; `rpc` converts and calls.
 
-mod brake;
+mod backup_barrier;
 mod checkpoints;
 mod clocks;
 mod config;
-mod cut;
+mod discovery;
 mod error;
 mod fanout;
-mod guesses;
-mod leavers;
+mod incarnations;
+mod inspect;
 mod links;
-mod lives;
-mod lock;
-mod lockouts;
-mod look;
+mod member;
 mod meta;
 mod metrics;
-mod quota;
+mod outbox;
+mod placement;
 mod rpc;
 mod run;
-mod searchers;
-mod serve;
-mod standstill;
+mod search_workers;
 mod state;
-mod trusted;
+mod sync;
+mod throttles;
 
 pub mod raft;
 pub mod rebuild;
 pub mod shard;
 
-pub use clocks::{Clocks, WrongClock};
+pub use clocks::{Clocks, Disbelieved, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
-pub use look::{Look, Looker};
+pub use inspect::{Look, Looker};
 pub use run::{NodeHandle, run};
-pub use trusted::Disbelieved;

@@ -28,26 +28,26 @@ use hansard_storage::{FreshIdentity, Options, RocksOptions, SealedWith, Store, s
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
-    brake::Brake,
+    backup_barrier::Standstill,
     checkpoints::{Checkpoints, Keys},
     clocks::Clocks,
     config::{NodeConfig, Seams},
     error::RunError,
     fanout::Fanout,
-    leavers::Leavers,
+    incarnations::{self, Notes},
+    inspect::Looker,
     links::{DirectoryHub, Links},
-    lives::{self, Notes},
-    look::Looker,
-    meta::{self, Binding, Calls, Fullness, Hosting, Known},
+    member::{Binding, Calls, Fullness, Known},
+    meta,
     metrics::{self, NodeMetrics},
+    placement::Hosting,
     raft::{Dial, NodeInfo, Peers, Tuning, blocking::blocking, handshake::Handshake},
     rebuild,
-    rpc::Soft,
-    searchers::Searchers,
-    serve::serve,
+    rpc::{Soft, server::serve},
+    search_workers::Searchers,
     shard::{HostSeams, ShardHost},
-    standstill::Standstill,
     state::Node,
+    throttles::{brake::Brake, mass_lockout::Leavers},
 };
 
 /// How long the listener may take to end its streams after everything else has stopped.
@@ -196,7 +196,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     rebuild::refuse_a_half(&config.data)?;
     put_aside(&config)?;
     let calls = Calls::new(seams.transport.clone(), tls.clone());
-    lives::ask_before_opening(&config, &calls).await?;
+    incarnations::ask_before_opening(&config, &calls).await?;
     let store = open(&config, &seams)?;
     let listener = listen(&seams, &config.listen).await?;
     let addr = listener.local_addr();

@@ -12,22 +12,22 @@ use hansard_storage::Store;
 use tokio::{sync::watch, time::Instant};
 
 use crate::{
-    brake::Brake,
+    backup_barrier::Standstill,
     checkpoints::{Checkpoints, Keys},
     clocks::Clocks,
     config::{NodeConfig, Seams},
     error::RunError,
     fanout::Fanout,
-    leavers::Leavers,
+    incarnations::Notes,
     links::{DirectoryHub, Links},
-    lives::Notes,
-    meta::{Binding, Calls, Fullness, Hosting, Known},
+    member::{Binding, Calls, Fullness, Known},
     metrics::NodeMetrics,
+    placement::Hosting,
     raft::{NodeInfo, Peers},
     rpc::Soft,
-    searchers::Searchers,
+    search_workers::Searchers,
     shard::{MetaShard, ShardHost},
-    standstill::Standstill,
+    throttles::{brake::Brake, mass_lockout::Leavers},
 };
 
 /// See the module.

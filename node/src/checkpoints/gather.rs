@@ -13,7 +13,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::origin;
-use crate::{lock::Mutex, state::Node};
+use crate::{state::Node, sync::Mutex};
 
 /// Between two looks at what has grown: with a round trip to the next site it stays below a second.
 const ROUND: Duration = Duration::from_millis(400);

@@ -11,7 +11,7 @@ use hansard_evidence::{Signer, node_name, succession};
 use hansard_runtime::Entropy;
 use hansard_storage::{OpenError, Seeds, Store};
 
-use crate::{lock::Mutex, meta, raft::blocking::blocking, state::Node};
+use crate::{meta, raft::blocking::blocking, state::Node, sync::Mutex};
 
 /// Between two looks whether `meta` knows the key.
 const ROUND: Duration = Duration::from_secs(1);

@@ -25,7 +25,7 @@ use std::{
 use hansard_domain::{RoomId, ShardId};
 use tokio::sync::Notify;
 
-use crate::{links::Outbox, lock::Mutex};
+use crate::{outbox::Outbox, sync::Mutex};
 use shard::ShardFeed;
 
 /// Rooms that one router may subscribe to: beyond any router's need, and a bound for what one link costs.

@@ -7,7 +7,7 @@ use hansard_proto::{cluster::v1::Entry, reason, rpc::Status, status};
 use tonic::Code;
 
 use super::{Gauges, Lag, LinkFeed, Page};
-use crate::lock::Mutex;
+use crate::sync::Mutex;
 
 /// See the module.
 pub(crate) struct ShardFeed {

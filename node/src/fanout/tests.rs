@@ -14,7 +14,7 @@ use hansard_domain::{RoomId, ShardId};
 use hansard_proto::cluster::v1::{Entry, RoomFeed};
 
 use super::{Fanout, LinkFeed, MAX_SUBSCRIPTIONS, Page, RoomSource, pump};
-use crate::{error::SourceError, links::Outbox, lock::Mutex};
+use crate::{error::SourceError, outbox::Outbox, sync::Mutex};
 
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 const ROOMS: u8 = 3;

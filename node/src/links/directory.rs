@@ -13,8 +13,12 @@ use hansard_proto::{
 };
 use tokio::{sync::Notify, time::Instant};
 
-use super::{Link, Links, Outbox, news};
-use crate::{lock::Mutex, state::Node};
+use super::{Link, Links};
+use crate::{
+    outbox::{Outbox, directory_updates},
+    state::Node,
+    sync::Mutex,
+};
 
 /// Leaders change in bursts, when a node dies or moves: told together. Calls wait for the news, so not for long.
 const COALESCE: Duration = Duration::from_millis(10);
@@ -48,7 +52,7 @@ impl DirectoryHub {
     pub(crate) fn open(&self, hello: &LinkHello, outbox: Arc<Outbox>) -> Option<Arc<Link>> {
         let state = self.state.lock();
         let link = self.links.open(hello, outbox)?;
-        let news = state.view.as_deref().map(news::all).unwrap_or_default();
+        let news = state.view.as_deref().map(directory_updates::all).unwrap_or_default();
         let news = Directory { leaders: wire_leaders(&state.leaders), ..news };
         link.outbox.begin_directory(state.view.clone().unwrap_or_default(), news);
         self.tell(&self.links.addresses());
@@ -96,7 +100,7 @@ impl DirectoryHub {
     fn applied(&self, view: Arc<MetaView>) {
         let mut state = self.state.lock();
         let before = state.view.replace(view.clone());
-        if let Some(news) = news::since(before.as_deref(), &view) {
+        if let Some(news) = directory_updates::since(before.as_deref(), &view) {
             self.tell(&news);
         }
     }

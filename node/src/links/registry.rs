@@ -11,8 +11,8 @@ use std::{
 use hansard_proto::cluster::v1::{Directory, LinkHello, Signal};
 use tokio::time::Instant;
 
-use super::{Outbox, signals::Presences};
-use crate::{fanout::LinkFeed, lock::Mutex};
+use super::presence::Presences;
+use crate::{fanout::LinkFeed, outbox::Outbox, sync::Mutex};
 
 /// Routers that may be linked at once: each costs bounded queues, and a cluster has tens.
 pub(crate) const MAX_LINKS: usize = 256;
@@ -83,7 +83,7 @@ impl Links {
     /// Relays typing to the links that follow the room, presence and read marks to all: the person's sessions may be anywhere.
     /// Never back to where it came from.
     pub(crate) fn signal(&self, from: &Link, signal: Signal) {
-        let Some(room) = super::signals::check(&signal) else { return };
+        let Some(room) = super::presence::check(&signal) else { return };
         let mut state = self.state.lock();
         if room.is_none() && !state.presences.note(from.id, &signal, Instant::now()) {
             return;

@@ -8,11 +8,9 @@ use hansard_domain::{
 };
 use hansard_proto::cluster::v1 as wire;
 
-use super::{
-    bootstrap::greet,
-    commands::{by_system, is_present},
-};
+use super::commands::{by_system, is_present};
 use crate::{
+    discovery::bootstrap::greet,
     error::RunError,
     raft::NodeInfo,
     shard::{MetaShard, ProposeError},

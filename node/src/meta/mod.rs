@@ -1,47 +1,24 @@
 //! The cluster's own affairs: founding, membership, placement, and carrying placement out.
 
-mod alone;
-mod balance;
-mod binding;
-mod bootstrap;
-mod calls;
 mod commands;
-mod controller;
-mod decision;
-mod fullness;
-mod hosting;
-pub(crate) mod keys;
-mod kinship;
-mod known;
-mod leaders;
+mod expiry;
 pub(crate) mod levels;
-mod members;
 mod proposing;
-pub(crate) mod replicas;
-mod shards;
 mod time;
-mod watchful;
 
-pub(crate) use binding::Binding;
-pub(crate) use calls::Calls;
 pub(crate) use commands::{FIRST_EPOCH, by_system, command, info_of};
-pub(crate) use controller::{move_replica, transfer_leader};
-pub(crate) use fullness::Fullness;
-pub(crate) use hosting::{GRACE, Hosting};
-pub(crate) use known::{Known, Told};
-pub(crate) use leaders::leaders;
 pub(crate) use proposing::{propose, targets as leaders_of_meta};
 
 use std::sync::Arc;
 
 use tokio::task::JoinHandle;
 
-use crate::{checkpoints, links, lives, raft, state::Node};
+use crate::{checkpoints, incarnations, links, raft, state::Node};
 
 /// Starts what runs for as long as the node does.
 pub(crate) fn spawn(node: &Arc<Node>) -> Vec<JoinHandle<()>> {
     vec![
-        tokio::spawn(lives::tell(node.clone())),
+        tokio::spawn(incarnations::tell(node.clone())),
         tokio::spawn(bootstrap::bootstrap(node.clone())),
         tokio::spawn(kinship::check(node.clone())),
         tokio::spawn(hosting::host_shards(node.clone())),

@@ -14,7 +14,7 @@ use hansard_domain::{
 use hansard_storage::StoreError;
 
 use super::commands::by_system;
-use crate::{shard::MetaShard, state::Node, trusted::Trusted};
+use crate::{clocks::Trusted, shard::MetaShard, state::Node};
 
 /// Between two looks at the clocks.
 const ROUND: Duration = Duration::from_secs(1);

@@ -14,9 +14,9 @@ use prometheus_client::{
     registry::{Registry, Unit},
 };
 
-use crate::{meta::leaders, raft::service::Stores, state::Node};
+use crate::{placement::leaders, raft::service::Stores, state::Node};
 
-mod others;
+mod peers;
 mod shards;
 pub(crate) mod workers;
 

@@ -9,7 +9,7 @@ use prometheus_client::{
 };
 
 use crate::{
-    meta::replicas,
+    placement::replica_reports,
     shard::{Replica, name_of},
     state::Node,
 };
@@ -38,7 +38,7 @@ const READINGS: [(&str, &str, Reading); 8] = [
     (
         "node_shard_replication_lag_entries",
         "Entries that the slowest follower lacks, by its own word; told by the leader",
-        |node, replica| replicas::replication_lag(node, replica).map(|entries| entries as i64),
+        |node, replica| replica_reports::replication_lag(node, replica).map(|entries| entries as i64),
     ),
     (
         "node_checkpoint_behind_seconds",

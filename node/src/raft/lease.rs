@@ -8,9 +8,11 @@ use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{Fatal, RaftError};
 use openraft::raft::{TransferLeaderRequest, VoteRequest, VoteResponse};
 
-use super::detector::Detector;
-use super::heirs;
-use super::types::{Group, Types, Vote};
+use super::{
+    candidate_order,
+    detector::Detector,
+    types::{Group, Types, Vote},
+};
 
 /// Leases since a leader was heard, or a vote was given, for which a replica insists that it comes before a candidate. An
 /// election over the longest link takes less than one.
@@ -57,7 +59,7 @@ pub(super) async fn pre_vote(
     // If the leader is lost, or nobody has won this term. Not for ever: it may be that nobody hears this replica.
     let open = lost || (!vote.committed && within(lease * INSISTING));
     if open && candidate.term > vote.leader_id.term && is_voter(group) {
-        let first = heirs::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);
+        let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);
         if answer.last_log_id > theirs || (answer.last_log_id == theirs && first) {
             answer.vote_granted = false;
             group.trigger().elect(true).await.map_err(RaftError::Fatal)?;

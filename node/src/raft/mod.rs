@@ -23,16 +23,15 @@
 //! service::install_snapshot(Arc<ShardHost>, Streaming<InstallSnapshotRequest>) -> Result<InstallSnapshotResponse, Status>   // async
 //! ```
 
-mod abandoned;
+mod abandoned_snapshots;
 mod admission;
 pub(crate) mod blocking;
+pub(crate) mod candidate_order;
 mod detector;
 pub mod entry;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod handshake;
-mod heard;
-pub(crate) mod heirs;
 pub(crate) mod lease;
 mod link;
 mod log;
@@ -44,11 +43,12 @@ mod peers;
 mod pipeline;
 mod progress;
 mod proposal;
+mod read_acks;
 mod send_snapshot;
 pub mod service;
-mod shelf;
 mod sink;
 mod snapshot;
+mod snapshot_cache;
 mod state;
 mod take_snapshot;
 mod timings;
@@ -57,10 +57,9 @@ mod tuning;
 pub mod types;
 mod wire;
 
-pub use abandoned::drop_abandoned;
+pub use abandoned_snapshots::drop_abandoned;
 pub use admission::Admission;
 pub use detector::{Detector, Standing};
-pub use heard::Heard;
 pub use log::LogStore;
 pub use machine::{Effects, Machine, MachineError, RecordHead};
 pub use membership::voters_of;
@@ -70,6 +69,7 @@ pub use node_info::{Member, NodeInfo};
 pub use peers::{Dial, MAX_MESSAGE_BYTES, PeerError, Peers};
 pub use progress::Progress;
 pub use proposal::{Decoded, Outcomes, Proposal};
+pub use read_acks::Heard;
 pub use sink::{Applied, ApplySink, NoSink};
 pub use state::{StartError, StateMachine};
 pub use timings::Timings;

@@ -18,19 +18,21 @@ use openraft::raft::{
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
-use super::admission::Admission;
-use super::entry::Entry;
-use super::heard::{Heard, Round};
-use super::node_info::Member;
-use super::peers::{Peer, PeerError, Peers, Pending};
-use super::pipeline::Pipeline;
-use super::send_snapshot::Sending;
-use super::shelf::Delivered;
-use super::snapshot::SnapshotHandle;
-use super::transfers::Transfers;
-use super::tuning::CLOSE;
-use super::types::{LogId, Snapshot, Types, Vote};
-use super::wire;
+use super::{
+    admission::Admission,
+    entry::Entry,
+    node_info::Member,
+    peers::{Peer, PeerError, Peers, Pending},
+    pipeline::Pipeline,
+    read_acks::{Heard, Round},
+    send_snapshot::Sending,
+    snapshot::SnapshotHandle,
+    snapshot_cache::Delivered,
+    transfers::Transfers,
+    tuning::CLOSE,
+    types::{LogId, Snapshot, Types, Vote},
+    wire,
+};
 
 type AppendAnswers<'s> = BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
 

@@ -17,12 +17,14 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 use tonic::transport::Channel;
 
-use super::blocking::blocking;
-use super::peers::{MAX_MESSAGE_BYTES, Peer};
-use super::shelf::Outgoing;
-use super::transfers::Transfers;
-use super::types::{SnapshotMeta, Types, Vote};
-use super::wire as convert;
+use super::{
+    blocking::blocking,
+    peers::{MAX_MESSAGE_BYTES, Peer},
+    snapshot_cache::Outgoing,
+    transfers::Transfers,
+    types::{SnapshotMeta, Types, Vote},
+    wire as convert,
+};
 
 /// How long a peer may take to say what it has: a connection of its own over a link that others' entries fill.
 const OFFER: Duration = Duration::from_secs(15);

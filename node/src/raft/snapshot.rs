@@ -8,11 +8,13 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_storage::{AppliedMark, ShardStore, SnapshotError, SnapshotWriter};
 use openraft::storage::RaftSnapshotBuilder;
 
-use super::blocking::blocking;
-use super::log::invalid;
-use super::membership;
-use super::shelf::{self, Outgoing, Shelf};
-use super::types::{Snapshot, SnapshotMeta, Types, log_id};
+use super::{
+    blocking::blocking,
+    log::invalid,
+    membership,
+    snapshot_cache::{self, Outgoing, Shelf},
+    types::{Snapshot, SnapshotMeta, Types, log_id},
+};
 
 /// A snapshot's rows.
 pub enum SnapshotHandle {
@@ -74,7 +76,7 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
             blocking(|| rows.flush_to(mark.position())).map_err(io::Error::other)?;
             assert!(rows.durable() >= Some(mark.position()), "a flush covers what was applied before it");
         }
-        shelf::released(&self.shelf, &self.store).await;
+        snapshot_cache::released(&self.shelf, &self.store).await;
         failpoint::pass(Point::SnapshotBuilt);
         Ok(Snapshot { meta: meta_of(self.mark.as_ref())?, snapshot: SnapshotHandle::Marked })
     }

@@ -13,17 +13,19 @@ use hansard_storage::{AppliedMark, ShardRows, ShardStore};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use tokio::sync::watch;
 
-use super::blocking::blocking;
-use super::log::invalid;
-use super::machine::{Machine, MachineError};
-use super::membership;
-use super::progress::Progress;
-use super::proposal::{Decoded, Outcomes};
-use super::shelf::Shelf;
-use super::sink::ApplySink;
-use super::snapshot::{SnapshotBuilder, SnapshotHandle, meta_of};
-use super::tuning::Tuning;
-use super::types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts};
+use super::{
+    blocking::blocking,
+    log::invalid,
+    machine::{Machine, MachineError},
+    membership,
+    progress::Progress,
+    proposal::{Decoded, Outcomes},
+    sink::ApplySink,
+    snapshot::{SnapshotBuilder, SnapshotHandle, meta_of},
+    snapshot_cache::Shelf,
+    tuning::Tuning,
+    types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts},
+};
 
 /// Entries that are committed together at most: bounds the memory of a long catch-up.
 const MAX_ENTRIES_PER_COMMIT: usize = 64;

@@ -16,11 +16,11 @@
 //!
 //! All of it blocks.
 
-mod ahead;
-mod missing;
+mod finalize;
+mod overlay;
+mod precautions;
 mod remains;
 mod replay;
-mod settle;
 mod space;
 
 use std::fs;
@@ -35,9 +35,9 @@ use hansard_storage::{
     Disk, FreshIdentity, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError,
 };
 
+pub use finalize::{BACKUPS, Contents, Gone, Told, takes_backups};
 pub use remains::{Left, Remains};
 pub use replay::{Replay, Rows};
-pub use settle::{BACKUPS, Contents, Gone, Told, takes_backups};
 
 use crate::config::NodeConfig;
 use crate::error::RunError;

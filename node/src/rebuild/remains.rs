@@ -12,14 +12,16 @@ use hansard_storage::{
     Store,
 };
 
-use super::ahead::Ahead;
-use super::replay::stamp_of;
-use super::{Rebuild, RebuildError, space};
-use crate::config::Memory;
-use crate::lives::Claim;
-use crate::raft::entry::{PayloadError, decode_payload};
-use crate::raft::types::{Payload, parts};
-use crate::raft::{Decoded, decode_stored};
+use super::{Rebuild, RebuildError, overlay::Ahead, replay::stamp_of, space};
+use crate::{
+    config::Memory,
+    incarnations::Claim,
+    raft::{
+        Decoded, decode_stored,
+        entry::{PayloadError, decode_payload},
+        types::{Payload, parts},
+    },
+};
 
 /// Bytes of the log that are read at once.
 const PAGE: usize = 4 << 20;

@@ -27,8 +27,8 @@ use hansard_storage::{ShardRows, StoreError};
 use super::{
     calls::{Principal, limit, nobody},
     people::{replica, view},
-    refused, reply,
-    sight::Sight,
+    refusals, reply,
+    visibility::Sight,
 };
 use crate::{error::invalid, meta, state::Node};
 
@@ -61,7 +61,7 @@ pub(super) async fn change(
     let permit = match decide_meta(Some(&who), action.clone()) {
         Ok(permit) => permit,
         Err(refusal) => {
-            refused::note(node, who.person, refusal).await;
+            refusals::note(node, who.person, refusal).await;
             return Err(status::from_refusal(refusal));
         }
     };

@@ -30,9 +30,10 @@ use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
 use super::{
+    audit_search,
     calls::{self, Principal, limit},
     people::replica,
-    refused, reply, scope, views,
+    refusals, reply, views,
 };
 use crate::{
     error::invalid,
@@ -108,7 +109,7 @@ pub(super) async fn look(
 ) -> Result<wire::LookPage, Status> {
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let room: Option<RoomId> = optional_id_of_bytes("room", &wanted.room)?;
-    scope::check_seqs(&wanted.seqs)?;
+    audit_search::check_seqs(&wanted.seqs)?;
     let what = said(wanted);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
     check_vain(node, principal.person, &case, &reason).await?;
@@ -198,7 +199,7 @@ async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str
     match may.map_err(reply::reading)? {
         Ok(()) => Ok(()),
         Err(refusal) => {
-            refused::note(node, person, refusal).await;
+            refusals::note(node, person, refusal).await;
             Err(status::from_refusal(refusal))
         }
     }
@@ -214,7 +215,7 @@ pub(super) async fn reaches(
 ) -> Result<Vec<Reach>, Status> {
     let case = look.case().to_owned();
     let time_us = commit(node, principal, request, look).await?;
-    scope::reaches(node, principal.person, &case, time_us, wanted).await
+    audit_search::reaches(node, principal.person, &case, time_us, wanted).await
 }
 
 fn entry((entry, state): Shown) -> wire::LookEntry {
@@ -258,7 +259,7 @@ pub(super) async fn commit(
     match decide_meta(Some(&asks(principal)), action) {
         Ok(permit) => propose(node, request, permit).await,
         Err(refusal) => {
-            refused::note(node, principal.person, refusal).await;
+            refusals::note(node, principal.person, refusal).await;
             Err(status::from_refusal(refusal))
         }
     }
@@ -339,7 +340,7 @@ pub(super) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Res
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;
     if !principal.operator && !officer.map_err(reply::reading)? {
-        refused::note(node, who, Refusal::NotOfficer).await;
+        refusals::note(node, who, Refusal::NotOfficer).await;
         return Err(status::from_refusal(Refusal::NotOfficer));
     }
     Ok(())
@@ -364,7 +365,7 @@ pub(super) async fn erase(
     let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
     let takes_another = node.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
     if takes_another && shard.read(look).await.map_err(reply::reading)? {
-        refused::note(node, who, Refusal::AboutYou).await;
+        refusals::note(node, who, Refusal::AboutYou).await;
         return Err(status::from_refusal(Refusal::AboutYou));
     }
     let what = match of {

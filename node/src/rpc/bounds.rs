@@ -13,8 +13,8 @@ use hansard_proto::{
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::{
-    links::Permit,
-    quota::{Quota, Share},
+    outbox::Permit,
+    sync::{Quota, Share},
 };
 
 /// Calls under way on one link, answers that wait to be sent included. At 16 KiB a call it holds 128 MiB at the very most.

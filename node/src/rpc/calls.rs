@@ -21,13 +21,14 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    accounts, audit, backlog, checkpoint, erasure, files, names, nearby, operate, operators, ownerless, people, policy,
-    provider_keys, quarantine, refused, rehearsal, reply, reviews, scope, soft, status_view, talk, views,
+    abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads,
+    name_history, operate, ownerless_bots, people, policy, provider_keys, quarantine, refusals, rehearsal, reply,
+    reviews, status_view, threads, views,
 };
 use crate::{
-    brake::{self, Held},
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
     state::Node,
+    throttles::brake::{self, Held},
 };
 
 /// Who asks, checked against meta's epochs.
@@ -138,11 +139,11 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     match asked {
         Call::ChangeMeta(wanted) => return accounts::change(node, principal, wanted).await.map(Outcome::MetaChanged),
         Call::FindAccounts(wanted) => return accounts::find(node, principal, wanted).await.map(Outcome::People),
-        Call::TakeTurn(wanted) => return soft::take_turn(node, wanted).await.map(Outcome::Turn),
+        Call::TakeTurn(wanted) => return coordination::take_turn(node, wanted).await.map(Outcome::Turn),
         Call::ShareKeys(told) => return provider_keys::share(node, told).map(Outcome::ProviderKeys),
-        Call::CountGuess(tried) => return soft::count_guess(node, tried).await.map(Outcome::Guess),
+        Call::CountGuess(tried) => return coordination::count_guess(node, tried).await.map(Outcome::Guess),
         Call::CountLeavers(wanted) => {
-            return soft::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
+            return coordination::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
         }
         Call::ReadCredentials(wanted) => {
             return accounts::credentials(node, principal, wanted).await.map(Outcome::Credentials);
@@ -151,7 +152,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     }
     let principal = principal.ok_or_else(nobody)?;
     if let Some(who) = &call.principal
-        && let Some(answer) = ownerless::answer(node, who, asked).await?
+        && let Some(answer) = ownerless_bots::answer(node, who, asked).await?
     {
         return Ok(answer);
     }
@@ -167,7 +168,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
             return accounts::memberships(node, principal, wanted).await.map(Outcome::Memberships);
         }
         Call::ReadPolicy(wanted) => return policy::read_policy(node, principal, wanted).await.map(Outcome::Policy),
-        Call::ScanStopped(wanted) => return operators::stopped(node, principal, wanted).await.map(Outcome::Stopped),
+        Call::ScanStopped(wanted) => return abuse::stopped(node, principal, wanted).await.map(Outcome::Stopped),
         Call::ScanActs(wanted) => return accounts::acts(node, principal, wanted).await.map(Outcome::Acts),
         Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
         Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
@@ -178,11 +179,13 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         }
         Call::SearchRecord(wanted) => {
             let within = Duration::from_millis(call.deadline_ms.into());
-            return scope::search(node, principal, wanted, within).await.map(Outcome::Found);
+            return audit_search::search(node, principal, wanted, within).await.map(Outcome::Found);
         }
-        Call::ReadHashes(wanted) => return scope::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
-        Call::ReadSigners(wanted) => return scope::signers(node, principal, wanted).await.map(Outcome::RecordEntries),
-        Call::ReadNames(wanted) => return names::read(node, principal, wanted).await.map(Outcome::Names),
+        Call::ReadHashes(wanted) => return audit_search::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
+        Call::ReadSigners(wanted) => {
+            return audit_search::signers(node, principal, wanted).await.map(Outcome::RecordEntries);
+        }
+        Call::ReadNames(wanted) => return name_history::read(node, principal, wanted).await.map(Outcome::Names),
         Call::ReadRecordCheckpoint(wanted) => {
             return checkpoint::read(node, &call.shard, wanted).await.map(Outcome::RecordCheckpoint);
         }
@@ -194,7 +197,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     let shard = addressed(node, &view, &call)?;
     let mut told = in_shard(node, &shard, principal, asked).await?;
     if let Some(who) = &call.principal {
-        ownerless::hide_topics(node, who, &mut told).await?;
+        ownerless_bots::hide_topics(node, who, &mut told).await?;
     }
     Ok(told)
 }
@@ -259,14 +262,18 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::ScanRooms(wanted) => rooms(shard, principal, wanted).await.map(Outcome::Rooms),
         Call::ScanMembers(wanted) => members(shard, principal, wanted).await.map(Outcome::Members),
         Call::ReadUnread(wanted) => unread(shard, principal, wanted).await.map(Outcome::Unread),
-        Call::ReadThread(_) | Call::ReadPins(_) | Call::ReadMentions(_) => talk::answer(shard, principal, call).await,
+        Call::ReadThread(_) | Call::ReadPins(_) | Call::ReadMentions(_) => {
+            threads::answer(shard, principal, call).await
+        }
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),
         Call::CheckRooms(wanted) => policy::check_rooms(node, shard, principal, wanted).await.map(Outcome::SplitRooms),
         Call::AskReview(wanted) => reviews::answer(node, shard, principal, wanted).await.map(Outcome::Reviews),
         Call::LookAtShard(wanted) => audit::look(node, shard, principal, wanted).await.map(Outcome::Look),
-        Call::ExportMessages(wanted) => scope::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries),
-        Call::LookAtSent(wanted) => operators::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
-        Call::FindBusiest(wanted) => operators::busiest(node, shard, principal, wanted).await.map(Outcome::Busiest),
+        Call::ExportMessages(wanted) => {
+            audit_search::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries)
+        }
+        Call::LookAtSent(wanted) => abuse::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
+        Call::FindBusiest(wanted) => abuse::busiest(node, shard, principal, wanted).await.map(Outcome::Busiest),
         Call::FollowHolds(wanted) => audit::follow_holds(node, shard, wanted).await.map(Outcome::Done),
         Call::Quarantine(wanted) => quarantine::answer(node, shard, principal, wanted).await.map(Outcome::Quarantine),
         Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
@@ -308,7 +315,7 @@ async fn report_refusals(
     let counted = RefusalReport {
         person: principal.person,
         room: None,
-        reason: refused::of_reason(&report.reason),
+        reason: refusals::of_reason(&report.reason),
         count: report.count,
         first_us: report.first_us,
         last_us: report.last_us,
@@ -350,7 +357,7 @@ async fn history(
     let look = move |rows: &ShardRows| read::history(rows, principal.person, room, &request);
     let (page, age) = match max.is_zero() {
         true => (read(shard, look).await?, Duration::ZERO),
-        false => nearby::read(node, shard, max, look).await?,
+        false => follower_reads::read(node, shard, max, look).await?,
     };
     Ok(wire::HistoryPage {
         entries: page.entries.iter().map(Into::into).collect(),

@@ -23,7 +23,7 @@ use tonic::{
 use tower::service_fn;
 
 use super::{handshake, link};
-use crate::{error::HandshakeError, links::Outbox, state::Node};
+use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
 /// How long a router may take for its hello.
 const HELLO: Duration = Duration::from_secs(5);

@@ -22,7 +22,8 @@ use super::{
 };
 use crate::{
     fanout::{self, StoredRooms},
-    links::{Link, Outbox, Permit},
+    links::Link,
+    outbox::{Outbox, Permit},
     shard::ProposeError,
     state::Node,
 };

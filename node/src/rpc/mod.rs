@@ -1,49 +1,50 @@
 //! What nodes and routers may ask: convert, check, call. No rules here.
 
+mod abuse;
 mod accounts;
 mod audit;
-mod away;
+mod audit_search;
 mod backlog;
 mod backup;
 mod bounds;
 mod calls;
 mod checkpoint;
+mod coordination;
+mod digest;
+mod drain_io;
 mod edge;
 mod erasure;
 mod exports;
 mod files;
+mod follower_reads;
 mod handshake;
 mod link;
-mod measure;
-pub(crate) mod membership;
-mod names;
-mod nearby;
+mod name_history;
 mod operate;
-mod operators;
-mod ownerless;
+mod ownerless_bots;
 mod peer;
 mod people;
 mod policy;
 mod provider_keys;
 mod quarantine;
 mod record;
-mod refused;
+mod refusals;
 mod rehearsal;
 mod reply;
 mod reviews;
-mod scope;
 mod search;
-mod sight;
-mod soft;
+pub(crate) mod server;
+mod shard_size;
 mod status_view;
-mod talk;
+mod threads;
 mod views;
+mod visibility;
 
 pub(crate) use backup::Backup;
+pub(crate) use coordination::Soft;
 pub(crate) use edge::Edge;
 pub(crate) use peer::Peer;
 pub(crate) use record::Record;
-pub(crate) use soft::Soft;
 pub(crate) use status_view::known_status;
 
 /// The version of the messages between nodes and routers that this program speaks.

@@ -20,7 +20,7 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 use tonic::Code;
 
-use super::{calls::Principal, refused, reply};
+use super::{calls::Principal, refusals, reply};
 use crate::{
     error::invalid,
     meta::{self, levels},
@@ -35,7 +35,7 @@ pub(super) async fn operate(
     wanted: &wire::Operate,
 ) -> Result<wire::Done, Status> {
     if !principal.operator {
-        refused::note(node, principal.person, Refusal::NotOperator).await;
+        refusals::note(node, principal.person, Refusal::NotOperator).await;
         return Err(status::from_refusal(Refusal::NotOperator));
     }
     let replica = node.host.meta().ok_or_else(|| reply::not_leader(None))?;

@@ -13,13 +13,17 @@ use hansard_proto::{
 use hansard_runtime::net::Role;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{handshake, membership, nearby, refused, reply};
+use super::{follower_reads, handshake, refusals, reply};
 use crate::{
-    brake, checkpoints, lives,
-    meta::{keys, levels, replicas},
+    checkpoints,
+    discovery::key_check,
+    incarnations,
+    meta::levels,
+    placement::{membership, replica_reports},
     raft::service,
     shard::{ProposeError, ReadError},
     state::Node,
+    throttles::brake,
 };
 
 /// See the module.
@@ -69,7 +73,7 @@ impl PeerService for Peer {
             full: !node.may_lead(node.local.id),
             leads: led.collect(),
             now_us: node.seams.clock.now_us(),
-            cluster_key: keys::told(node),
+            cluster_key: key_check::told(node),
             before: node.view().map(|view| view.before.iter().copied().map(bytes).collect()).unwrap_or_default(),
         }))
     }
@@ -194,7 +198,7 @@ impl PeerService for Peer {
         let Some(replica) = self.0.host.replica(shard_id(&request.shard)?) else {
             return Ok(Response::new(elsewhere(None)));
         };
-        Ok(Response::new(match nearby::index(&replica).await {
+        Ok(Response::new(match follower_reads::index(&replica).await {
             Ok(index) => wire::ReadIndexResponse { done: true, leader: 0, index },
             Err(ReadError::NotLeader { leader }) => elsewhere(leader),
             Err(_) => elsewhere(None),
@@ -207,7 +211,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::ReplicasResponse>, Status> {
         self.admit(&request)?;
         self.0.binding.admit(&request.into_inner().cluster)?;
-        Ok(Response::new(replicas::answer(&self.0)))
+        Ok(Response::new(replica_reports::answer(&self.0)))
     }
 
     async fn note_refusal(
@@ -220,7 +224,7 @@ impl PeerService for Peer {
         let shard = shard_id(&request.shard)?;
         let person = PersonId::from_slice(&request.person);
         let person = person.map_err(|_| Status::invalid_argument("a person's id has 16 bytes"))?;
-        let elsewhere = refused::note_here(&self.0, shard, person, refused::of_reason(&request.reason)).await;
+        let elsewhere = refusals::note_here(&self.0, shard, person, refusals::of_reason(&request.reason)).await;
         let elsewhere = elsewhere.map_err(|error| status::to_tonic(&reply::proposing(error)))?;
         Ok(Response::new(wire::NoteRefusalResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
     }
@@ -252,7 +256,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let request = request.into_inner();
         self.0.binding.admit(&request.cluster)?;
-        Ok(Response::new(lives::answer(&self.0, request).await?))
+        Ok(Response::new(incarnations::answer(&self.0, request).await?))
     }
 
     async fn sign_records(

@@ -25,7 +25,7 @@ use hansard_storage::ShardRows;
 use super::{
     calls::{Principal, limit},
     reply,
-    sight::Sight,
+    visibility::Sight,
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
 

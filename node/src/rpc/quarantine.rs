@@ -12,12 +12,14 @@ use hansard_proto::status;
 use hansard_storage::ShardRows;
 use tonic::Code;
 
-use super::calls::{self, Principal, limit};
-use super::people::replica;
-use super::{audit, nearby, refused, reply};
-use crate::error::invalid;
-use crate::shard::ShardHandle;
-use crate::state::Node;
+use super::{
+    audit,
+    calls::{self, Principal, limit},
+    follower_reads,
+    people::replica,
+    refusals, reply,
+};
+use crate::{error::invalid, shard::ShardHandle, state::Node};
 
 /// Who releases a file, where else the scanner stands.
 const OFFICER: &str = "records officer";
@@ -58,7 +60,7 @@ async fn release(
         (Action::ReleaseFile { room, target: wanted.seq }, Content { verdict: Some(said), ..Content::default() });
     let who = principal.person;
     if has_sent(node, shard, who, action).await? {
-        refused::note(node, who, Refusal::OwnAct).await;
+        refusals::note(node, who, Refusal::OwnAct).await;
         let text =
             "you sent this file yourself, or a bot of yours did: another records officer or operator must release it";
         return Err(status::new(Code::FailedPrecondition, Refusal::OwnAct.reason(), text));
@@ -78,7 +80,7 @@ async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, who: PersonId, release:
     let Some(Target { author, .. }) = calls::read(shard, look).await? else { return Ok(false) };
     let meta = replica(node)?;
     // Of a new bot, a replica that is behind does not know yet whose it is.
-    nearby::catch_up(node, &meta).await?;
+    follower_reads::catch_up(node, &meta).await?;
     let compare = move |rows: &ShardRows| Ok(voice_of(rows, author)? == voice_of(rows, who)?);
     meta.read_applied(compare).await.map_err(reply::reading)
 }

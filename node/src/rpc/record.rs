@@ -18,7 +18,7 @@ use hansard_runtime::net::Role;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{away, exports, files, handshake, reply, reviews, search};
+use super::{digest, exports, files, handshake, reply, reviews, search};
 use crate::{
     error::HandshakeError,
     shard::{ProposeError, ReadError, Replica},
@@ -202,7 +202,7 @@ impl RecordService for Record {
         request: Request<wire::ListAddresseesRequest>,
     ) -> Result<Response<wire::ListAddresseesResponse>, Status> {
         self.admit(&request)?;
-        away::addressees(&self.0, request.get_ref()).await.map(Response::new)
+        digest::addressees(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn read_waiting(
@@ -210,7 +210,7 @@ impl RecordService for Record {
         request: Request<wire::ReadWaitingRequest>,
     ) -> Result<Response<wire::ReadWaitingResponse>, Status> {
         self.admit(&request)?;
-        away::waiting(&self.0, request.get_ref()).await.map(Response::new)
+        digest::waiting(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn note_digest(
@@ -218,7 +218,7 @@ impl RecordService for Record {
         request: Request<wire::NoteDigestRequest>,
     ) -> Result<Response<wire::NoteDigestResponse>, Status> {
         self.admit(&request)?;
-        away::note(&self.0, request.get_ref()).await.map(Response::new)
+        digest::note(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn note_export(
@@ -234,7 +234,7 @@ impl RecordService for Record {
         request: Request<wire::MailResetRequest>,
     ) -> Result<Response<wire::MailResetResponse>, Status> {
         self.admit(&request)?;
-        away::mail_reset(&self.0, request.get_ref()).await.map(Response::new)
+        digest::mail_reset(&self.0, request.get_ref()).await.map(Response::new)
     }
 
     async fn read_checkpoint(

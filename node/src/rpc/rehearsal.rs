@@ -23,7 +23,7 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{audit, calls::Principal, people::replica, reply, scope};
+use super::{audit, audit_search, calls::Principal, people::replica, reply};
 use crate::{
     error::invalid,
     shard::{ShardHandle, leaving},
@@ -72,7 +72,7 @@ pub(super) async fn run(
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
     // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new scope, which
     // would otherwise be answered by the refusal of the call before it.
-    let scopes = scope::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
+    let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let what = format!("what a rule book would have stopped in the last {days} days");
     let (request, look) =
@@ -80,7 +80,8 @@ pub(super) async fn run(
     let looked_us = audit::commit(node, who, request, look).await?;
     audit::catch_up(&replica(node)?, looked_us).await?;
     // A scope may have ended since that entry was made.
-    let reaches = scope::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
+    let reaches =
+        audit_search::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
     let (rules, from_us) = (node.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
     let look = move |rows: &ShardRows| {
         let Some(meta) = rules.meta()? else { return Ok(wire::Rehearsal::default()) };

@@ -15,7 +15,7 @@ use hansard_storage::ShardRows;
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
-use super::{reply, scope, views};
+use super::{audit_search, reply, views};
 use crate::{
     shard::{ReadError, Replica},
     state::Node,
@@ -67,7 +67,7 @@ async fn in_scope(
     looking: &wire::Looking,
     (wanted, after): (Vec<RoomId>, Option<RoomId>),
 ) -> Result<wire::ReadSightsResponse, Status> {
-    let reaches = scope::reaches(node, auditor, &looking.case, looking.time_us, Grant::Reading).await;
+    let reaches = audit_search::reaches(node, auditor, &looking.case, looking.time_us, Grant::Reading).await;
     let reaches = reaches.map_err(|why| status::to_tonic(&why))?;
     let look = move |rows: &ShardRows| {
         if wanted.is_empty() {
@@ -108,7 +108,7 @@ pub(super) async fn messages(
     let Some(replica) = node.host.replica(shard) else { return Ok(elsewhere(None)) };
     let reaches = match &asked.looking {
         Some(looking) => {
-            let reaches = scope::reaches(node, person, &looking.case, looking.time_us, Grant::Reading).await;
+            let reaches = audit_search::reaches(node, person, &looking.case, looking.time_us, Grant::Reading).await;
             Some(reaches.map_err(|why| status::to_tonic(&why))?)
         }
         None => None,

@@ -9,11 +9,12 @@ use hansard_domain::{
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status};
 
-use super::{measure, reply};
+use super::{reply, shard_size};
 use crate::{
-    meta::{
-        info_of, leaders, levels,
-        replicas::{self, Held},
+    meta::{info_of, levels},
+    placement::{
+        leaders,
+        replica_reports::{self, Held},
     },
     shard::name_of,
     state::Node,
@@ -28,7 +29,7 @@ pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Resul
     let view = meta.view().borrow().clone();
     let mut status = known(node, &view);
     if wanted.measured {
-        measure::all(node, &mut status.shards).await?;
+        shard_size::all(node, &mut status.shards).await?;
     }
     Ok(status)
 }
@@ -49,7 +50,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         state: row.state as u32,
         reachable: node.reachable(row.info.id),
         clock_ahead_us: clocks.get(&row.info.id).copied(),
-        disk_free: replicas::disk_free(node, row.info.id),
+        disk_free: replica_reports::disk_free(node, row.info.id),
         ..serves(node, row.info.id)
     });
     let leaders = leaders(node);
@@ -94,7 +95,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         ordered_voters: place.orders.votes.iter().map(|shift| shift.to).collect(),
         ..wire::ShardStatus::default()
     };
-    let mut held = replicas::held(node, id);
+    let mut held = replica_reports::held(node, id);
     if let Some(replica) = node.host.replica(id) {
         let now = replica.status();
         status.hosted = true;
@@ -103,7 +104,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         }
         status.learners = now.learners.iter().map(|learner| learner.id).collect();
         status.term = now.leadership.term;
-        held.insert(node.local.id, replicas::held_here(&replica));
+        held.insert(node.local.id, replica_reports::held_here(&replica));
     }
     // Which may be none here, or one that is behind.
     if let Some(furthest) = held.values().max_by_key(|held| held.applied) {

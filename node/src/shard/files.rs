@@ -4,11 +4,7 @@ use hansard_domain::meta::book::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId, read};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::batch::Permitted;
-use super::error::ProposeError;
-use super::handle::ShardHandle;
-use super::judge::Era;
-use super::request::ProposeRequest;
+use super::{batch::Permitted, error::ProposeError, handle::ShardHandle, request::ProposeRequest, room_policy::Era};
 
 impl ShardHandle {
     /// Has it recorded what a scanner says of a file, or that a records officer releases it.

@@ -15,19 +15,21 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_policy::{Permit, check, decide};
 use hansard_storage::{Store, StoreError};
 
-use super::answer::Answer;
-use super::batch::{Permitted, Seams};
-use super::company::Company;
-use super::error::{MembershipError, ProposeError, ReadError};
-use super::judge::{Era, Judge, Now};
-use super::keeping::Expiry;
-use super::known::Known;
-use super::pacer::Pacer;
-use super::proposer::Proposals;
-use super::refusals::{Refusals, Verdict};
-use super::replica::Replica;
-use super::request::{ProposeRequest, RefusalReport};
-use super::rules::Rules;
+use super::{
+    batch::{Permitted, Seams},
+    erasure::Expiry,
+    error::{MembershipError, ProposeError, ReadError},
+    pacer::Pacer,
+    people::Company,
+    permit_cache::Known,
+    proposer::Proposals,
+    refusals::{Refusals, Verdict},
+    replica::Replica,
+    request::{ProposeRequest, RefusalReport},
+    responder::Answer,
+    room_policy::{Era, Judge, Now},
+    rules::Rules,
+};
 
 /// How often counted refusals are looked at; a count is recorded at most this long after its minute.
 const SWEEP: Duration = Duration::from_secs(5);

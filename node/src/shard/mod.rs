@@ -46,54 +46,54 @@
 //!   Unknown: it may have been done or may yet be; otherwise nothing was done. Unknown: retry with the same request id.
 //! ```
 
-mod answer;
 mod batch;
-mod besides;
-mod company;
+mod containment;
+mod disk_scrub;
+mod enforcement;
+mod erasure;
 mod error;
 mod files;
-mod forget;
 mod freshness;
 mod handle;
 mod host;
-mod judge;
-mod keep;
-mod keeping;
-mod known;
 mod lag;
 mod leadership;
-mod least;
 mod log_bound;
-mod marks;
 mod members;
+mod message_effects;
 mod meta;
+mod min_retention;
 mod names;
 mod observers;
 mod pacer;
-mod parting;
+mod people;
+mod permit_cache;
 mod proposer;
 mod queue;
+mod read_marks;
 mod readers;
 mod reads;
 pub mod refusals;
 mod replica;
 mod request;
+mod responder;
+mod retention;
+mod room_policy;
 mod rules;
 mod screening;
-mod sent;
 mod succession;
-mod unsaid;
+mod withheld;
 
+pub use erasure::Wanted;
 pub use error::{HostError, MembershipError, ProposeError, ReadError};
 pub use handle::ShardHandle;
 pub use host::{HostSeams, ShardHost};
-pub(crate) use judge::leaving;
-pub use keeping::Wanted;
 pub use leadership::Leadership;
 pub use meta::MetaShard;
 pub(crate) use names::name_of;
 pub use replica::{Replica, ReplicaStatus};
 pub use request::{ProposeRequest, RefusalReport};
+pub(crate) use room_policy::leaving;
 pub(crate) use rules::Rules;
 
 #[cfg(test)]

@@ -12,15 +12,19 @@ use openraft::raft::ClientWriteResult;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedSemaphorePermit, RwLock, Semaphore, oneshot, watch};
 use tokio::time::Instant;
 
-use super::answer::Answer;
-use super::batch::{Item, Seams};
-use super::error::ProposeError;
-use super::leadership::Leadership;
-use super::pacer::{Pacer, UnderWay};
-use super::queue::{Handle, Queue, Waiting, queue};
-use super::replica::Replica;
-use crate::raft::types::{Group, Types};
-use crate::raft::{Proposal, Timings};
+use super::{
+    batch::{Item, Seams},
+    error::ProposeError,
+    leadership::Leadership,
+    pacer::{Pacer, UnderWay},
+    queue::{Handle, Queue, Waiting, queue},
+    replica::Replica,
+    responder::Answer,
+};
+use crate::raft::{
+    Proposal, Timings,
+    types::{Group, Types},
+};
 
 /// Entries under way. Three hide the round trip and the sync; more would make entries small.
 const IN_FLIGHT: usize = 3;

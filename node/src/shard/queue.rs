@@ -7,9 +7,8 @@ use hansard_domain::limits::MAX_BATCH_BYTES;
 use hansard_runtime::FairQueue;
 use tokio::sync::Notify;
 
-use super::answer::Answer;
-use super::batch::Item;
-use crate::lock::Mutex;
+use super::{batch::Item, responder::Answer};
+use crate::sync::Mutex;
 
 /// Bytes of commands that may wait: eight full entries. Beyond it whoever has more than an equal part is told to come
 /// back.

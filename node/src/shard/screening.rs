@@ -13,11 +13,13 @@ use hansard_policy::book::Screen;
 use hansard_policy::decide;
 use hansard_storage::{ShardRows, StoreError};
 
-use super::batch::Permitted;
-use super::error::ProposeError;
-use super::handle::{ShardHandle, permitted, unreadable};
-use super::judge::Era;
-use super::request::ProposeRequest;
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, permitted, unreadable},
+    request::ProposeRequest,
+    room_policy::Era,
+};
 
 impl ShardHandle {
     /// Whether rules or reviewers may have to do with a message: then it takes the longer way.

@@ -11,8 +11,10 @@ use hansard_domain::ShardId;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
 
-use crate::raft::types::{Group, Types, Vote};
-use crate::raft::{Detector, heirs, lease};
+use crate::raft::{
+    Detector, candidate_order, lease,
+    types::{Group, Types, Vote},
+};
 
 /// The pause before the second try; doubled up to the turn. The others may notice a little later, and deny the first.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -84,7 +86,7 @@ fn place(shard: ShardId, voters: &[u64], lost: u64, me: u64) -> Option<u32> {
     heirs.sort_unstable();
     heirs.dedup();
     heirs.contains(&me).then_some(())?;
-    u32::try_from(heirs.iter().filter(|heir| heirs::precedes(shard, **heir, me)).count()).ok()
+    u32::try_from(heirs.iter().filter(|heir| candidate_order::precedes(shard, **heir, me)).count()).ok()
 }
 
 #[cfg(test)]

@@ -1,8 +1,7 @@
 use std::time::{Duration, Instant};
 
 use super::cluster::{Cluster, PATIENCE, SHARD, say, seq};
-use crate::raft::test_store::Kind;
-use crate::raft::{Tuning, heirs};
+use crate::raft::{Tuning, candidate_order, test_store::Kind};
 
 /// Elections that nobody lives to see: whatever happens within a test is not their doing. Silence is long enough for a machine
 /// with much else to do.
@@ -96,7 +95,7 @@ async fn heirs_that_are_far_apart_do_not_split_their_votes() {
     let mut cluster = Cluster::with_room(Kind::Simulated, wide).await;
     let (leader, term) = who_leads(&cluster).await;
     let [one, other] = [(leader + 1) % 3, (leader + 2) % 3].map(|heir| cluster.nodes[heir].info.clone());
-    let (first, second) = match heirs::precedes(SHARD, one.id, other.id) {
+    let (first, second) = match candidate_order::precedes(SHARD, one.id, other.id) {
         true => (one, other),
         false => (other, one),
     };

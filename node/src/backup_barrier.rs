@@ -1,0 +1,126 @@
+//! Shards that stand still for a moment, all at once, so that a backup of them is of one moment.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use hansard_domain::ShardId;
+use tokio::sync::OwnedRwLockWriteGuard;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use crate::{raft::RecordHead, shard::Replica, state::Node, sync::Mutex};
+
+/// Shards stand still for so long at most, whatever becomes of who asked for it. Two round trips between far offices, and a commit.
+const MOST: Duration = Duration::from_secs(1);
+
+/// Then they go on for so many times as long: nobody can stop a cluster with it.
+const GO_ON: u32 = 3;
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Standstill(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    holding: Option<Holding>,
+    /// Not to be asked for again before.
+    not_before: Option<Instant>,
+}
+
+struct Holding {
+    id: u64,
+    since: Instant,
+    shards: Vec<Held>,
+}
+
+/// A shard that stands still as long as this is there.
+struct Held {
+    replica: Replica,
+    term: u64,
+    _gate: OwnedRwLockWriteGuard<()>,
+}
+
+/// Where a shard stands.
+pub(crate) struct Stand {
+    pub(crate) shard: ShardId,
+    pub(crate) term: u64,
+    pub(crate) index: u64,
+    pub(crate) record: RecordHead,
+}
+
+impl Standstill {
+    /// Holds all shards that this node leads, under a name by which they are released.
+    ///
+    /// # Errors
+    /// Why they can't stand still; ask again.
+    pub(crate) async fn hold(&self, node: &Arc<Node>, id: u64) -> Result<Vec<Stand>, String> {
+        let since = Instant::now();
+        let until = since + MOST;
+        {
+            let mut state = self.0.lock();
+            if state.not_before.is_some_and(|at| at > since) {
+                return Err("the shards have stood still a moment ago".to_owned());
+            }
+            // Whoever waits for a shard holds it up already. This counts if the call is given up.
+            state.not_before = Some(until + MOST * GO_ON);
+        }
+        let led = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+        let led = led.filter(|replica| replica.leadership().borrow().serving);
+        let held = timeout_at(until, try_join_all(led.map(hold))).await;
+        let held = held.unwrap_or_else(|_| Err("what is under way takes too long".to_owned()));
+        let shards = held.inspect_err(|_| self.0.lock().go_on(since))?;
+        let stands = shards.iter().map(|held| {
+            let (term, index) = *held.replica.progress().applied().borrow();
+            Stand { shard: held.replica.id(), term, index, record: held.replica.progress().record() }
+        });
+        let stands = stands.collect();
+        self.0.lock().holding = Some(Holding { id, since, shards });
+        tokio::spawn(end(Arc::downgrade(node), id, until));
+        Ok(stands)
+    }
+
+    /// Lets the shards go on. Whether they have stood still until now: nobody else has led them either.
+    pub(crate) async fn release(&self, id: u64) -> bool {
+        let Some(shards) = self.let_go(id) else { return false };
+        // A quorum that follows this term now has followed no later one.
+        let led = shards.into_iter().map(|(replica, term)| async move {
+            let confirmed = replica.read_index().await.is_ok();
+            let leads = *replica.leadership().borrow();
+            confirmed && leads.serving && leads.term == term
+        });
+        join_all(led).await.into_iter().all(|led| led)
+    }
+
+    /// The shards that stood still under this name, and the terms in which they were led; none if they went on before.
+    fn let_go(&self, id: u64) -> Option<Vec<(Replica, u64)>> {
+        let mut state = self.0.lock();
+        let holding = state.holding.take_if(|holding| holding.id == id)?;
+        state.go_on(holding.since);
+        Some(holding.shards.into_iter().map(|held| (held.replica, held.term)).collect())
+    }
+}
+
+impl State {
+    /// Shards that stood still since then go on for a while.
+    fn go_on(&mut self, since: Instant) {
+        let now = Instant::now();
+        self.not_before = Some(now + (now - since) * GO_ON);
+    }
+}
+
+async fn hold(replica: Replica) -> Result<Held, String> {
+    let term = replica.leadership().borrow().term;
+    let gate = replica.stand_still().await;
+    // A quorum says that nobody else leads, and all that was committed is applied here.
+    replica.read_index().await.map_err(|error| error.to_string())?;
+    Ok(Held { replica, term, _gate: gate })
+}
+
+async fn end(node: Weak<Node>, id: u64, at: Instant) {
+    sleep_until(at).await;
+    if let Some(node) = node.upgrade()
+        && node.standstill.let_go(id).is_some()
+    {
+        tracing::warn!("nobody let the shards go on in time; they do by themselves");
+    }
+}

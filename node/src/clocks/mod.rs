@@ -1,0 +1,392 @@
+//! How far this node's clock is from the others'.
+//!
+//! What a leader stamps dates every later entry of its shard, so one whose clock is far from the majority's stamps nothing. Nodes
+//! tell each other their time when they greet. It is kept beside this machine's uptime, which nobody can set: so a clock that is
+//! set, here, is judged by what the others said before. Where no majority agrees, a clock is wrong that is far from what one agreed on last,
+//! as long as another node still says that. Else nobody can tell whose is, and all go on.
+
+mod time_belief;
+
+pub use time_belief::Disbelieved;
+pub(crate) use time_belief::Trusted;
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use hansard_domain::NodeId;
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::meta::accounts::audit::BelievedTime;
+use hansard_runtime::{Clock, SystemClock};
+
+use crate::sync::Mutex;
+
+/// A clock that is further from the majority's is wrong. Far above what NTP leaves, and what a greeting that was held up adds: both
+/// are below a second or two; and little beside the age of a message that somebody reads.
+const FAR: Duration = Duration::from_secs(10);
+
+/// No clock that anybody looks after is as far off as this: two that agree are enough to say so, where there is no majority.
+const PLAINLY_FAR: Duration = Duration::from_secs(120);
+
+/// A node's word about its time counts for so long: it greets far more often.
+const COUNTS: Duration = Duration::from_secs(10);
+
+/// For so long after its start a node stamps nothing that another one contradicts, until a majority has said what time it is: those
+/// that are missing may come back meanwhile, as after a power cut. A clock that is wrong is so from the start, more often than not.
+const HESITATES: Duration = Duration::from_secs(10);
+
+/// See the module.
+pub struct Clocks {
+    clock: Arc<dyn Clock>,
+    /// This machine's uptime when the process began, microseconds.
+    begun_us: i64,
+    others: Mutex<BTreeMap<NodeId, Told>>,
+    /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts as long as one of them
+    /// says so, as the rest may be silent by now.
+    last_agreed: Mutex<Option<i64>>,
+    /// What time it is for what ends for good; none before that was judged for the first time.
+    trusted: Mutex<Option<Trusted>>,
+}
+
+/// What another node said of its time.
+#[derive(Clone, Copy)]
+struct Told {
+    /// Its wall clock less this machine's uptime, microseconds.
+    epoch_us: i64,
+    /// This machine's uptime then.
+    at_us: i64,
+}
+
+/// The clock is far from that of a majority of the nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "this node's clock is {} s {} that of most nodes",
+    .ahead_us.unsigned_abs() / 1_000_000,
+    if *.ahead_us > 0 { "ahead of" } else { "behind" }
+)]
+pub struct WrongClock {
+    /// By how much it is ahead, microseconds; negative if it is behind.
+    pub ahead_us: i64,
+}
+
+impl Default for Clocks {
+    fn default() -> Self {
+        Self::new(Arc::new(SystemClock))
+    }
+}
+
+impl Clocks {
+    /// Nobody has said what time it is yet.
+    pub fn new(clock: Arc<dyn Clock>) -> Self {
+        let begun_us = clock.uptime_us();
+        Self { clock, begun_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
+    }
+
+    /// This machine's clock.
+    pub fn clock(&self) -> &Arc<dyn Clock> {
+        &self.clock
+    }
+
+    /// The time for an entry.
+    ///
+    /// # Errors
+    /// The clock is wrong.
+    pub fn stamp(&self) -> Result<i64, WrongClock> {
+        let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
+        let others: Vec<i64> = self.ahead(now_us, uptime_us).into_values().collect();
+        if bug::is(Bug::WrongClockStamps) {
+            return Ok(now_us);
+        }
+        let hesitates = uptime_us.saturating_sub(self.begun_us) < HESITATES.as_micros() as i64;
+        let wrong = self.judged(&others, now_us.saturating_sub(uptime_us));
+        wrong.or_else(|| contradicted(&others).filter(|_| hesitates)).map_or(Ok(now_us), Err)
+    }
+
+    /// What is found of this clock, now or before. `epoch_us`: what it says, less this machine's uptime.
+    fn judged(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
+        let mut last_agreed = self.last_agreed.lock();
+        let is_contradicted = contradicted(others).is_some();
+        let still = last_agreed.and_then(|said_us| {
+            let ahead_us = epoch_us.saturating_sub(said_us);
+            let says_so = others.iter().any(|other| agree(*other, ahead_us));
+            (says_so && is_plain(ahead_us) && is_contradicted).then_some(WrongClock { ahead_us })
+        });
+        let wrong = judge(others).or(still);
+        match wrong {
+            Some(wrong) => *last_agreed = Some(epoch_us.saturating_sub(wrong.ahead_us)),
+            None if !others.is_empty() && !is_contradicted => *last_agreed = Some(epoch_us),
+            None => {}
+        }
+        wrong
+    }
+
+    /// Whether this machine's clock is wrong.
+    pub fn wrong(&self) -> Option<WrongClock> {
+        self.stamp().err()
+    }
+
+    /// Judges by what time something may end for good. `nodes`: all that hold shards, this one included; `noted`: what the cluster noted
+    /// last, or is to go on from. What it is to note now, if anything.
+    pub(crate) fn judge_trusted(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
+        let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
+        let mut trusted = self.trusted.lock();
+        let now = Trusted::judge(*trusted, noted, said, uptime_us);
+        *trusted = Some(now);
+        now.to_note(uptime_us)
+    }
+
+    /// What the cluster noted last of the time, as far as was judged here.
+    pub(crate) fn noted(&self) -> Option<BelievedTime> {
+        self.trusted.lock().map(|trusted| trusted.noted())
+    }
+
+    /// The newest time that more than half of these nodes have reached, less this machine's uptime; none while too few say theirs.
+    fn reached_by_most(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
+        let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
+        let others = self.ahead(now_us, uptime_us).into_iter().filter(|(node, _)| nodes.contains(node));
+        let mut said: Vec<i64> = others.map(|(_, ahead_us)| now_us - uptime_us - ahead_us).collect();
+        said.push(now_us - uptime_us);
+        said.sort_unstable_by(|one, other| other.cmp(one));
+        said.get(nodes.len() / 2).copied()
+    }
+
+    /// The time by which something is over for good, microseconds UTC; none before that is known.
+    pub fn trusted_us(&self) -> Option<i64> {
+        if bug::is(Bug::ExpiryByOneClock) {
+            return Some(self.clock.now_us());
+        }
+        self.trusted.lock().map(|trusted| trusted.now_us(self.clock.uptime_us()))
+    }
+
+    /// The same for what others may object to for a day or so: the least that the time can be.
+    pub fn surely_us(&self) -> Option<i64> {
+        self.trusted.lock().map(|trusted| trusted.surely_us(self.clock.uptime_us()))
+    }
+
+    /// What most clocks say, if that is not believed.
+    pub fn disbelieved(&self) -> Option<Disbelieved> {
+        self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
+    }
+
+    /// Another node answered a question that had been asked at that uptime, and said what time it is (0: it does not say).
+    pub(crate) fn answered(&self, node: NodeId, now_us: i64, asked_us: i64) {
+        let at_us = self.clock.uptime_us();
+        // It looked at its clock somewhere on the way there and back.
+        self.told(node, now_us, asked_us + (at_us - asked_us) / 2);
+    }
+
+    /// Another node asked something, and said what time it is. How long that was on its way is not known, so an answer of its own
+    /// counts more.
+    pub(crate) fn asked(&self, node: NodeId, now_us: i64) {
+        let at_us = self.clock.uptime_us();
+        if !self.others.lock().get(&node).is_some_and(|told| told.counts(at_us)) {
+            self.told(node, now_us, at_us);
+        }
+    }
+
+    fn told(&self, node: NodeId, now_us: i64, at_us: i64) {
+        let mut others = self.others.lock();
+        // Who has been silent for long may never come back.
+        others.retain(|_, told| told.counts(at_us));
+        if now_us != 0 {
+            others.insert(node, Told { epoch_us: now_us.saturating_sub(at_us), at_us });
+        }
+    }
+
+    /// By how much this clock is ahead of each other one that is known, microseconds.
+    fn ahead(&self, now_us: i64, uptime_us: i64) -> BTreeMap<NodeId, i64> {
+        let others = self.others.lock();
+        let known = others.iter().filter(|(_, told)| told.counts(uptime_us));
+        known.map(|(node, told)| (*node, now_us.saturating_sub(told.epoch_us.saturating_add(uptime_us)))).collect()
+    }
+
+    /// By how much the clock of each node is ahead of the middle of all, microseconds; `me` is this one. Nothing as long as no other
+    /// has said what time it is.
+    pub(crate) fn all(&self, me: NodeId) -> BTreeMap<NodeId, i64> {
+        let mut ahead = self.ahead(self.clock.now_us(), self.clock.uptime_us());
+        if ahead.is_empty() {
+            return ahead;
+        }
+        let ours = middle(&mut ahead.values().copied().collect::<Vec<_>>());
+        ahead.values_mut().for_each(|theirs| *theirs = ours.saturating_sub(*theirs));
+        ahead.insert(me, ours);
+        ahead
+    }
+}
+
+impl Told {
+    fn counts(&self, uptime_us: i64) -> bool {
+        uptime_us.saturating_sub(self.at_us) < COUNTS.as_micros() as i64
+    }
+}
+
+/// By how much this clock is ahead of the middle one of all; `others`: by how much it is ahead of each other.
+fn middle(others: &mut Vec<i64>) -> i64 {
+    others.push(0);
+    others.sort_unstable();
+    let (low, high) = (others[(others.len() - 1) / 2], others[others.len() / 2]);
+    low / 2 + high / 2
+}
+
+/// Whether two clocks say the same time, near enough.
+fn agree(one_us: i64, other_us: i64) -> bool {
+    one_us.abs_diff(other_us) <= FAR.as_micros() as u64
+}
+
+/// Whether this clock is wrong, given by how much it is ahead of the others: more than half of all agree on another time, or, where
+/// that is plainly far, more of them than agree with this one.
+fn judge(others: &[i64]) -> Option<WrongClock> {
+    let mut all = others.to_vec();
+    let middle_us = middle(&mut all);
+    let agreeing = |time: i64| all.iter().filter(|clock| agree(**clock, time)).count();
+    if !agree(middle_us, 0) && agreeing(middle_us) > all.len() / 2 {
+        return Some(WrongClock { ahead_us: middle_us });
+    }
+    let outvoted = |ahead_us: &i64| is_plain(*ahead_us) && agreeing(*ahead_us) > agreeing(0);
+    others.iter().copied().filter(outvoted).min().map(|ahead_us| WrongClock { ahead_us })
+}
+
+fn is_plain(ahead_us: i64) -> bool {
+    ahead_us.unsigned_abs() > PLAINLY_FAR.as_micros() as u64
+}
+
+/// Whether another clock says something else, and no majority bears this one out.
+fn contradicted(others: &[i64]) -> Option<WrongClock> {
+    let far = |ahead_us: &&i64| !agree(**ahead_us, 0);
+    let against = others.iter().filter(far).count();
+    let borne_out = 1 + others.len() - against > against;
+    others.iter().find(far).filter(|_| !borne_out).map(|ahead_us| WrongClock { ahead_us: *ahead_us })
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_runtime::clock::ManualClock;
+
+    use super::*;
+
+    const SECOND: i64 = 1_000_000;
+    const NOW: i64 = 1_700_000_000 * SECOND;
+
+    fn clocks() -> (Arc<ManualClock>, Clocks) {
+        let clock = Arc::new(ManualClock::new(NOW));
+        clock.advance(SECOND);
+        (clock.clone(), Clocks::new(clock))
+    }
+
+    #[test]
+    fn who_is_far_from_a_majority_that_agrees_is_wrong_and_nobody_else_is() {
+        let wrong = |others: &[i64]| {
+            judge(&others.iter().map(|s| s * SECOND).collect::<Vec<i64>>()).map(|wrong| wrong.ahead_us / SECOND)
+        };
+        assert_eq!(wrong(&[]), None);
+        assert_eq!(wrong(&[3_600]), None, "of two nobody can tell");
+        assert_eq!(wrong(&[3_600, 3_599]), Some(3_599));
+        assert_eq!(wrong(&[-60, -60, 0, -60]), Some(-60));
+        assert_eq!(wrong(&[0, 3_600]), None, "it is the other");
+        assert_eq!(wrong(&[60, -60]), None, "no two agree");
+        assert_eq!(wrong(&[60, 60, 0]), None, "two against two");
+        assert_eq!(wrong(&[60, 60, -60]), None, "two of four");
+        assert_eq!(wrong(&[7_200, 7_200, -7_200]), Some(7_200), "that far, two against one are enough");
+        assert_eq!(wrong(&[9, 9, 9, 9]), None, "not that far");
+    }
+
+    #[test]
+    fn a_clock_that_is_set_is_judged_at_once_and_right_again_when_it_is_set_right() {
+        let (clock, clocks) = clocks();
+        for node in [2, 3] {
+            clocks.answered(node, NOW + SECOND, clock.uptime_us());
+        }
+        clock.advance(SECOND);
+        assert_eq!(clocks.stamp(), Ok(NOW + 2 * SECOND));
+        clock.set(NOW + 7_202 * SECOND);
+        assert_eq!(clocks.stamp(), Err(WrongClock { ahead_us: 7_200 * SECOND }));
+        assert_eq!(clocks.all(1), [(1, 7_200 * SECOND), (2, 0), (3, 0)].into());
+        clock.set(NOW + 2 * SECOND);
+        assert_eq!(clocks.wrong(), None);
+    }
+
+    #[test]
+    fn a_clock_that_a_majority_has_found_wrong_stays_so_while_the_last_of_them_contradicts_it() {
+        let (clock, clocks) = clocks();
+        clock.advance(HESITATES.as_micros() as i64);
+        for node in [2, 3] {
+            clocks.answered(node, clock.now_us(), clock.uptime_us());
+        }
+        let right_us = clock.now_us();
+        clock.set(right_us + 3_600 * SECOND);
+        assert!(clocks.wrong().is_some());
+        clock.advance(COUNTS.as_micros() as i64);
+        clocks.answered(2, clock.now_us() - 3_600 * SECOND, clock.uptime_us());
+        assert!(clocks.wrong().is_some(), "3 is silent, and nobody else bears it out");
+        clock.set(clock.now_us() - 3_600 * SECOND);
+        assert_eq!(clocks.wrong(), None, "it was set right");
+    }
+
+    #[test]
+    fn a_clock_that_leaps_away_from_another_one_is_wrong_without_a_majority() {
+        let (clock, clocks) = clocks();
+        clock.advance(HESITATES.as_micros() as i64);
+        clocks.answered(2, clock.now_us(), clock.uptime_us());
+        clocks.answered(3, clock.now_us() + 31 * 3_600 * SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None);
+        clock.set(clock.now_us() + 42 * 3_600 * SECOND);
+        assert_eq!(clocks.wrong(), Some(WrongClock { ahead_us: 42 * 3_600 * SECOND }), "no two agree any more");
+        clocks.answered(2, clock.now_us(), clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "the other one has leapt with it");
+        clocks.answered(2, clock.now_us() + 3_600 * SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "it is the other one that has leapt");
+    }
+
+    #[test]
+    fn a_node_that_has_just_started_waits_for_a_majority_where_another_contradicts_it() {
+        let (clock, clocks) = clocks();
+        assert!(clocks.stamp().is_ok(), "it is alone");
+        clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
+        assert!(clocks.wrong().is_some());
+        clocks.answered(3, NOW + SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "two of three");
+        clock.advance(HESITATES.as_micros() as i64);
+        clocks.answered(2, NOW - 3_600 * SECOND, clock.uptime_us());
+        assert_eq!(clocks.wrong(), None, "nobody else has come, and of two nobody can tell");
+    }
+
+    #[test]
+    fn what_ends_for_good_goes_by_a_time_that_most_of_all_nodes_have_reached() {
+        let (clock, clocks) = clocks();
+        let (all, noted) = (BTreeSet::from([1, 2, 3]), Trusted::since_entry(NOW));
+        clock.set(NOW + 20 * 3_600 * SECOND);
+        clocks.judge_trusted(&all, noted);
+        assert_eq!(clocks.trusted_us(), Some(NOW), "nobody else is heard");
+        clocks.answered(3, NOW + 5 * SECOND, clock.uptime_us());
+        clocks.judge_trusted(&all, noted);
+        assert_eq!(clocks.trusted_us(), Some(NOW + 5 * SECOND), "two of three have reached that");
+        clocks.answered(2, NOW + 20 * 3_600 * SECOND, clock.uptime_us());
+        clocks.judge_trusted(&all, noted);
+        assert_eq!(clocks.trusted_us(), Some(NOW + 20 * 3_600 * SECOND), "two of three say so");
+    }
+
+    #[test]
+    fn the_way_there_and_back_is_taken_into_account() {
+        let (clock, clocks) = clocks();
+        let asked = clock.uptime_us();
+        clock.advance(3 * SECOND);
+        clocks.answered(2, NOW + 2 * SECOND + SECOND / 2, asked);
+        assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into());
+        clocks.asked(2, NOW);
+        assert_eq!(clocks.all(1), [(1, 0), (2, 0)].into(), "a question may have been on its way for long");
+    }
+
+    #[test]
+    fn who_says_nothing_any_more_or_never_told_the_time_does_not_count() {
+        let (clock, clocks) = clocks();
+        clocks.asked(2, NOW - 3_600 * SECOND);
+        clocks.asked(3, NOW - 3_600 * SECOND);
+        clocks.asked(4, 0);
+        assert!(clocks.wrong().is_some());
+        clock.advance(COUNTS.as_micros() as i64);
+        assert_eq!(clocks.wrong(), None);
+        assert!(clocks.all(1).is_empty());
+    }
+}

@@ -1,0 +1,7 @@
+//! Discovery.
+
+pub(crate) mod bootstrap;
+pub(crate) mod cluster_check;
+mod decision;
+pub(crate) mod key_check;
+pub(crate) mod peer_probe;

@@ -1,0 +1,159 @@
+//! Tells the others of this node's life, and hears of theirs.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use futures_util::future::join_all;
+use hansard_domain::ShardId;
+use hansard_proto::cluster::v1 as wire;
+use tokio::time::Instant;
+use tonic::{Code, Status};
+
+use super::{
+    admission,
+    claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
+    preflight::ANSWER,
+};
+use crate::{error::RunError, raft::NodeInfo, state::Node};
+
+/// Between two rounds while a replica waits to be admitted.
+const HASTE: Duration = Duration::from_millis(100);
+
+/// Between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was synced in the last of them,
+/// where nobody finds it out.
+const ROUND: Duration = Duration::from_secs(3);
+
+/// Runs until it is aborted, or somebody knows that this node must not go on.
+pub(crate) async fn tell(node: Arc<Node>) {
+    while !node.host.holds() && !node.is_founded() {
+        tokio::time::sleep(HASTE).await;
+    }
+    if let Err(error) = go_on(&node).await {
+        tracing::error!(%error, "this node must not go on");
+        node.host.hold();
+        node.misplaced.send_replace(Some(error));
+    }
+}
+
+/// Who has had nothing against this node's life.
+#[derive(Default)]
+struct Witnesses {
+    nodes: BTreeSet<u64>,
+    /// Shards of whose voters one of them knows more than this node, and has found a majority among them.
+    admitted_shards: BTreeSet<ShardId>,
+}
+
+/// First all are asked, so that a node which is refused was noted by nobody. Then they note it, and as soon as a majority of a shard's
+/// voters has, and all have answered that are within reach, the replica is admitted.
+async fn go_on(node: &Node) -> Result<(), RunError> {
+    let mut asked = Witnesses::default();
+    ask(node, others(node), true, &mut asked).await?;
+    let mut within_reach = Some(asked.nodes);
+    let begun = node.notes.begin(u64::from_be_bytes(node.draw())).await;
+    // A failure to write has ended the process, or is about to.
+    begun.map_err(|error| RunError::Host(error.to_string()))?;
+    let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
+    loop {
+        let mut others = others(node);
+        // Who has noted the life is told again once a round: of how far the log has grown, and of who else has noted it.
+        if all_told_at.elapsed() >= ROUND {
+            all_told_at = Instant::now();
+        } else {
+            others.retain(|other| !noted.nodes.contains(&other.id));
+        }
+        if let Some(within_reach) = within_reach.take() {
+            others.retain(|other| within_reach.contains(&other.id));
+        }
+        ask(node, others, false, &mut noted).await?;
+        let counts = |id| id == node.local.id || noted.nodes.contains(&id);
+        let current = |shard| noted.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
+        let all = node.host.admit(counts, current).await;
+        if all && !noted.nodes.is_empty() {
+            node.notes.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
+        }
+        tokio::time::sleep(if all { ROUND } else { HASTE }).await;
+    }
+}
+
+/// All nodes that this one may share a shard with.
+fn others(node: &Node) -> Vec<NodeInfo> {
+    let mut others: BTreeMap<u64, NodeInfo> = BTreeMap::new();
+    for (id, address) in node.notes.addresses() {
+        others.insert(id, NodeInfo { id, address, ..NodeInfo::default() });
+    }
+    for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
+        let status = replica.status();
+        others.extend(status.voters.into_iter().chain(status.learners).map(|member| (member.id, member)));
+    }
+    others.extend(node.known.all().into_iter().map(|known| (known.id, known)));
+    if let Some(view) = node.view() {
+        others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::meta::info_of(row))));
+    }
+    others.retain(|id, _| *id != node.local.id && !node.has_retired(*id));
+    // Memberships and meta may have older addresses than the nodes themselves have told.
+    others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
+}
+
+/// Tells these nodes, or only asks them. Who has nothing against this one joins the witnesses.
+async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool, witnesses: &mut Witnesses) -> Result<(), RunError> {
+    let claim = node.notes.claim();
+    let request = wire::NoteLifeRequest {
+        node: Some(node.local.clone().into()),
+        cluster: node.binding.to_wire(),
+        lives: claim.lives.iter().copied().map(from_life).collect(),
+        found: claim.found,
+        synced: claim.synced,
+        only_ask,
+        waiting: if only_ask { Vec::new() } else { admission::waiting(node).await },
+        noted_by: witnesses.nodes.iter().copied().collect(),
+    };
+    let (claim, request) = (&claim, &request);
+    let asked = others.into_iter().map(|other| async move {
+        let mut client = node.calls.client(&other.address).ok()?;
+        match tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()? {
+            Ok(answer) => {
+                let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
+                let answerer = NodeInfo::from(answerer?);
+                let refused = |objection| claim.refused(node.local.id, answerer.to_string(), to_objection(objection));
+                // Another node may have got its address.
+                let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
+                objection.map(refused).map(Err).or(agreed)
+            }
+            // It is of a release that notes nothing.
+            Err(status) if status.code() == Code::Unimplemented => Some(Ok((other.id, Vec::new()))),
+            Err(_) => None,
+        }
+    });
+    for answer in join_all(asked).await.into_iter().flatten() {
+        let (witness, admitted_shards) = answer?;
+        witnesses.nodes.insert(witness);
+        witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(|shard| ShardId::from_slice(shard).ok()));
+    }
+    Ok(())
+}
+
+/// Answers a node that tells of its life.
+pub(crate) async fn answer(node: &Node, request: wire::NoteLifeRequest) -> Result<wire::NoteLifeResponse, Status> {
+    let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
+    let asker = asker.ok_or_else(|| Status::invalid_argument("the asker does not say who it is"))?;
+    let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
+    let objection = if node.has_retired(asker.id) {
+        Some(Objection::Retired)
+    } else if asker.id == node.local.id {
+        node.notes.against_double(&claim)
+    } else {
+        let gone = |id| node.has_retired(id);
+        let noted = node.notes.note(asker.id, &asker.address, &claim, only_ask, gone).await;
+        noted.map_err(|error| Status::unavailable(error.to_string()))?
+    };
+    let has_noted = |id| id == asker.id || id == node.local.id || noted_by.contains(&id);
+    let admitted_shards = match objection.is_none() && !only_ask {
+        true => admission::admitted_by_later_voters(node, waiting, has_noted).await,
+        false => Vec::new(),
+    };
+    let (node, objection) = (Some(node.local.clone().into()), objection.map(from_objection));
+    Ok(wire::NoteLifeResponse { node, objection, admitted_shards })
+}

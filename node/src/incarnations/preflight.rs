@@ -1,0 +1,47 @@
+//! Before a node opens its data directory it asks those whom it knows whether anything speaks against that.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use hansard_proto::cluster::v1 as wire;
+use hansard_storage::{Preview, RealDisk};
+
+use super::claim::{Claim, from_life, to_objection};
+use crate::{config::NodeConfig, error::RunError, member::Calls, raft::blocking::blocking};
+
+/// How long an answer may take: a connection over the farthest sites, and a moment. Who is away holds the start up no longer.
+pub(super) const ANSWER: Duration = Duration::from_secs(1);
+
+/// Asks the seeds, and whoever has told where it is. Nothing is written here or there.
+///
+/// # Errors
+/// Somebody knows that this node must not go on.
+pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &Calls) -> Result<(), RunError> {
+    // What can't be read is told when the directory is opened.
+    let preview = blocking(|| Preview::of(&RealDisk::new(&config.data))).ok().flatten();
+    let Some(Preview { identity, lives, found }) = preview else { return Ok(()) };
+    let Some(cluster) = identity.cluster else { return Ok(()) };
+    let claim = Claim { lives: lives.own, found, synced: found };
+    let mut addresses: Vec<&String> =
+        config.seeds.iter().chain(lives.noted.values().map(|noted| &noted.address)).collect();
+    addresses.sort_unstable();
+    addresses.dedup();
+    let request = wire::NoteLifeRequest {
+        node: Some(wire::NodeInfo { id: identity.node, name: config.name.clone(), ..Default::default() }),
+        cluster: Bytes::copy_from_slice(cluster.as_bytes()),
+        lives: claim.lives.iter().copied().map(from_life).collect(),
+        found,
+        synced: found,
+        only_ask: true,
+        ..Default::default()
+    };
+    let (claim, request) = (&claim, &request);
+    let asked = addresses.into_iter().map(|address| async move {
+        let mut client = calls.client(address).ok()?;
+        let answer = tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()?.ok()?.into_inner();
+        let witness = answer.node.map_or_else(|| address.clone(), |node| node.name);
+        Some(claim.refused(identity.node, witness, to_objection(answer.objection?)))
+    });
+    join_all(asked).await.into_iter().flatten().next().map_or(Ok(()), Err)
+}

@@ -1,0 +1,261 @@
+//! Nodes that this one has heard of: where they are, when they were heard, and what they say of themselves.
+//!
+//! Where a node is, it says itself. What memberships, meta's rows and other nodes have about it is of an earlier time: an address to
+//! try where it does not answer, no more. Whoever answers there says who it is.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use hansard_domain::ShardId;
+use tokio::time::Instant;
+
+use crate::{meta::levels::Serves, placement::replica_reports::Held, raft::NodeInfo, sync::Mutex};
+
+/// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
+const KNOWN: usize = 1_024;
+
+/// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to spare.
+const HEARSAY: usize = 4;
+
+/// See the module.
+pub(crate) struct Known {
+    nodes: Mutex<BTreeMap<u64, One>>,
+    /// A node that was silent for so long may be somewhere else.
+    silence: Duration,
+}
+
+/// A node that was heard of.
+struct One {
+    info: NodeInfo,
+    /// `info` is its own word, given since this process began.
+    own: bool,
+    /// When it was last heard from there.
+    heard: Option<Instant>,
+    /// Addresses that others have for it, the newest last.
+    hearsay: Vec<String>,
+    told: Told,
+    held: Option<(Instant, BTreeMap<ShardId, Held>)>,
+    disk_free: Option<u64>,
+    serves: Option<Serves>,
+    round_trip: Option<Duration>,
+}
+
+/// What a node says of itself when it is greeted.
+#[derive(Default)]
+pub(crate) struct Told {
+    /// It should lead nothing: its disk is nearly full, or its clock is wrong.
+    pub(crate) full: bool,
+    /// The shards that it leads, and in which terms.
+    pub(crate) leads: Vec<(ShardId, u64)>,
+}
+
+impl Known {
+    /// Nobody is known; a node is out of reach when it was silent for so long.
+    pub(crate) fn new(silence: Duration) -> Self {
+        Self { nodes: Mutex::default(), silence }
+    }
+
+    /// A node said itself who and where it is. False: another process that says to be this node was heard from a moment ago, somewhere
+    /// else, and is not `lost`. One of them is a copy; the one that was there first is believed until it falls silent.
+    pub(crate) fn said(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
+        let mut nodes = self.nodes.lock();
+        let Some(one) = entry(&mut nodes, &node) else { return false };
+        let moved = one.info.address != node.address;
+        if moved && one.own && one.heard.is_some_and(|heard| heard.elapsed() <= self.silence) && !lost() {
+            one.hear_of(node.address);
+            return false;
+        }
+        if moved && one.own {
+            tracing::info!(
+                node = node.id,
+                name = node.name,
+                from = one.info.address,
+                to = node.address,
+                "a node has moved"
+            );
+        }
+        (one.info, one.own, one.heard) = (node, true, Some(Instant::now()));
+        true
+    }
+
+    /// Others say where a node is, or was.
+    pub(crate) fn hear_of(&self, node: NodeInfo) {
+        let mut nodes = self.nodes.lock();
+        let Some(one) = entry(&mut nodes, &node) else { return };
+        one.hear_of(node.address.clone());
+        if !one.own {
+            one.info = node;
+        }
+    }
+
+    /// A node has answered.
+    pub(crate) fn told(&self, id: u64, told: Told) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.told = told;
+        }
+    }
+
+    /// A node has said which feature levels it can serve.
+    pub(crate) fn can_serve(&self, id: u64, serves: Serves) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.serves = Some(serves);
+        }
+    }
+
+    /// Which feature levels a node can serve, by its last answer.
+    pub(crate) fn serves(&self, id: u64) -> Option<Serves> {
+        self.nodes.lock().get(&id).and_then(|one| one.serves.clone())
+    }
+
+    /// A node has answered a question within that time.
+    pub(crate) fn took(&self, id: u64, time: Duration) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.round_trip = Some(time);
+        }
+    }
+
+    /// How long its last answer took.
+    pub(crate) fn round_trip(&self, id: u64) -> Option<Duration> {
+        self.nodes.lock().get(&id).and_then(|one| one.round_trip)
+    }
+
+    /// A node has said what it has of its shards, and how many bytes its disk has free.
+    pub(crate) fn holds(&self, id: u64, held: BTreeMap<ShardId, Held>, disk_free: Option<u64>) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            (one.held, one.disk_free) = (Some((Instant::now(), held)), disk_free);
+        }
+    }
+
+    /// Free bytes of a node's disk, if it said so within that time.
+    pub(crate) fn disk_free(&self, id: u64, within: Duration) -> Option<u64> {
+        let nodes = self.nodes.lock();
+        let one = nodes.get(&id)?;
+        one.disk_free.filter(|_| one.held.as_ref().is_some_and(|(at, _)| at.elapsed() <= within))
+    }
+
+    /// What other nodes have of a shard, if they said so within that time.
+    pub(crate) fn held(&self, shard: ShardId, within: Duration) -> BTreeMap<u64, Held> {
+        let nodes = self.nodes.lock();
+        let held = |(id, one): (&u64, &One)| {
+            let (at, held) = one.held.as_ref()?;
+            (at.elapsed() <= within).then(|| held.get(&shard).cloned()).flatten().map(|held| (*id, held))
+        };
+        nodes.iter().filter_map(held).collect()
+    }
+
+    /// Whether a node should lead nothing, by its last answer.
+    pub(crate) fn is_full(&self, id: u64) -> bool {
+        self.nodes.lock().get(&id).is_some_and(|one| one.told.full)
+    }
+
+    /// What a node leads, by its last answer.
+    pub(crate) fn leads(&self, id: u64) -> Vec<(ShardId, u64)> {
+        self.nodes.lock().get(&id).map(|one| one.told.leads.clone()).unwrap_or_default()
+    }
+
+    /// Whether a node was heard from lately.
+    pub(crate) fn is_heard(&self, id: u64) -> bool {
+        self.heard_within(id, self.silence)
+    }
+
+    /// Whether a node was heard from so recently.
+    pub(crate) fn heard_within(&self, id: u64, time: Duration) -> bool {
+        let heard = self.nodes.lock().get(&id).and_then(|one| one.heard);
+        heard.is_some_and(|heard| heard.elapsed() <= time)
+    }
+
+    /// A node's identity, by its own word.
+    pub(crate) fn own_word(&self, id: u64) -> Option<NodeInfo> {
+        self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())
+    }
+
+    /// A node's identity, whoever said it.
+    pub(crate) fn get(&self, id: u64) -> Option<NodeInfo> {
+        self.nodes.lock().get(&id).map(|one| one.info.clone())
+    }
+
+    /// Where a node may be besides.
+    pub(crate) fn hearsay(&self, id: u64) -> Vec<String> {
+        self.nodes.lock().get(&id).map(|one| one.hearsay.clone()).unwrap_or_default()
+    }
+
+    /// All of them.
+    pub(crate) fn all(&self) -> Vec<NodeInfo> {
+        self.nodes.lock().values().map(|one| one.info.clone()).collect()
+    }
+}
+
+/// What is known of a node, from now on; `None` if it cannot be one, or there are too many.
+fn entry<'a>(nodes: &'a mut BTreeMap<u64, One>, node: &NodeInfo) -> Option<&'a mut One> {
+    if node.id == 0 || (nodes.len() >= KNOWN && !nodes.contains_key(&node.id)) {
+        return None;
+    }
+    Some(nodes.entry(node.id).or_insert_with(|| One {
+        info: node.clone(),
+        own: false,
+        heard: None,
+        hearsay: Vec::new(),
+        told: Told::default(),
+        serves: None,
+        held: None,
+        disk_free: None,
+        round_trip: None,
+    }))
+}
+
+impl One {
+    fn hear_of(&mut self, address: String) {
+        self.hearsay.retain(|known| *known != address);
+        self.hearsay.push(address);
+        if self.hearsay.len() > HEARSAY {
+            self.hearsay.remove(0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SILENCE: Duration = Duration::from_secs(3);
+
+    fn at(address: &str) -> NodeInfo {
+        NodeInfo { id: 7, name: "n7".into(), site: "s".into(), address: address.into() }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_nodes_own_newest_word_counts_whatever_others_say() {
+        let known = Known::new(SILENCE);
+        known.hear_of(at("old:1"));
+        assert_eq!((known.own_word(7), known.get(7)), (None, Some(at("old:1"))));
+        assert!(known.said(at("new:1"), || false), "nobody has heard from it there");
+        known.hear_of(at("old:1"));
+        assert_eq!(known.own_word(7), Some(at("new:1")));
+        assert_eq!(known.hearsay(7), ["old:1"]);
+        assert!(known.said(at("newer:1"), || true), "it has ended where it was");
+        assert_eq!(known.get(7), Some(at("newer:1")));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn of_two_that_say_to_be_one_node_the_first_is_believed_until_it_is_silent() {
+        let known = Known::new(SILENCE);
+        assert!(known.said(at("here:1"), || false) && !known.said(at("copy:1"), || false));
+        tokio::time::advance(SILENCE).await;
+        assert!(known.said(at("here:1"), || false) && !known.said(at("copy:1"), || false));
+        assert_eq!(known.own_word(7), Some(at("here:1")));
+        tokio::time::advance(SILENCE + Duration::from_millis(1)).await;
+        assert!(!known.is_heard(7) && known.said(at("copy:1"), || false) && known.is_heard(7));
+    }
+
+    #[test]
+    fn what_is_remembered_is_bounded() {
+        let known = Known::new(SILENCE);
+        for port in 0..10 {
+            known.hear_of(at(&format!("n:{port}")));
+        }
+        assert_eq!(known.hearsay(7), ["n:6", "n:7", "n:8", "n:9"]);
+        for id in 1..=2 * KNOWN as u64 {
+            known.hear_of(NodeInfo { id, ..at("n:1") });
+        }
+        assert_eq!(known.all().len(), KNOWN);
+    }
+}

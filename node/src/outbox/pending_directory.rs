@@ -1,0 +1,195 @@
+//! What a router's directory has not been told yet. Revocations go in parts, as they grow with the years; all that is
+//! said of them, their revision and that they are fresh, goes with the last.
+
+use std::{
+    collections::VecDeque,
+    ops::Bound::{Excluded, Unbounded},
+    sync::Arc,
+};
+
+use hansard_domain::{PersonId, meta::MetaView};
+use hansard_proto::cluster::v1::{Directory, Revocation};
+use prost::Message;
+
+use super::directory_updates;
+
+/// Bytes of revocations in one message: what a response has besides stays short, and gRPC takes messages of 4 MiB.
+pub(super) const PART_BYTES: usize = 256 << 10;
+
+/// What a message adds to each revocation in it: the field's number and its length.
+const FIELD_BYTES: usize = 3;
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Untold {
+    /// What was revoked before the link began, as far as it is not told yet.
+    before: Option<Before>,
+    /// What was revoked since.
+    revoked: VecDeque<Revocation>,
+    /// All else, merged.
+    news: Option<Directory>,
+}
+
+impl Untold {
+    /// The link begins: all that was revoked is to be told.
+    pub(super) fn begin(&mut self, view: Arc<MetaView>) {
+        self.before = Some(Before { view, token: None, person: None });
+    }
+
+    /// Adds news to those that wait.
+    pub(super) fn add(&mut self, mut news: Directory) {
+        self.revoked.extend(std::mem::take(&mut news.revoked));
+        let Some(waiting) = &mut self.news else {
+            self.news = Some(news);
+            return;
+        };
+        waiting.revision = waiting.revision.max(news.revision);
+        waiting.fresh |= news.fresh;
+        if news.placement.is_some() {
+            waiting.placement = news.placement;
+        }
+        if !news.leaders.is_empty() {
+            waiting.leaders = news.leaders;
+        }
+        if news.notice.is_some() {
+            waiting.notice = news.notice;
+        }
+        if !news.routers.is_empty() {
+            waiting.routers = news.routers;
+            waiting.ws_routers = news.ws_routers;
+        }
+    }
+
+    /// The next message, if there is anything to tell.
+    pub(super) fn take(&mut self) -> Option<Directory> {
+        let news = self.news.as_mut()?;
+        let (mut revoked, mut bytes) = (Vec::new(), 0);
+        while bytes < PART_BYTES
+            && let Some(next) = self.before.as_mut().and_then(Before::next).or_else(|| self.revoked.pop_front())
+        {
+            bytes += next.encoded_len() + FIELD_BYTES;
+            revoked.push(next);
+        }
+        if bytes < PART_BYTES {
+            self.before = None;
+            return self.news.take().map(|news| Directory { revoked, ..news });
+        }
+        // Calls wait for leaders.
+        Some(Directory { revoked, leaders: std::mem::take(&mut news.leaders), ..Directory::default() })
+    }
+}
+
+/// A view's revocations, told up to here: tokens first, then people.
+struct Before {
+    view: Arc<MetaView>,
+    token: Option<String>,
+    person: Option<PersonId>,
+}
+
+impl Before {
+    fn next(&mut self) -> Option<Revocation> {
+        let tokens = match &self.token {
+            Some(told) => self.view.tokens.range::<String, _>((Excluded(told), Unbounded)).next(),
+            None => self.view.tokens.first_key_value(),
+        };
+        if let Some((token, expires_s)) = tokens {
+            self.token = Some(token.clone());
+            return Some(directory_updates::revoked_token(token, *expires_s));
+        }
+        let (person, epoch) = match &self.person {
+            Some(told) => self.view.people.range((Excluded(told), Unbounded)).next()?,
+            None => self.view.people.first_key_value()?,
+        };
+        self.person = Some(*person);
+        Some(directory_updates::revoked_person(*person, *epoch))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use hansard_domain::{
+        ClusterId, RoomId, ShardId,
+        limits::{
+            MAX_MOVED_ROOMS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_REVOKED_TOKENS, MAX_SHARDS, MAX_TOKEN_ID_BYTES,
+            MAX_VOTERS, SLOTS,
+        },
+        meta::{MovedRoom, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
+    };
+
+    use super::*;
+    use crate::rpc::server::LINK_MESSAGE;
+
+    #[test]
+    fn news_are_merged() {
+        let mut untold = Untold::default();
+        let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
+        untold.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
+        untold.add(Directory { revision: 2, fresh: true, revoked: revoked("b"), ..Directory::default() });
+        let news = untold.take().unwrap();
+        assert_eq!((news.revision, news.fresh, news.revoked.len()), (3, true, 2));
+        assert_eq!(untold.take(), None);
+    }
+
+    #[test]
+    fn a_newcomer_is_told_all_that_was_ever_revoked_in_short_messages_and_only_then_that_it_is_fresh() {
+        const PEOPLE: usize = 200_000;
+        let id = |n: usize| (n as u128).to_be_bytes();
+        let view = MetaView {
+            revision: 7,
+            tokens: (0..MAX_REVOKED_TOKENS).map(|n| (format!("{n:0>MAX_TOKEN_ID_BYTES$}"), 99)).collect(),
+            people: (0..PEOPLE)
+                .map(|n| (PersonId::from_bytes(id(n)), PersonEpoch { epoch: 1, not_before_s: 5 }))
+                .collect(),
+            ..MetaView::default()
+        };
+        let mut untold = Untold::default();
+        untold.begin(Arc::new(view));
+        untold.add(Directory { revision: 7, ..Directory::default() });
+        untold.add(Directory {
+            revision: 8,
+            fresh: true,
+            revoked: vec![directory_updates::revoked_token("now", 9)],
+            ..Directory::default()
+        });
+        let (mut tokens, mut people, mut last) = (BTreeSet::new(), BTreeSet::new(), Directory::default());
+        while let Some(part) = untold.take() {
+            assert!(last.revision == 0 && !last.fresh, "nothing is said of the whole before it is told");
+            assert!(part.encoded_len() < PART_BYTES + 1_024);
+            for revoked in &part.revoked {
+                let new = match revoked.token_id.is_empty() {
+                    true => people.insert(revoked.person.clone()),
+                    false => tokens.insert(revoked.token_id.clone()),
+                };
+                assert!(new, "told once");
+            }
+            last = part;
+        }
+        assert_eq!((last.revision, last.fresh), (8, true));
+        assert_eq!((tokens.len(), people.len()), (MAX_REVOKED_TOKENS + 1, PEOPLE));
+    }
+
+    #[test]
+    fn the_largest_placement_fits_a_message() {
+        let text = "x".repeat(MAX_NODE_TEXT_BYTES);
+        let node = |n: usize| {
+            let info =
+                NodeInfo { id: u64::MAX - n as u64, name: text.clone(), site: text.clone(), address: text.clone() };
+            (info.id, Node { info, state: NodeState::Active, key: None })
+        };
+        let shard = ShardPlace::new(ShardId::from_bytes([1; 16]), &[u64::MAX; MAX_VOTERS]);
+        let shard = ShardPlace { epoch: u64::MAX, ..shard };
+        let moved =
+            |n: usize| (RoomId::from_bytes((n as u128).to_be_bytes()), MovedRoom { shard: u16::MAX, epoch: u64::MAX });
+        let view = MetaView {
+            cluster: Some(ClusterId::from_bytes([1; 16])),
+            nodes: (0..MAX_NODES).map(node).collect(),
+            shards: vec![shard; MAX_SHARDS],
+            slots: vec![u16::MAX; SLOTS],
+            moved: (0..MAX_MOVED_ROOMS).map(moved).collect(),
+            ..MetaView::default()
+        };
+        assert!(directory_updates::all(&view).encoded_len() < LINK_MESSAGE);
+    }
+}

@@ -1,0 +1,350 @@
+//! The last steps: every record says where it goes on, rooms leave the seqs out that may have been given out, the cluster gets another id
+//! and its one node, and all is put in its place.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use hansard_domain::content::seqs_text;
+use hansard_domain::level::NEWEST;
+use hansard_domain::limits::{MAX_BATCH_COMMANDS, MAX_META_COMMANDS};
+use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
+use hansard_domain::restored::Statement;
+use hansard_domain::tree::Hash;
+use hansard_domain::{
+    Action, Batch, ClusterId, Command, Content, Cursor, HoldId, Outcome, PersonId, RequestId, RoomId, Rows, RuleId,
+    Salt, Sealed, ShardId, Table, read,
+};
+use hansard_runtime::Entropy;
+use hansard_storage::{AppliedMark, ShardRows, ShardStore, StoreError, Vote, put_in_place};
+
+use super::{
+    Rebuild, RebuildError, WORK,
+    precautions::{self, Restored},
+    replay::{apply, head, load},
+};
+use crate::raft::{
+    Decoded, Machine, Member, Outcomes, encode_stored,
+    types::{Membership, StoredMembership, log_id},
+};
+
+/// No room takes so many entries in a second: a whole cluster takes a third of it.
+const ENTRIES_A_SECOND: u64 = 100_000;
+
+/// By how much clocks may have differed, and what was under way, in seconds.
+const SLACK_S: u64 = 60;
+
+/// Rooms go on at the second of the restore, since 2026 began, times this: ten times what a room can take, so that a later restore is beyond
+/// all that this one will give out.
+const SEQS_A_SECOND: u64 = 1_000_000;
+const FIRST_SECOND: u64 = 1_767_225_600;
+
+/// Routers take a token for one of before its end if it was issued up to so many seconds later: people come back at once.
+const TOKEN_LEEWAY_S: i64 = 5;
+
+/// The worker that takes backups; where there are several, the others' names begin so, too: `backup-bucket`.
+pub const BACKUPS: &str = "backup";
+
+/// Whether a worker takes backups.
+pub fn takes_backups(worker: &str) -> bool {
+    worker.strip_prefix(BACKUPS).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
+}
+
+/// What is said of a restore.
+#[derive(Clone, Debug)]
+pub struct Told {
+    /// Where the state comes from: see [`Statement::source`].
+    pub source: String,
+    /// The two operators who have it done.
+    pub by: [String; 2],
+    /// Until when nothing is missing, microseconds UTC; none: of each shard until its newest entry.
+    pub until_us: Option<i64>,
+    /// The time of day, microseconds UTC.
+    pub now_us: i64,
+    /// Ends all tokens that were issued until now: some may have been revoked since.
+    pub end_tokens: bool,
+    /// What was erased since the moment that is gone back to, and must not come back.
+    pub gone: Vec<Gone>,
+    /// The cluster's own shard may have had more entries: what was decided by these is not known.
+    pub lacks_decisions: bool,
+}
+
+/// Contents that were erased together.
+#[derive(Clone, Debug)]
+pub struct Gone {
+    /// Which; at most as many as one command takes.
+    pub contents: Contents,
+    /// The legal ground.
+    pub ground: String,
+}
+
+/// Contents of one shard.
+#[derive(Clone, Debug)]
+pub enum Contents {
+    /// Those of a room's entries.
+    Said(RoomId, Vec<u64>),
+    /// Texts that were held and never said, by their numbers in the shard's queue. What has another leaf in the record than is told here is
+    /// another text, which got the number after an earlier restore.
+    Unsaid(ShardId, BTreeMap<u64, Hash>),
+}
+
+/// Where a room goes on whose newest entry is `kept`, if entries were given out for so long since. `drawn`: by which two restores differ that are
+/// made at one moment.
+fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
+    let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
+    let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
+    let by_head = kept + (seconds(lost_us) + SLACK_S).saturating_mul(ENTRIES_A_SECOND);
+    by_time.max(by_head) + 1 + drawn % SEQS_A_SECOND
+}
+
+/// All keys of a table whose keys are ids.
+fn ids(rows: &impl Rows<Error = StoreError>, table: Table) -> Result<Vec<[u8; 16]>, StoreError> {
+    let mut found = Vec::new();
+    rows.scan(table, &[], &[0xff; 17], false, &mut |key, _| {
+        found.extend(<[u8; 16]>::try_from(key));
+        true
+    })?;
+    Ok(found)
+}
+
+/// Those of these texts that are still held here.
+fn unsaid(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Result<Vec<u64>, StoreError> {
+    let mut found = Vec::new();
+    for (item, told) in items {
+        let is_held = read::review(rows, *item)?.is_some_and(|review| !review.held.is_empty());
+        if is_held && read::leaf(rows, shard, *item)?.is_some_and(|leaf| leaf.hash() == *told) {
+            found.push(*item);
+        }
+    }
+    Ok(found)
+}
+
+impl Rebuild {
+    /// Ends it: the data directory is that of a node which can be started, alone in its cluster. The cluster's new id.
+    ///
+    /// # Errors
+    /// There is no shard of the cluster itself, or storage failed.
+    pub fn finish(self, told: &Told, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
+        let cluster = ClusterId::from_bytes(entropy.id());
+        let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
+        let Machine::Meta(state, _) = &meta else { unreachable!("META is meta") };
+        let before = state.view().cluster.ok_or_else(|| {
+            RebuildError::Wrong("the shard of the cluster itself is missing: there is nothing to go on from".to_owned())
+        })?;
+        let shards = self.store.shards();
+        if let Some(place) = state.view().places().find(|place| !shards.contains(&place.shard)) {
+            return Err(RebuildError::Wrong(format!("nothing came of shard {}: use another backup", place.shard)));
+        }
+        let settling = Settling { rebuild: &self, told, entropy, before, drawn: entropy.next_u64() };
+        for shard in shards {
+            let store = self.store.shard(shard)?;
+            match shard {
+                ShardId::META => settling.cluster(&store, cluster)?,
+                _ => settling.rooms(&store)?,
+            }
+        }
+        self.store.flush()?;
+        for shard in self.store.shards() {
+            let store = self.store.shard(shard)?;
+            let at = store.rows().applied().expect("its record has just gone on").position();
+            let vote = Vote { term: at.0, node: self.node.id, committed: false };
+            let written = store.log().purge(at).wait().and_then(|()| store.log().save_vote(vote).wait());
+            written.map_err(|error| RebuildError::log(shard, &error))?;
+        }
+        self.store.set_cluster(cluster)?;
+        let Self { store, data, .. } = self;
+        store.close()?;
+        drop(store);
+        put_in_place(&data.join(WORK), &data)?;
+        Ok(cluster)
+    }
+}
+
+struct Settling<'a> {
+    rebuild: &'a Rebuild,
+    told: &'a Told,
+    entropy: &'a dyn Entropy,
+    /// The cluster's id until now.
+    before: ClusterId,
+    /// See [`next_seq`].
+    drawn: u64,
+}
+
+impl Settling<'_> {
+    fn draw(&self) -> (RequestId, Salt) {
+        let mut salt = [0; 32];
+        self.entropy.fill(&mut salt);
+        (RequestId::from_bytes(self.entropy.id()), Salt(salt))
+    }
+
+    /// Until when all is there, and what the record says of it.
+    fn statement(&self, machine: &Machine) -> (i64, String) {
+        let last_us = match machine {
+            Machine::Rooms(shard) => shard.last_us(),
+            Machine::Meta(meta, _) => meta.last_us(),
+        };
+        // A clock may have been ahead, and dates of a record only grow.
+        let until_us = self.told.until_us.unwrap_or(last_us).min(self.told.now_us);
+        let (record, Told { source, by, .. }) = (head(machine), self.told);
+        let statement = Statement {
+            cluster: self.before,
+            size: record.size,
+            root: record.root,
+            until_us,
+            source: source.clone(),
+            by: by.clone(),
+        };
+        (until_us, statement.to_string())
+    }
+
+    /// The mark of the next entry. This node is the one member from now on.
+    fn next_mark(&self, before: &AppliedMark, first: (u64, u64)) -> AppliedMark {
+        let node = &self.rebuild.node;
+        let member = Member { name: node.name.clone(), site: node.site.clone(), address: node.address.clone() };
+        let membership = Membership::new(vec![BTreeSet::from([node.id])], BTreeMap::from([(node.id, member)]));
+        let membership = membership.expect("the voter is there");
+        let stored = StoredMembership::new(Some(log_id(first.0, first.1)), membership);
+        AppliedMark { term: first.0, index: before.index + 1, membership: encode_stored(&stored).into() }
+    }
+
+    /// Applies batches, each as an entry of its own, and gives their outcomes to `check`.
+    fn run(
+        &self,
+        store: &ShardStore,
+        machine: &mut Machine,
+        batches: impl IntoIterator<Item = Decoded>,
+        check: impl Fn(&Outcomes) -> Option<String>,
+    ) -> Result<(), RebuildError> {
+        let mut mark = store.rows().applied().ok_or_else(|| RebuildError::log(store.id(), &"it has no rows"))?;
+        let first = (mark.term + 1, mark.index + 1);
+        for batch in batches {
+            mark = self.next_mark(&mark, first);
+            let effects = apply(store, machine, vec![batch], mark.clone())?;
+            if let Some(refusal) = effects.outcomes.iter().find_map(&check) {
+                return Err(RebuildError::Wrong(format!("shard {} can't go on: {refusal}", store.id())));
+            }
+        }
+        Ok(())
+    }
+
+    fn rooms(&self, store: &ShardStore) -> Result<(), RebuildError> {
+        let mut machine = load(store, self.rebuild.cache_bytes)?;
+        let (until_us, statement) = self.statement(&machine);
+        let rows = store.rows();
+        let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
+        for room in ids(&rows, Table::Room)?.into_iter().map(RoomId::from_bytes) {
+            if let Some(kept) = read::room_head(&rows, room)? {
+                let seq = next_seq(kept, self.told.now_us, self.told.now_us - until_us, self.drawn);
+                actions.push((Action::Resume { room, kept, seq }, Content::default()));
+            }
+        }
+        actions.append(&mut self.erasures(store.id(), &rows)?);
+        // Workers keep something of their own, such as files, which is of another moment than this: they begin anew. Backups go on telling
+        // what was erased.
+        for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(|cursor| !takes_backups(&cursor.name)) {
+            actions.push((Action::EndCursor { of }, Content { name: Some(name), ..Content::default() }));
+        }
+        let batches = actions.chunks(MAX_BATCH_COMMANDS).map(|actions| {
+            let commands = actions.iter().map(|(action, content)| {
+                let (request, salt) = self.draw();
+                let worker = content.name.as_deref().filter(|_| matches!(action, Action::EndCursor { .. }));
+                Command {
+                    request,
+                    actor: worker.map_or(PersonId::SYSTEM, PersonId::of_worker),
+                    stamp_us: self.told.now_us,
+                    level: NEWEST,
+                    rule: RuleId::OperatorsRestore.number(),
+                    book: 0,
+                    salt,
+                    content: Sealed::clear(content.encode()),
+                    action: *action,
+                    mentioned: Vec::new(),
+                    review: None,
+                }
+            });
+            Decoded::Room(Arc::new(Batch { commands: commands.collect() }))
+        });
+        self.run(store, &mut machine, batches, |outcomes| match outcomes {
+            Outcomes::Room(outcomes) => outcomes.iter().find_map(|outcome| match outcome {
+                Outcome::Refused(refusal) => Some(refusal.to_string()),
+                Outcome::Committed { .. } => None,
+            }),
+            _ => None,
+        })
+    }
+
+    /// Erases again what is here and was erased since.
+    fn erasures(&self, shard: ShardId, rows: &ShardRows) -> Result<Vec<(Action, Content)>, RebuildError> {
+        let (holds, mut known, mut found) = (read::keeping::heeded_holds(rows)?, BTreeSet::new(), Vec::new());
+        for Gone { contents, ground } in &self.told.gone {
+            let (room, mut there) = match contents {
+                Contents::Said(room, seqs) => (Some(*room), read::keeping::contents(rows, *room, seqs)?),
+                Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),
+                Contents::Unsaid(..) => continue,
+            };
+            // Several backups may tell of one erasure.
+            there.retain(|content| known.insert((room, *content)));
+            if there.is_empty() {
+                continue;
+            }
+            let action = match room {
+                None => Action::EraseUnsaid { holds },
+                Some(room) => Action::Erase { room, holds, changed: u64::MAX },
+            };
+            let (gone, reason) = (Some(seqs_text(&there)), Some(ground.clone()));
+            found.push((action, Content { gone, reason, ..Content::default() }));
+        }
+        Ok(found)
+    }
+
+    fn cluster(&self, store: &ShardStore, cluster: ClusterId) -> Result<(), RebuildError> {
+        let mut machine = load(store, self.rebuild.cache_bytes)?;
+        let (_, statement) = self.statement(&machine);
+        let mut actions = vec![MetaAction::Restore { cluster, node: self.rebuild.node.clone(), statement }];
+        if self.told.end_tokens {
+            let not_before_s = self.told.now_us / 1_000_000 - TOKEN_LEEWAY_S;
+            let people = ids(&store.rows(), Table::Person)?.into_iter().map(PersonId::from_bytes);
+            actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
+        }
+        if self.told.lacks_decisions {
+            // By whatever clock it was said.
+            let until_us = self.told.now_us + SLACK_S as i64 * 1_000_000;
+            let restored = Restored { cluster, source: &self.told.source, until_us };
+            let hold = HoldId::from_bytes(self.entropy.id());
+            actions.append(&mut precautions::precautions(&store.rows(), &restored, hold)?);
+        }
+        let batches = actions.chunks(MAX_META_COMMANDS).map(|actions| {
+            let commands = actions.iter().map(|action| {
+                let (request, salt) = self.draw();
+                let (actor, rule) = (PersonId::SYSTEM, precautions::rule(action).number());
+                let action = action.clone();
+                MetaCommand { request, actor, stamp_us: self.told.now_us, level: NEWEST, rule, salt, action }
+            });
+            Decoded::Meta(Arc::new(MetaBatch { commands: commands.collect() }))
+        });
+        self.run(store, &mut machine, batches, |outcomes| match outcomes {
+            Outcomes::Meta(outcomes) => outcomes.iter().find_map(|outcome| match outcome {
+                MetaOutcome::Refused(refusal) => Some(refusal.to_string()),
+                _ => None,
+            }),
+            _ => None,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rooms_go_on_beyond_all_that_can_have_been_given_out() {
+        let (second, day) = (1_000_000, 86_400 * 1_000_000);
+        let now = FIRST_SECOND as i64 * second + 365 * day;
+        let most = u64::MAX - u64::MAX % SEQS_A_SECOND - 1;
+        let first = next_seq(50, now, 30 * day, most);
+        assert!(next_seq(90, now + 2 * second, 0, 0) > first + ENTRIES_A_SECOND, "restored again, to a later moment");
+        assert_ne!(next_seq(50, now, day, 7), next_seq(50, now, day, 8), "restored twice at one moment");
+        // Of a clock that was ahead, or where this machine's is behind.
+        assert!(next_seq(first, 0, day, 0) > first + 86_400 * ENTRIES_A_SECOND);
+        assert!(next_seq(0, now + 100 * 365 * day, 0, most) < 1 << 53, "numbers that JSON's readers keep");
+    }
+}

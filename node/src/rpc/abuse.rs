@@ -1,0 +1,121 @@
+//! What operators see and undo of accounts that do harm: what they have sent, and what of it was stopped.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    PersonId, Refusal, RoomId,
+    level::SECOND_PEOPLE,
+    limits::MAX_PAGE,
+    meta::{accounts::audit::scope_about, brake},
+    read,
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{self, bytes, id_of_bytes, optional_id_of_bytes},
+    rpc::Status,
+    status,
+};
+use hansard_storage::ShardRows;
+
+use super::{
+    audit,
+    calls::{self, Principal, limit},
+    people::replica,
+    refusals, reply,
+};
+use crate::{error::invalid, shard::ShardHandle, state::Node};
+
+/// How far back one operator alone sees where somebody has sent something, microseconds: a day, and the hour that it takes to say so.
+const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
+
+async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {
+    if who.operator {
+        return Ok(());
+    }
+    refusals::note(node, who.person, Refusal::NotOperator).await;
+    Err(status::from_refusal(Refusal::NotOperator))
+}
+
+/// What somebody has sent in a shard's rooms; it is redacted if that is wanted.
+pub(super) async fn look_at_sent(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    who: Principal,
+    wanted: &wire::LookAtSent,
+) -> Result<wire::SentPage, Status> {
+    only_operators(node, who).await?;
+    let person: PersonId = id_of_bytes("person", &wanted.person)?;
+    let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
+    let (since_us, limit) = (wanted.since_us, limit(wanted.limit));
+    let what = format!("where {person} has sent something since {}", convert::timestamp(since_us));
+    audit::look_by_role(node, who, &wanted.reason, what).await?;
+    let look = move |rows: &ShardRows| read::sent(rows, person, since_us, after, limit).map(Ok);
+    let (mut found, next) = calls::read(shard, look).await?;
+    let now_us = node.seams.clock.now_us();
+    let takes_two = node.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
+    // That nothing was sent tells of nobody.
+    if takes_two && since_us < now_us - ALONE_SEES_US && !found.is_empty() {
+        let look = move |rows: &ShardRows| scope_about(rows, who.person, person, now_us);
+        if !replica(node)?.read_applied(look).await.map_err(reply::reading)? {
+            refusals::note(node, who.person, Refusal::LongAgo).await;
+            return Err(status::from_refusal(Refusal::LongAgo));
+        }
+    }
+    if wanted.redact {
+        for room in &mut found {
+            let seqs = std::mem::take(&mut room.seqs);
+            let redacted = shard.redact_sent(who.person, room.room, seqs, &wanted.reason).await;
+            room.seqs = redacted.map_err(reply::proposing)?;
+        }
+    }
+    let rooms = found.into_iter().map(|it| wire::SentIn {
+        room: bytes(it.room),
+        people: it.people,
+        peer: it.peer.map(bytes).unwrap_or_default(),
+        seqs: it.seqs,
+    });
+    Ok(wire::SentPage { rooms: rooms.collect(), next: next.map(bytes).unwrap_or_default() })
+}
+
+/// Who has written most in a shard's rooms since a time.
+pub(super) async fn busiest(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    who: Principal,
+    wanted: &wire::FindBusiest,
+) -> Result<wire::Busiest, Status> {
+    only_operators(node, who).await?;
+    let (since_us, id) = (wanted.since_us, shard.id());
+    if since_us < node.seams.clock.now_us() - ALONE_SEES_US {
+        return Err(invalid("`since` is more than a day ago, and further back nobody's writing is counted"));
+    }
+    audit::note_look(node, who, format!("who has written most since {}", convert::timestamp(since_us))).await?;
+    let look = move |rows: &ShardRows| read::busiest(rows, id, since_us, MAX_PAGE).map(Ok);
+    let found = calls::read(shard, look).await?;
+    let people = found.people.into_iter().map(|(person, written)| wire::WrittenBy {
+        person: bytes(person),
+        messages: written.messages,
+        others: written.others,
+        bytes: written.bytes,
+    });
+    Ok(wire::Busiest { people: people.collect(), is_estimate: found.is_estimate })
+}
+
+/// Whose messages are stopped.
+pub(super) async fn stopped(
+    node: &Arc<Node>,
+    who: Principal,
+    wanted: &wire::ScanStopped,
+) -> Result<wire::StoppedPage, Status> {
+    only_operators(node, who).await?;
+    let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
+    let (limit, now_us) = (limit(wanted.limit), node.seams.clock.now_us());
+    let look = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
+    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    audit::note_look(node, who, "whose messages are stopped".to_owned()).await?;
+    let view = |(person, stop): (PersonId, brake::Stop)| wire::StoppedView {
+        person: bytes(person),
+        row: stop.encode().into(),
+    };
+    Ok(wire::StoppedPage { stopped: found.items.into_iter().map(view).collect(), more: found.more })
+}

@@ -1,0 +1,217 @@
+//! Workers that keep an index of the record, and answer what routers search for.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::{
+        Arc,
+        atomic::{AtomicI64, AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::Bytes;
+use hansard_proto::{
+    cluster::v1::{
+        AnswerSearchesRequest, AnswerSearchesResponse, Found, Looking, Search, answer_searches_request::Answer as Told,
+    },
+    reason,
+    rpc::Status,
+    status,
+};
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::Instant,
+};
+use tonic::Code;
+
+use crate::sync::Mutex;
+
+/// Workers that may offer at once: one at each site is enough.
+const MOST: usize = 32;
+
+/// Searches that one worker may have under way for this node: it answers a few at a time, each in some milliseconds.
+const UNDER_WAY: usize = 64;
+
+/// Workers that are remembered when they are gone, so that what they lack still shows.
+const REMEMBERED: usize = 64;
+
+type Answer = Result<Found, Status>;
+
+/// See the module.
+#[derive(Default)]
+pub(crate) struct Searchers {
+    last: AtomicU64,
+    state: Mutex<State>,
+}
+
+#[derive(Default)]
+struct State {
+    present: BTreeMap<u64, Arc<Searcher>>,
+    /// Up to when each worker has searched, by its name, microseconds UTC; those that are gone included.
+    searched_us: BTreeMap<String, i64>,
+}
+
+/// A worker that offers to answer.
+pub(crate) struct Searcher {
+    id: u64,
+    name: String,
+    site: String,
+    searched_us: AtomicI64,
+    questions: mpsc::Sender<AnswerSearchesResponse>,
+    asked: AtomicU64,
+    waiting: Mutex<HashMap<u64, oneshot::Sender<Answer>>>,
+}
+
+impl Searchers {
+    /// Takes a worker in by its first message, and says what it is asked from now on. `None`: there are too many.
+    pub(crate) fn open(
+        &self,
+        hello: &AnswerSearchesRequest,
+    ) -> Option<(Arc<Searcher>, mpsc::Receiver<AnswerSearchesResponse>)> {
+        let (questions, asked) = mpsc::channel(UNDER_WAY);
+        let searcher = Arc::new(Searcher {
+            id: self.last.fetch_add(1, Ordering::Relaxed),
+            name: hello.worker.clone(),
+            site: hello.site.clone(),
+            searched_us: AtomicI64::new(0),
+            questions,
+            asked: AtomicU64::new(0),
+            waiting: Mutex::default(),
+        });
+        {
+            let mut state = self.state.lock();
+            if state.present.len() >= MOST {
+                return None;
+            }
+            state.present.insert(searcher.id, searcher.clone());
+        }
+        Some((searcher, asked))
+    }
+
+    /// It offers no more; whoever waits for it is told.
+    pub(crate) fn close(&self, searcher: &Searcher) {
+        self.state.lock().present.remove(&searcher.id);
+        searcher.waiting.lock().clear();
+    }
+
+    /// A worker says how far it is, or answers.
+    pub(crate) fn told(&self, searcher: &Searcher, told: AnswerSearchesRequest) {
+        if told.searched_us > 0 {
+            searcher.searched_us.store(told.searched_us, Ordering::Relaxed);
+            let mut state = self.state.lock();
+            if state.searched_us.len() < REMEMBERED || state.searched_us.contains_key(&searcher.name) {
+                state.searched_us.insert(searcher.name.clone(), told.searched_us);
+            }
+        }
+        let Some(waiting) = searcher.waiting.lock().remove(&told.id) else { return };
+        let answer = match told.answer {
+            Some(Told::Found(found)) => Ok(found),
+            Some(Told::Refused(why)) => Err(why),
+            None => Err(unavailable()),
+        };
+        // Whoever asked may have gone.
+        let _ = waiting.send(answer);
+    }
+
+    /// Up to when each worker has searched, microseconds UTC.
+    pub(crate) fn searched_us(&self) -> BTreeMap<String, i64> {
+        self.state.lock().searched_us.clone()
+    }
+
+    /// Asks those at this site first, and of these the one that is furthest; then others. `looking`: an auditor, in scope.
+    pub(crate) async fn ask(
+        &self,
+        site: &str,
+        person: &Bytes,
+        search: &Search,
+        looking: Option<Looking>,
+        within: Duration,
+    ) -> Answer {
+        let until = Instant::now() + within;
+        let mut present: Vec<_> = self.state.lock().present.values().cloned().collect();
+        present.sort_by_key(|one| (one.site != site, -one.searched_us.load(Ordering::Relaxed)));
+        let mut refused = unavailable();
+        for searcher in present {
+            match searcher.ask(person, search, &looking, until).await {
+                // It knows of no scopes, and has searched the auditor's own rooms.
+                Some(Ok(found)) if looking.is_some() && !found.in_scope => {}
+                Some(Err(why)) if status::code_of(&why) == Code::Unavailable => refused = why,
+                Some(answer) => return answer,
+                None => {}
+            }
+        }
+        Err(refused)
+    }
+}
+
+impl Searcher {
+    /// `None`: it is gone, has too much to do, or takes too long.
+    async fn ask(&self, person: &Bytes, search: &Search, looking: &Option<Looking>, until: Instant) -> Option<Answer> {
+        let id = self.asked.fetch_add(1, Ordering::Relaxed) + 1;
+        let left = until.saturating_duration_since(Instant::now());
+        let question = AnswerSearchesResponse {
+            id,
+            person: person.clone(),
+            search: Some(search.clone()),
+            deadline_ms: u32::try_from(left.as_millis()).unwrap_or(u32::MAX),
+            looking: looking.clone(),
+        };
+        let (answer, answered) = oneshot::channel();
+        {
+            let mut waiting = self.waiting.lock();
+            if waiting.len() >= UNDER_WAY {
+                return None;
+            }
+            waiting.insert(id, answer);
+        }
+        let _forget = Forget(self, id);
+        self.questions.try_send(question).ok()?;
+        tokio::time::timeout_at(until, answered).await.ok()?.ok()
+    }
+}
+
+/// Forgets a question that nobody waits for any more.
+struct Forget<'a>(&'a Searcher, u64);
+
+impl Drop for Forget<'_> {
+    fn drop(&mut self) {
+        self.0.waiting.lock().remove(&self.1);
+    }
+}
+
+fn unavailable() -> Status {
+    let why = "no search index is within reach now; all else works, and nothing is missing from rooms";
+    status::retryable(Code::Unavailable, reason::SEARCH_UNAVAILABLE, why, status::DEFAULT_RETRY)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn hello(worker: &str, site: &str) -> AnswerSearchesRequest {
+        AnswerSearchesRequest { worker: worker.to_owned(), site: site.to_owned(), ..AnswerSearchesRequest::default() }
+    }
+
+    #[tokio::test]
+    async fn the_worker_at_the_same_site_is_asked_and_then_another() {
+        let searchers = Searchers::default();
+        let (person, search) = (Bytes::from_static(&[7; 16]), Search::default());
+        let ask = || searchers.ask("denver", &person, &search, None, Duration::from_secs(60));
+        assert!(status::has_reason(&ask().await.unwrap_err(), reason::SEARCH_UNAVAILABLE));
+        let (far, mut of_far) = searchers.open(&hello("a", "boston")).unwrap();
+        let (near, mut of_near) = searchers.open(&hello("b", "denver")).unwrap();
+        let answer = async {
+            // The one that is near goes away without an answer.
+            let asked = of_near.recv().await.unwrap();
+            assert_eq!(asked.person, person);
+            searchers.close(&near);
+            let id = of_far.recv().await.unwrap().id;
+            let found = Found { searched_us: 9, ..Found::default() };
+            let told = AnswerSearchesRequest { id, answer: Some(Told::Found(found)), ..hello("", "") };
+            searchers.told(&far, told);
+        };
+        let (found, ()) = tokio::join!(ask(), answer);
+        assert_eq!(found.unwrap().searched_us, 9);
+        assert!(far.waiting.lock().is_empty() && near.waiting.lock().is_empty());
+    }
+}

@@ -1,0 +1,213 @@
+//! Brings the rule book into a shard, and parts those in its rooms whom it keeps apart. What is removed is an entry, as every removal.
+//!
+//! After another book, or another leader, all rooms are looked at, one after the other; who speaks in one that was not looked at yet has
+//! it looked at first, so that nothing new passes. Where only people have moved, their rooms are: at once, and again for whoever was on the way
+//! in.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use futures_util::{StreamExt, stream};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RoomId, RuleId, Visibility, read};
+use hansard_storage::{ShardRows, StoreError};
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::Instant;
+
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, unreadable},
+    request::ProposeRequest,
+    room_policy::{Era, SETTLED, leaving},
+    rules::Concerned,
+};
+
+/// Removals under way at once.
+const AT_ONCE: usize = 256;
+/// Before what did not succeed is tried again.
+const AGAIN: Duration = Duration::from_millis(500);
+/// What is given as the reason of a removal.
+const REASON: &str = "the company's rules";
+
+impl ShardHandle {
+    /// The term, and the book's version, by which is judged now.
+    pub(super) fn era(&self) -> Era {
+        Era { term: self.leads().term, book: self.rules.version() }
+    }
+
+    /// Looks at a room before anything is said in it, unless that was done.
+    pub(super) async fn make_whole(&self, era: Era, room: Option<RoomId>) -> Result<(), ProposeError> {
+        let Some(room) = room.filter(|room| !self.judge.is_whole(era, *room)) else { return Ok(()) };
+        self.part(era, vec![room]).await?;
+        self.judge.made_whole(era, room);
+        Ok(())
+    }
+
+    /// Removes from rooms whoever must not be in them.
+    async fn part(&self, era: Era, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
+        let Some(book) = self.rules.book() else { return Ok(()) };
+        // Who is removed does not come back by themselves: a contact ends when that is sure.
+        let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
+        let look = move |rows: &ShardRows| {
+            let mut leave = Vec::new();
+            for room in rooms {
+                let may_talk = |pair| rules.may_share(room, pair, now_us);
+                let people = leaving(rows, &book, room, |people| rules.standings(people), may_talk)?;
+                leave.extend(people.into_iter().map(|person| (room, person)));
+            }
+            Ok(leave)
+        };
+        let unread = |error| {
+            tracing::warn!(%error, "rooms could not be looked at for the rule book");
+            ProposeError::Unknown { reason: "rows cannot be read" }
+        };
+        let leave = self.read_applied(look).await.map_err(unread)?;
+        let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(era, room, person));
+        stream::iter(removals).buffer_unordered(AT_ONCE).fold(Ok(()), async |all, one| all.and(one)).await
+    }
+
+    async fn remove_by_book(&self, era: Era, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
+        let content = Content { reason: Some(REASON.to_owned()), ..Content::default() }.encode();
+        let action = Action::Remove { room, person };
+        let request =
+            ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+        // Nobody asks for this: the book in force does.
+        let item = Permitted { book: era.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
+        // Who has left by then is no member any more, which is all that was wanted.
+        self.propose_and_learn(era, item).await.map(drop)
+    }
+
+    /// Says more of a refusal where it is not between the two whom it names, but about somebody else in the room.
+    pub(super) fn explain(&self, actor: PersonId, action: &Action, outcome: Outcome) -> Result<Outcome, ProposeError> {
+        let told = matches!(outcome, Outcome::Refused(Refusal::KeptApart | Refusal::ContactNeeded));
+        let note = match (*action, outcome) {
+            (Action::Invite { person, .. }, Outcome::Refused(refusal)) if told => {
+                let between = self.rules.may_meet([actor, person], self.now_us()).map_err(unreadable)?;
+                (!between.bars()).then_some((
+                    refusal,
+                    match refusal {
+                        Refusal::ContactNeeded => "Somebody in this room needs an approved contact with this person",
+                        _ => "Somebody in this room must not meet this person",
+                    },
+                ))
+            }
+            (Action::Join { .. }, Outcome::Refused(refusal)) if told => Some((
+                refusal,
+                match refusal {
+                    Refusal::ContactNeeded => "You need an approved contact with somebody who is in this room",
+                    _ => "Somebody is in this room whom you must not meet",
+                },
+            )),
+            _ => None,
+        };
+        match note {
+            Some((refusal, note)) => Err(ProposeError::Told { refusal, note: note.to_owned() }),
+            None => Ok(outcome),
+        }
+    }
+
+    /// Whether somebody may know of a room: public ones are hidden from whom the book keeps apart from those in them.
+    /// `now`: as it is now, of which whoever left it sees what strangers do; else what the person has seen of it.
+    pub(crate) fn shows(
+        &self,
+        rows: &ShardRows,
+        person: PersonId,
+        room: RoomId,
+        now: bool,
+    ) -> Result<bool, StoreError> {
+        let Some(book) = self.rules.book() else { return Ok(true) };
+        let public = read::room_state(rows, room)?.is_some_and(|state| state.visibility == Visibility::Public);
+        if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
+            return Ok(true);
+        }
+        self.judge.is_open(&self.rules, rows, self.era(), (&book, room), person)
+    }
+
+    /// Whether somebody from outside the company is in a room.
+    pub(crate) fn has_outsiders(&self, rows: &ShardRows, room: RoomId) -> Result<bool, StoreError> {
+        self.judge.has_outsiders(&self.rules, rows, (self.era(), self.leads().serving), room)
+    }
+
+    /// Does all that the book asks for while this replica leads, until the shard stops.
+    pub(super) async fn keep_book(self) {
+        let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), Era::default());
+        let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
+        loop {
+            let era = self.era();
+            if era.book > 0 && era != done && self.leads().serving {
+                match self.look_at_all(era).await {
+                    Ok(()) => done = era,
+                    Err(error) => {
+                        tracing::debug!(%error, "the rule book is not in force in all rooms yet");
+                        tokio::time::sleep(AGAIN).await;
+                    }
+                }
+                continue;
+            }
+            let due = moved.front().map(|(due, _)| *due);
+            tokio::select! {
+                changed = leadership.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                    let people = moved.pop_front().map(|(_, people)| people).unwrap_or_default();
+                    if era == done && self.look_at_rooms_of(era, &people).await.is_err() {
+                        done = Era::default();
+                    }
+                }
+                told = news.recv() => match told {
+                    Ok(people) if era.book > 0 && self.leads().serving => {
+                        self.judge.forget_grounds();
+                        if let Err(error) = self.look_at_rooms_of(era, &people).await {
+                            tracing::debug!(%error, "people who have moved are not parted from others yet");
+                            done = Era::default();
+                        }
+                        moved.push_back((Instant::now() + SETTLED, people));
+                    }
+                    Err(RecvError::Lagged(_)) => done = Era::default(),
+                    Ok(_) => {}
+                    Err(RecvError::Closed) => return,
+                },
+            }
+        }
+    }
+
+    /// Puts the barrier in, and looks at every room.
+    async fn look_at_all(&self, era: Era) -> Result<(), ProposeError> {
+        let unread = |_| ProposeError::Unknown { reason: "rows cannot be read" };
+        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < era.book {
+            let (action, content) = (Action::TakeBook { version: era.book }, bytes::Bytes::new());
+            let barrier =
+                ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+            let rule = RuleId::ClusterKeepsItself.number();
+            let barrier = Permitted { book: era.book, ..Permitted::new(barrier, self.level(), rule) };
+            self.propose_and_learn(era, barrier).await?;
+        }
+        self.look_at(era, None).await?;
+        self.judge.all_whole(era);
+        Ok(())
+    }
+
+    async fn look_at_rooms_of(&self, era: Era, people: &[PersonId]) -> Result<(), ProposeError> {
+        for person in people {
+            self.look_at(era, Some(*person)).await?;
+        }
+        Ok(())
+    }
+
+    /// Looks at the rooms that a person is in, or at all.
+    async fn look_at(&self, era: Era, of: Option<PersonId>) -> Result<(), ProposeError> {
+        let mut after = None;
+        loop {
+            let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
+            let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })?;
+            if self.era() != era {
+                return Err(ProposeError::Unknown { reason: "another book or leader" });
+            }
+            after = rooms.items.last().copied();
+            self.part(era, rooms.items).await?;
+            if !rooms.more {
+                return Ok(());
+            }
+        }
+    }
+}

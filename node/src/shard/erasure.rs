@@ -1,0 +1,231 @@
+//! What goes from a shard of rooms for good, and what holds keep: judged here, where contents can be read, and erased by commands that
+//! say by which holds, and up to which edit. A hold or an edit that comes meanwhile makes them void.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use hansard_domain::bug::{self, Bug};
+use hansard_domain::content::seqs_text;
+use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH};
+use hansard_domain::meta::accounts::audit::{Kept, Reach, holds, retention};
+use hansard_domain::read::QueuePlace;
+use hansard_domain::read::keeping::{self, Due, Erasable};
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, limits::MAX_GONE};
+use hansard_storage::ShardRows;
+use tokio::time::Instant;
+
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, unreadable},
+    request::ProposeRequest,
+    retention::Keep,
+};
+
+/// Tries of an erasure while holds and edits come.
+pub(super) const TRIES: usize = 20;
+/// Between two of them, until this node has heard of holds that the shard heeds.
+pub(super) const PAUSE: Duration = Duration::from_millis(50);
+/// Rooms that one round looks at for what is due.
+const ROOMS: usize = 1_000;
+/// How long one round takes at most: the shard has other things to see to.
+const ROUND: Duration = Duration::from_secs(2);
+/// Contents go together, so that a room is not told of each: at most so much of their time too late, and a day.
+pub(super) const LATE: i64 = 30;
+/// See [`LATE`], microseconds.
+pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
+
+/// What is to be erased.
+#[derive(Clone, Debug)]
+pub enum Wanted {
+    /// These messages.
+    Messages(Vec<u64>),
+    /// What a person has said above a seq, a part of it at a time.
+    Of(PersonId, u64),
+}
+
+/// How far a room is done with.
+#[derive(Clone, Copy, Default)]
+struct Progress {
+    /// Nothing up to here can go any more.
+    done: u64,
+    /// Where the look at it goes on that is under way.
+    at: Option<u64>,
+    /// When there is something to do again, microseconds UTC; while a look is under way, as far as it has come.
+    wake_us: i64,
+}
+
+/// How far the rooms are done with, by these rules and holds.
+#[derive(Default)]
+pub(super) struct Expiry {
+    pub(super) rules: Vec<(Kept, u64)>,
+    holds: u64,
+    rooms: HashMap<RoomId, Progress>,
+    after: Option<RoomId>,
+    /// Where the look at what was never said goes on, and when, microseconds UTC.
+    pub(super) unsaid: (QueuePlace, i64),
+}
+
+impl ShardHandle {
+    /// The holds that are in force as far as this node knows, once the shard heeds them. None: the shard has heard of newer ones.
+    pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
+        let found = self.company().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
+        let (revision, held) = found.map_err(unreadable)?;
+        let heeded = keeping::heeded_holds(&self.rows()).map_err(unreadable)?;
+        if heeded < revision {
+            let follow = self.own(Action::FollowHolds { revision }, &Content::default(), RuleId::ClusterKeepsItself);
+            self.put_own(follow).await?;
+        }
+        Ok((heeded <= revision).then_some((revision, held)))
+    }
+
+    /// Has the shard heed the holds that this node knows of.
+    ///
+    /// # Errors
+    /// Without an outcome. Saying it again changes nothing.
+    pub async fn follow_holds(&self) -> Result<(), ProposeError> {
+        self.held().await.map(drop)
+    }
+
+    /// Erases what no hold and no least time keeps; what it was, and what stays.
+    ///
+    /// # Errors
+    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    pub async fn erase(
+        &self,
+        officer: PersonId,
+        request: RequestId,
+        room: RoomId,
+        wanted: Wanted,
+        ground: String,
+    ) -> Result<Result<Erasable, Refusal>, ProposeError> {
+        let by_steps = matches!(wanted, Wanted::Of(..));
+        let step = match wanted {
+            Wanted::Of(_, after) if after > 0 => {
+                RequestId::derive_answer(&[b"erasure by person", request.as_bytes(), &after.to_be_bytes()])
+            }
+            _ => request,
+        };
+        let mut request = step;
+        let unsaid = match wanted {
+            Wanted::Of(person, 0) => self.erase_unsaid(officer, room, person, &ground).await?,
+            _ => 0,
+        };
+        for _ in 0..TRIES {
+            let Some((holds, held)) = self.held().await? else {
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            };
+            // Read after the holds, whose revision grows with these rules.
+            let mut early = self.early(room, &wanted)?;
+            let (wanted, none_held) = (wanted.clone(), held.is_empty() && early.has_no_rules());
+            let look = move |rows: &ShardRows| {
+                let least = |person, time_us| early.judge(person, time_us);
+                let found = match wanted {
+                    Wanted::Messages(seqs) => keeping::erasable(rows, room, &held, least, &seqs),
+                    Wanted::Of(person, after) => keeping::erasable_of(rows, room, &held, least, (person, after), step),
+                };
+                early.failed.map_or(found, Err)
+            };
+            let mut found = self.read(look).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
+            found.gone += unsaid;
+            if found.seqs.is_empty() {
+                return Ok(Ok(found));
+            }
+            let content =
+                Content { gone: Some(seqs_text(&found.seqs)), reason: Some(ground.clone()), ..Content::default() };
+            // Where there is no hold and no rule, none can keep what an edit says, and nobody puts the erasure off by editing.
+            let changed = if none_held { u64::MAX } else { found.changed };
+            let action = Action::Erase { room, holds, changed };
+            let wanted = ProposeRequest { actor: officer, operator: false, request, action, content: content.encode() };
+            let item = Permitted::new(wanted, self.level(), RuleId::OfficersErase.number());
+            match self.put_own(item).await? {
+                Outcome::Committed { .. } => return Ok(Ok(found)),
+                Outcome::Refused(Refusal::PolicyChanged) => {}
+                // By this request some of the person's words went before, and there are others since.
+                Outcome::Refused(Refusal::RequestReused) if by_steps => request = self.draw(),
+                Outcome::Refused(refusal) => return Ok(Err(refusal)),
+            }
+        }
+        Ok(Err(Refusal::PolicyChanged))
+    }
+
+    /// Erases, step by step, what is older than its time. What fails is tried again in the next round.
+    pub(super) async fn expire(&self, expiry: &mut Expiry) {
+        if !self.leads().serving || self.level() < ACCOUNTS {
+            return;
+        }
+        let rules = self.company().meta().and_then(|meta| meta.map_or(Ok(Vec::new()), |meta| retention(&meta)));
+        let Ok(rules) = rules else { return };
+        if rules.iter().all(|(_, seconds)| *seconds == 0) {
+            *expiry = Expiry::default();
+            return;
+        }
+        // A wrong clock must not erase what nobody can bring back.
+        let Some(now_us) = self.trusted_us() else { return };
+        let Ok(Some((revision, held))) = self.held().await else { return };
+        if (&rules, revision) != (&expiry.rules, expiry.holds) {
+            *expiry = Expiry { rules, holds: revision, ..Expiry::default() };
+        }
+        let until = Instant::now() + ROUND;
+        while Instant::now() < until && expiry.unsaid.1 <= now_us {
+            match self.expire_unsaid(expiry, now_us).await {
+                Some(next) => expiry.unsaid = next,
+                None => return,
+            }
+        }
+        let after = expiry.after;
+        let Ok(rooms) = self.read_applied(move |rows| keeping::rooms(rows, after, ROOMS)).await else { return };
+        expiry.after = rooms.items.last().copied().filter(|_| rooms.more);
+        for room in rooms.items {
+            let mut progress = expiry.rooms.get(&room).copied().unwrap_or_default();
+            while Instant::now() < until && (progress.at.is_some() || progress.wake_us <= now_us) {
+                match self.expire_some(room, expiry, &held, progress, now_us).await {
+                    Some(next) => progress = next,
+                    None => return,
+                }
+            }
+            expiry.rooms.insert(room, progress);
+        }
+    }
+
+    /// A step in one room. None: it could not be done now.
+    async fn expire_some(
+        &self,
+        room: RoomId,
+        expiry: &Expiry,
+        held: &[Reach],
+        before: Progress,
+        now_us: i64,
+    ) -> Option<Progress> {
+        let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
+        let from = before.at.unwrap_or(before.done);
+        let mut keep = Keep::new(&expiry.rules, self.company().meta().ok()?).ok()?;
+        let shortest_us = keep.shortest_us(room);
+        let look = move |rows: &ShardRows| {
+            let keep_us = |person, time_us| keep.of(room, person, time_us);
+            let due = keeping::due(rows, room, &held, from, now_us, shortest_us, keep_us)?;
+            keep.failed.map_or(Ok(due), Err)
+        };
+        let Due { seqs, changed, done, next, next_us, oldest_us } = self.read_applied(look).await.ok()?;
+        // Whatever is written from now on is due later.
+        let mut wake_us = next_us.min(now_us.saturating_add(shortest_us));
+        if before.at.is_some() {
+            wake_us = wake_us.min(before.wake_us);
+        }
+        let late_us = oldest_us.saturating_add((shortest_us / LATE).min(DAY_US));
+        let waits = seqs.len() < MAX_GONE / 2 && late_us > now_us;
+        let done = if from == before.done && !waits { done } else { before.done };
+        if waits {
+            wake_us = wake_us.min(late_us);
+        } else if !seqs.is_empty() {
+            // So that nobody begins anew who leads later.
+            let through = (done > before.done && self.level() >= EXPIRED_THROUGH).then(|| done.to_string());
+            let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
+            let expire = Action::Expire { room, holds: expiry.holds, changed };
+            let expire = self.own(expire, &content, RuleId::RetentionEnds);
+            let Ok(Outcome::Committed { .. }) = self.put_own(expire).await else { return None };
+        }
+        Some(Progress { done, at: next, wake_us })
+    }
+}

@@ -1,0 +1,140 @@
+//! For how long contents must be kept at least: by the room's rule, by those of the writer's groups, and by those of groups that the writer
+//! was in when they wrote. The longest counts.
+
+use std::collections::HashMap;
+
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::accounts::audit::{Kept, LeastTime, LeftGroup, erased_early, least_times, left_group};
+use hansard_domain::meta::accounts::groups_of;
+use hansard_domain::read::keeping::Least;
+use hansard_domain::{GroupId, PersonId, RoomId};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{
+    erasure::Wanted,
+    error::ProposeError,
+    handle::{ShardHandle, unreadable},
+};
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct LeastTimes {
+    rooms: HashMap<RoomId, LeastTime>,
+    groups: HashMap<GroupId, LeastTime>,
+    known: HashMap<PersonId, Writer>,
+    meta: Option<ShardRows>,
+}
+
+/// What is known of somebody who writes.
+#[derive(Clone, Default)]
+struct Writer {
+    groups: Vec<LeastTime>,
+    left: Option<LeftGroup>,
+}
+
+impl LeastTimes {
+    pub(super) fn new(meta: Option<ShardRows>) -> Result<Self, StoreError> {
+        let mut all = Self { meta, ..Self::default() };
+        for (of, least) in all.meta.as_ref().map_or(Ok(Vec::new()), least_times)? {
+            match of {
+                Kept::Room(room) => drop(all.rooms.insert(room, least)),
+                Kept::Group(group) => drop(all.groups.insert(group, least)),
+                Kept::Everything => {}
+            }
+        }
+        Ok(all)
+    }
+
+    /// The rules for what a person wrote in a room at a time.
+    fn rules(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<Vec<LeastTime>, StoreError> {
+        let mut found: Vec<LeastTime> = self.rooms.get(&room).copied().into_iter().collect();
+        let Some(meta) = &self.meta else { return Ok(found) };
+        let writer = match self.known.get(&person) {
+            Some(known) => known,
+            None => {
+                let mut writer = Writer { left: left_group(meta, person)?, ..Writer::default() };
+                if !self.groups.is_empty() {
+                    let groups = groups_of(meta, person, None, MAX_PAGE)?.items;
+                    let rules = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
+                    writer.groups = rules.copied().collect();
+                }
+                &*self.known.entry(person).or_insert(writer)
+            }
+        };
+        found.extend(&writer.groups);
+        found.extend(writer.left.as_ref().filter(|left| time_us < left.until_us).map(|left| left.least));
+        Ok(found)
+    }
+
+    /// For how long what a person wrote in a room at a time must be kept, microseconds.
+    pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<i64, StoreError> {
+        let rules = self.rules(room, person, time_us)?;
+        Ok(rules.into_iter().map(micros).max().unwrap_or(0))
+    }
+
+    /// Whether that may be erased at `now_us`.
+    pub(super) fn judge(
+        &mut self,
+        room: RoomId,
+        (person, time_us): (PersonId, i64),
+        now_us: i64,
+    ) -> Result<Least, StoreError> {
+        let lasting = self.rules(room, person, time_us)?.into_iter();
+        let lasting = lasting.filter(|least| time_us.saturating_add(micros(*least)) > now_us);
+        let weight = |least: LeastTime| if least.strict { Least::Locked } else { Least::ByTwo };
+        Ok(lasting.map(weight).max().unwrap_or(Least::Over))
+    }
+}
+
+/// Judges least times for one erasure.
+pub(super) struct Early {
+    times: LeastTimes,
+    room: RoomId,
+    /// Two people let go what was written before, microseconds UTC.
+    let_go_us: i64,
+    now_us: i64,
+    /// Rules could not be read: nothing is to be erased by what was said since.
+    pub(super) failed: Option<StoreError>,
+}
+
+impl Early {
+    /// Nothing has a least time.
+    pub(super) fn has_no_rules(&self) -> bool {
+        self.times.rooms.is_empty() && self.times.groups.is_empty()
+    }
+
+    pub(super) fn judge(&mut self, person: PersonId, time_us: i64) -> Least {
+        match self.times.judge(self.room, (person, time_us), self.now_us) {
+            Ok(Least::ByTwo) if time_us < self.let_go_us => Least::Over,
+            Ok(least) => least,
+            Err(error) => {
+                self.failed = Some(error);
+                Least::Locked
+            }
+        }
+    }
+}
+
+impl ShardHandle {
+    /// What must still be kept of what somebody wants to erase in a room, but for what two people let go.
+    pub(super) fn early(&self, room: RoomId, wanted: &Wanted) -> Result<Early, ProposeError> {
+        let meta = self.company().meta().map_err(unreadable)?;
+        let (person, what) = match wanted {
+            Wanted::Messages(seqs) => (None, seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",")),
+            Wanted::Of(person, _) => (Some(*person), String::new()),
+        };
+        let let_go = meta.as_ref().map_or(Ok(0), |meta| erased_early(meta, room, person, &what));
+        Ok(Early {
+            times: LeastTimes::new(meta).map_err(unreadable)?,
+            room,
+            let_go_us: let_go.map_err(unreadable)?,
+            // Nothing is over before it is sure what time it is.
+            now_us: self.surely_us().unwrap_or(i64::MIN),
+            failed: None,
+        })
+    }
+}
+
+fn micros(least: LeastTime) -> i64 {
+    i64::try_from(least.seconds).unwrap_or(i64::MAX).saturating_mul(1_000_000)
+}

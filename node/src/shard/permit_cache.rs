@@ -1,0 +1,133 @@
+//! Facts by which a person could speak in a room a moment ago: most sends need no look at the rows.
+//!
+//! Kept for one term of leadership and one version of the rule book: within them whatever changes a membership is proposed here, and forgets what it touches. What
+//! is old all the same can only let through what apply refuses, never refuse what apply would take: whoever is refused by
+//! it is judged again by the rows, and whoever apply refuses is forgotten.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use hansard_domain::{Action, LoadedFacts, Outcome, PersonId, RoomId};
+use tokio::time::Instant;
+
+use super::room_policy::Era;
+
+/// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of each reads
+/// the rows once.
+const KEPT: usize = 8_192;
+/// In a direct talk the other may be absent, which only a look at the rows tells: it is taken so often.
+const LOOK_AGAIN: Duration = Duration::from_secs(5);
+
+/// See the module.
+#[derive(Default)]
+pub(super) struct Known(Mutex<Kept>);
+
+#[derive(Default)]
+struct Kept {
+    era: Era,
+    facts: HashMap<(PersonId, RoomId), Fact>,
+}
+
+/// What is known, and until when, if not for good.
+#[derive(Clone)]
+struct Fact {
+    facts: Arc<LoadedFacts>,
+    until: Option<Instant>,
+}
+
+impl Known {
+    /// What was true when the person last spoke there.
+    pub(super) fn get(&self, era: Era, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
+        let room = said_in(action)?;
+        let known = self.with(era, |facts| facts.get(&(actor, room)).cloned())?;
+        let holds = known.until.is_none_or(|until| Instant::now() < until);
+        holds.then_some(known.facts)
+    }
+
+    /// Keeps what permitted the action.
+    pub(super) fn keep(&self, era: Era, actor: PersonId, action: &Action, facts: LoadedFacts) {
+        let Some(room) = said_in(action) else { return };
+        self.with(era, |known| {
+            if known.len() >= KEPT {
+                known.clear();
+            }
+            let direct = facts.room.as_ref().is_some_and(|room| room.pair.is_some());
+            let until = direct.then(|| Instant::now() + LOOK_AGAIN);
+            known.insert((actor, room), Fact { facts: Arc::new(facts), until });
+        });
+    }
+
+    /// Forgets what an outcome shows to be old.
+    pub(super) fn learn(&self, era: Era, actor: PersonId, action: &Action, outcome: Outcome) {
+        let touched = match (*action, outcome) {
+            (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),
+            (Action::Remove { room, person } | Action::SetRole { room, person, .. }, _) => (person, room),
+            _ => return,
+        };
+        self.with(era, |facts| facts.remove(&touched));
+    }
+
+    fn with<T>(&self, era: Era, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), Fact>) -> T) -> T {
+        let mut kept = self.0.lock().expect("no holder panics");
+        if kept.era != era {
+            *kept = Kept { era, facts: HashMap::new() };
+        }
+        work(&mut kept.facts)
+    }
+}
+
+fn said_in(action: &Action) -> Option<RoomId> {
+    match action {
+        Action::SendMessage { room } => Some(*room),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{Refusal, Role};
+
+    use super::*;
+
+    const ROOM: RoomId = RoomId::from_bytes([1; 16]);
+    const ANN: PersonId = PersonId::from_bytes([2; 16]);
+    const BEN: PersonId = PersonId::from_bytes([3; 16]);
+    const SEND: Action = Action::SendMessage { room: ROOM };
+    const DONE: Outcome = Outcome::Committed { seq: 2, time_us: 3, repeated: false };
+
+    #[test]
+    fn is_forgotten_by_what_changes_it_by_a_refusal_and_by_the_next_term_or_book() {
+        let known = Known::default();
+        let kept = |era| known.get(era, BEN, &SEND).is_some();
+        let now = Era { term: 7, book: 2 };
+        let changes: [(Era, PersonId, Action, Outcome); 6] = [
+            (now, ANN, Action::Remove { room: ROOM, person: BEN }, DONE),
+            (now, ANN, Action::SetRole { room: ROOM, person: BEN, role: Role::Guest }, DONE),
+            (now, BEN, Action::Leave { room: ROOM }, DONE),
+            (now, BEN, SEND, Outcome::Refused(Refusal::NotMember)),
+            (Era { term: 8, ..now }, ANN, SEND, DONE),
+            (Era { book: 3, ..now }, ANN, SEND, DONE),
+        ];
+        for (era, actor, action, outcome) in changes {
+            known.keep(now, BEN, &SEND, LoadedFacts::default());
+            known.learn(now, BEN, &SEND, DONE);
+            known.learn(now, ANN, &Action::Remove { room: ROOM, person: ANN }, DONE);
+            assert!(kept(now));
+            known.learn(era, actor, &action, outcome);
+            assert!(!kept(era), "{action:?}");
+        }
+    }
+
+    #[test]
+    fn is_bounded() {
+        let known = Known::default();
+        for n in 0..=KEPT as u64 {
+            let mut room = [0; 16];
+            room[..8].copy_from_slice(&n.to_be_bytes());
+            let send = Action::SendMessage { room: RoomId::from_bytes(room) };
+            known.keep(Era::default(), BEN, &send, LoadedFacts::default());
+        }
+        assert_eq!(known.0.lock().unwrap().facts.len(), 1);
+    }
+}

@@ -1,0 +1,94 @@
+//! For how long contents are kept: a room's own rule counts, else the longest of the writer's groups, else the one for everything; and never
+//! less than their least time.
+//! Directories take those who leave the company out of their groups: what such a person wrote is kept by the longest rule that there is.
+
+use std::collections::HashMap;
+
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::meta::accounts::audit::Kept;
+use hansard_domain::meta::accounts::{Attribute, groups_of};
+use hansard_domain::{GroupId, PersonId, RoomId};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::min_retention::LeastTimes;
+
+/// See the module. All times are microseconds.
+pub(super) struct Keep {
+    rooms: HashMap<RoomId, i64>,
+    groups: HashMap<GroupId, i64>,
+    else_us: i64,
+    /// By people's groups.
+    known: HashMap<PersonId, i64>,
+    least: LeastTimes,
+    meta: Option<ShardRows>,
+    /// Groups could not be read: nothing is to go by what was said since.
+    pub(super) failed: Option<StoreError>,
+}
+
+impl Keep {
+    pub(super) fn new(rules: &[(Kept, u64)], meta: Option<ShardRows>) -> Result<Keep, StoreError> {
+        let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
+        let least = LeastTimes::new(meta.clone())?;
+        let mut keep = Keep { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
+        for (of, seconds) in rules {
+            let us = match i64::try_from(*seconds) {
+                Ok(0) | Err(_) => i64::MAX,
+                Ok(seconds) => seconds.saturating_mul(1_000_000),
+            };
+            match of {
+                Kept::Everything => keep.else_us = us,
+                Kept::Room(room) => drop(keep.rooms.insert(*room, us)),
+                Kept::Group(group) => drop(keep.groups.insert(*group, us)),
+            }
+        }
+        Ok(keep)
+    }
+
+    /// The least that anything in a room is kept.
+    pub(super) fn shortest_us(&self, room: RoomId) -> i64 {
+        let by_group = || self.groups.values().copied().fold(self.else_us, i64::min);
+        self.rooms.get(&room).copied().unwrap_or_else(by_group)
+    }
+
+    /// The least that anything is kept anywhere.
+    pub(super) fn least_us(&self) -> i64 {
+        self.rooms.values().chain(self.groups.values()).copied().fold(self.else_us, i64::min)
+    }
+
+    /// For how long what a person wrote in a room at a time is kept; for ever, if their groups can't be read.
+    pub(super) fn of(&mut self, room: RoomId, person: PersonId, time_us: i64) -> i64 {
+        let least_us = self.least.of(room, person, time_us).unwrap_or_else(|error| {
+            self.failed = Some(error);
+            i64::MAX
+        });
+        self.by_rule(room, person).max(least_us)
+    }
+
+    fn by_rule(&mut self, room: RoomId, person: PersonId) -> i64 {
+        if let Some(room_us) = self.rooms.get(&room) {
+            return *room_us;
+        }
+        let Some(meta) = self.meta.as_ref().filter(|_| !self.groups.is_empty()) else { return self.else_us };
+        if let Some(known) = self.known.get(&person) {
+            return *known;
+        }
+        let found = self.by_groups(meta, person).unwrap_or_else(|error| {
+            self.failed = Some(error);
+            i64::MAX
+        });
+        self.known.insert(person, found);
+        found
+    }
+
+    fn by_groups(&self, meta: &ShardRows, person: PersonId) -> Result<i64, StoreError> {
+        let groups = groups_of(meta, person, None, MAX_PAGE)?.items;
+        if groups.is_empty()
+            && hansard_domain::meta::person(meta, person)?
+                .is_some_and(|view| view.account.attributes.has(Attribute::Inactive))
+        {
+            return Ok(self.groups.values().copied().fold(self.else_us, i64::max));
+        }
+        let theirs = groups.into_iter().filter_map(|id| self.groups.get(&GroupId::from_bytes(id)));
+        Ok(theirs.copied().max().unwrap_or(self.else_us))
+    }
+}

@@ -1,0 +1,108 @@
+//! What was held and never said, as a reviewer has rejected it or nobody has judged it: it is kept, held and erased like messages.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hansard_domain::content::seqs_text;
+use hansard_domain::limits::MAX_GONE;
+use hansard_domain::read::keeping::Least;
+use hansard_domain::read::{self, QueuePlace};
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, ReviewItem, RoomId, RuleId};
+use hansard_storage::ShardRows;
+
+use super::{
+    batch::Permitted,
+    erasure::{DAY_US, Expiry, LATE, PAUSE, TRIES, Wanted},
+    error::ProposeError,
+    handle::ShardHandle,
+    request::ProposeRequest,
+    retention::Keep,
+};
+
+/// Where the look at the queue begins.
+const START: QueuePlace = (false, 0);
+
+impl ShardHandle {
+    /// Erases some of what is `wanted` and no hold keeps; how many texts, and where to go on. `by`: who, and on what legal ground; none if
+    /// their time is over.
+    async fn erase_some_unsaid(
+        &self,
+        by: Option<(PersonId, &str)>,
+        at: QueuePlace,
+        wanted: impl Fn(&ReviewItem) -> bool + Clone + Send + 'static,
+    ) -> Result<(u64, Option<QueuePlace>), ProposeError> {
+        for _ in 0..TRIES {
+            let Some((holds, held)) = self.held().await? else {
+                tokio::time::sleep(PAUSE).await;
+                continue;
+            };
+            let wanted = wanted.clone();
+            let look = move |rows: &ShardRows| {
+                let is_free = |item: &ReviewItem| !held.iter().any(|reach| read::is_about(reach, item));
+                read::unsaid(rows, at, MAX_GONE, |item| wanted(item) && is_free(item))
+            };
+            let (found, next) = self.read(look).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
+            let mut items: Vec<u64> = found.into_iter().map(|(item, _)| item).collect();
+            if items.is_empty() {
+                return Ok((0, next));
+            }
+            // What is decided comes with the newest first.
+            items.sort_unstable();
+            let (actor, rule) = match by {
+                Some((officer, _)) => (officer, RuleId::OfficersErase),
+                None => (PersonId::SYSTEM, RuleId::RetentionEnds),
+            };
+            let reason = by.map(|(_, ground)| ground.to_owned());
+            let content = Content { gone: Some(seqs_text(&items)), reason, ..Content::default() }.encode();
+            let action = Action::EraseUnsaid { holds };
+            let request = ProposeRequest { actor, operator: false, request: self.draw(), action, content };
+            match self.put_own(Permitted::new(request, self.level(), rule.number())).await? {
+                Outcome::Committed { .. } => return Ok((items.len() as u64, next)),
+                Outcome::Refused(Refusal::PolicyChanged) => {}
+                Outcome::Refused(refusal) => {
+                    tracing::error!(%refusal, "what was never said could not be erased");
+                    break;
+                }
+            }
+        }
+        Err(ProposeError::Unknown { reason: "holds come and go" })
+    }
+
+    /// Erases all that a person has written in a room and never said, but for what must be kept; how many texts.
+    pub(super) async fn erase_unsaid(
+        &self,
+        officer: PersonId,
+        room: RoomId,
+        person: PersonId,
+        ground: &str,
+    ) -> Result<u64, ProposeError> {
+        let early = Arc::new(Mutex::new(self.early(room, &Wanted::Of(person, 0))?));
+        let (mut erased, mut place) = (0, Some(START));
+        while let Some(at) = place {
+            let early = early.clone();
+            let theirs = move |item: &ReviewItem| {
+                let mut early = early.lock().unwrap_or_else(PoisonError::into_inner);
+                item.writer == person
+                    && item.action.place() == Some(room)
+                    && early.judge(item.writer, item.written_us) == Least::Over
+            };
+            let (gone, next) = self.erase_some_unsaid(Some((officer, ground)), at, theirs).await?;
+            (erased, place) = (erased + gone, next);
+        }
+        Ok(erased)
+    }
+
+    /// Erases some of what is older than its time; where to go on, and when. None: it could not be done now.
+    pub(super) async fn expire_unsaid(&self, expiry: &Expiry, now_us: i64) -> Option<(QueuePlace, i64)> {
+        let (at, _) = expiry.unsaid;
+        let keep = Keep::new(&expiry.rules, self.company().meta().ok()?).ok()?;
+        let again_us = now_us.saturating_add((keep.least_us() / LATE).min(DAY_US));
+        let keep = Arc::new(Mutex::new(keep));
+        let is_old = move |item: &ReviewItem| {
+            let mut keep = keep.lock().unwrap_or_else(PoisonError::into_inner);
+            let keep_us = item.action.place().map_or(i64::MAX, |room| keep.of(room, item.writer, item.written_us));
+            item.written_us.saturating_add(keep_us) <= now_us
+        };
+        let (_, next) = self.erase_some_unsaid(None, at, is_old).await.ok()?;
+        Some(next.map_or((START, again_us), |next| (next, now_us)))
+    }
+}

@@ -1,0 +1,7 @@
+//! Small synchronisation primitives.
+
+mod mutex;
+mod quota;
+
+pub(crate) use mutex::Mutex;
+pub(crate) use quota::{Quota, Share};

@@ -1,0 +1,271 @@
+//! The brake at work: each node watches who speaks where, and once somebody says the same in a few talks, the leader of meta is asked, which
+//! counts for all. What it finds to be enough is committed, so that the next leader knows it, too.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use hansard_domain::level::ACCOUNTS;
+use hansard_domain::meta::accounts::Attribute;
+use hansard_domain::meta::brake::{self, BrakeAction};
+use hansard_domain::meta::{MetaAction, MetaOutcome, MetaView, NodeState, person};
+use hansard_domain::{Action, Outcome, PersonId, Refusal, RoomId, read};
+use hansard_policy::brake::{Asks, Carried, Counts, Enough, Look, PAUSE_S, Watch, most};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::convert::bytes;
+use tokio::sync::Mutex as Turn;
+use tokio::time::Instant;
+
+use crate::{
+    meta,
+    shard::{MetaShard, ProposeError, ProposeRequest, ShardHandle},
+    state::Node,
+    sync::Mutex,
+};
+
+/// How long whoever counts is looked for; nothing passes meanwhile, and the client tries again.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// How long one node may take.
+const ATTEMPT: Duration = Duration::from_secs(1);
+/// Between two rounds of asking.
+const PAUSE: Duration = Duration::from_millis(50);
+/// Things that one question is about, at most.
+const MOST_CARRIED: usize = 32;
+
+/// Those who wait while it is asked about something that somebody says in a talk: what they say next comes after it.
+type Queue = Arc<Turn<()>>;
+
+/// See the module.
+pub(crate) struct Brake {
+    watch: Mutex<Watch>,
+    counts: Mutex<Counts>,
+    queues: Mutex<HashMap<(PersonId, RoomId), Queue>>,
+    /// How many queues there are: without any nobody looks for one.
+    waiting: AtomicUsize,
+    started: Instant,
+}
+
+/// What somebody says that does not simply pass.
+pub(crate) struct Held {
+    node: Arc<Node>,
+    person: PersonId,
+    room: RoomId,
+    look: Look,
+    queue: Queue,
+}
+
+impl Default for Brake {
+    fn default() -> Self {
+        let (watch, counts, queues, waiting) = Default::default();
+        Self { watch, counts, queues, waiting, started: Instant::now() }
+    }
+}
+
+impl Brake {
+    /// The time by which is counted, seconds.
+    pub(crate) fn now_s(&self) -> u32 {
+        u32::try_from(self.started.elapsed().as_secs()).unwrap_or(u32::MAX)
+    }
+}
+
+/// Looks at what somebody wants done. `None`: it passes, as nearly all does.
+pub(crate) fn look(node: &Arc<Node>, view: &MetaView, now_s: u32, request: &ProposeRequest) -> Option<Held> {
+    let (Action::SendMessage { room } | Action::Reply { room, .. } | Action::EditMessage { room, .. }) = request.action
+    else {
+        return None;
+    };
+    if view.level() < ACCOUNTS {
+        return None;
+    }
+    let (brake, person) = (&node.brake, request.actor);
+    let slowed = !view.stopped.is_empty() && view.is_stopped(person, node.seams.clock.now_us());
+    let look = brake.watch.lock().look(person, room, &request.content, slowed, now_s);
+    if look == Look::Pass && brake.waiting.load(Ordering::Acquire) == 0 {
+        return None;
+    }
+    let mut queues = brake.queues.lock();
+    let queue = match look {
+        Look::Pass => queues.get(&(person, room))?.clone(),
+        _ => queues.entry((person, room)).or_default().clone(),
+    };
+    brake.waiting.store(queues.len(), Ordering::Release);
+    Some(Held { node: node.clone(), person, room, look, queue })
+}
+
+impl Drop for Held {
+    /// Whoever is the last one in a queue takes it away.
+    fn drop(&mut self) {
+        let brake = &self.node.brake;
+        let mut queues = brake.queues.lock();
+        // One is in the list, and one is this.
+        if Arc::strong_count(&self.queue) <= 2 {
+            queues.remove(&(self.person, self.room));
+        }
+        brake.waiting.store(queues.len(), Ordering::Release);
+    }
+}
+
+impl Held {
+    /// Does what somebody wants, if it may go on; what they say next in the same talk waits until it has its place.
+    ///
+    /// # Errors
+    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    pub(crate) async fn submit(self, shard: &ShardHandle, request: ProposeRequest) -> Result<Outcome, ProposeError> {
+        let turn = self.queue.clone().lock_owned().await;
+        let refusal = self.judge(shard).await?;
+        let mut work = Box::pin(async {
+            match refusal {
+                None => shard.submit(request).await,
+                Some(refusal) => shard.hold_back(request, refusal).await,
+            }
+        });
+        // Once it is proposed it has its place.
+        let early = work.as_mut().now_or_never();
+        drop((turn, self));
+        match early {
+            Some(done) => done,
+            None => work.await,
+        }
+    }
+
+    /// Why it goes no further, if it does not.
+    async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
+        let Held { node, person, room, look, .. } = self;
+        let mut asks = match look {
+            Look::Pass => return Ok(None),
+            Look::Refused(number) => return Ok(Refusal::from_number(*number)),
+            Look::Ask(asks) => asks.clone(),
+        };
+        // Whoever answers the same to many is no worm, unless it is a link or a file.
+        if asks.iter().any(|asks| asks.carried.is_text) {
+            let since_us = node.seams.clock.now_us() - i64::from(PAUSE_S) * 1_000_000;
+            let answers = read::answers(&shard.rows(), *room, *person, since_us);
+            if answers.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })? {
+                asks.retain(|asks| !asks.carried.is_text);
+            }
+        }
+        if asks.is_empty() {
+            return Ok(None);
+        }
+        let whats: Vec<u64> = asks.iter().map(|asks| asks.carried.what).collect();
+        let refusal = ask(node, *person, *room, asks).await?;
+        let brake = &node.brake;
+        brake.watch.lock().learn(*person, *room, &whats, refusal.map(Refusal::number), brake.now_s());
+        Ok(refusal)
+    }
+}
+
+/// Asks whoever leads meta.
+async fn ask(
+    node: &Arc<Node>,
+    person: PersonId,
+    room: RoomId,
+    asks: Vec<Asks>,
+) -> Result<Option<Refusal>, ProposeError> {
+    let carried = asks.into_iter().map(|Asks { carried, rooms }| wire::Carried {
+        what: carried.what,
+        host: carried.host,
+        rooms: rooms.iter().flat_map(|room| room.as_bytes()).copied().collect(),
+    });
+    let request = wire::CountSendingRequest {
+        cluster: node.binding.to_wire(),
+        person: bytes(person),
+        room: bytes(room),
+        carried: carried.collect(),
+    };
+    let until = Instant::now() + PATIENCE;
+    let mut hint = None;
+    loop {
+        if let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) {
+            return count(node, &meta, &request).await.map_err(|()| later());
+        }
+        for target in meta::leaders_of_meta(node, hint.take()) {
+            let Ok(mut client) = node.calls.client(&target.address) else { continue };
+            match tokio::time::timeout(ATTEMPT, client.count_sending(request.clone())).await {
+                Ok(Ok(answer)) => {
+                    let wire::CountSendingResponse { done, leader, refusal } = answer.into_inner();
+                    if done {
+                        return Ok(u16::try_from(refusal).ok().and_then(Refusal::from_number));
+                    }
+                    hint = Some(leader).filter(|leader| *leader != 0);
+                }
+                Ok(Err(error)) => tracing::debug!(%error, node = %target, "it was not counted there"),
+                Err(_) => {}
+            }
+            if hint.is_some() {
+                break;
+            }
+        }
+        if Instant::now() > until {
+            return Err(later());
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}
+
+fn later() -> ProposeError {
+    ProposeError::Overloaded { retry_after: PAUSE * 10 }
+}
+
+/// Counts for all nodes, as the leader of meta; why it goes no further, if it does not.
+///
+/// # Errors
+/// The question makes no sense, or meta's rows cannot be read.
+pub(crate) async fn count(
+    node: &Arc<Node>,
+    meta: &MetaShard,
+    asked: &wire::CountSendingRequest,
+) -> Result<Option<Refusal>, ()> {
+    let (who, room) = (PersonId::from_slice(&asked.person), RoomId::from_slice(&asked.room));
+    let (Ok(who), Ok(room), false) = (who, room, asked.carried.len() > MOST_CARRIED) else { return Err(()) };
+    let (view, now_us, brake) = (meta.view().borrow().clone(), node.seams.clock.now_us(), &node.brake);
+    let rows = meta.rows();
+    let known = brake::stop(&rows, who).and_then(|stop| Ok((stop, person(&rows, who)?)));
+    let (stop, known) = known.map_err(|error| tracing::error!(%error, "meta's rows cannot be read"))?;
+    let reach = known.and_then(|known| known.account.attributes.number(Attribute::Reach));
+    let reach = reach.and_then(|reach| u64::try_from(reach).ok());
+    let nodes = view.nodes.values().filter(|node| node.state == NodeState::Active).count();
+    let is = |what: u64| stop.as_ref().filter(|stop| stop.what == what);
+    let slowed = stop.as_ref().is_some_and(|stop| stop.holds(now_us));
+    for carried in &asked.carried {
+        let what = carried.what;
+        if is(what).is_some_and(|stop| stop.holds(now_us)) {
+            return Ok(Some(Refusal::SendingStopped));
+        }
+        if is(what).is_some_and(|stop| stop.is_released(now_us)) || (what == Carried::ANYTHING && !slowed) {
+            continue;
+        }
+        let rooms: Vec<RoomId> = carried.rooms.chunks_exact(16).filter_map(|id| RoomId::from_slice(id).ok()).collect();
+        let most = most(what, reach, nodes);
+        let counted = brake.counts.lock().add(who, what, &rooms, room, most, brake.now_s());
+        match counted {
+            Ok(()) => {}
+            Err(_) if what == Carried::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
+            Err(Enough { talks, news }) => {
+                if news {
+                    tell(node, meta, who, carried, talks).await;
+                }
+                return Ok(Some(Refusal::SendingStopped));
+            }
+        }
+    }
+    Ok(None)
+}
+
+/// Has it committed that something goes no further, so that operators see it and every node knows.
+async fn tell(node: &Arc<Node>, meta: &MetaShard, person: PersonId, carried: &wire::Carried, talks: usize) {
+    let (what, host) = (carried.what, carried.host.clone());
+    let stop = BrakeAction::Stop { person, what, host, talks: talks as u64 };
+    match meta.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
+        Ok(MetaOutcome::Refused(refusal)) => {
+            tracing::warn!(%refusal, "what goes to many is stopped, and nobody is told")
+        }
+        Ok(_) => tracing::warn!(talks, "what one account sends to many is stopped: see `hansard operator stopped`"),
+        Err(error) => {
+            tracing::debug!(%error, "what goes to many is stopped, and operators are told with the next one");
+            node.brake.counts.lock().untold(person, what);
+        }
+    }
+}

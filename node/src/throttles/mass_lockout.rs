@@ -1,0 +1,129 @@
+//! People whom the company's directory would lock out. Many at once are held to be a mistake, such as a filter that was changed: nobody more is
+//! locked out until an operator says that it is right, or a day has passed. What was held stands in meta as a stop of the brake, so that
+//! operators see it and the next leader knows it.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hansard_domain::PersonId;
+use hansard_domain::meta::accounts::{Attribute, count_users};
+use hansard_domain::meta::brake::{self, BrakeAction, LEAVERS};
+use hansard_domain::meta::{MetaAction, MetaOutcome, person};
+use hansard_storage::{ShardRows, StoreError};
+use tokio::time::Instant;
+
+use crate::{
+    meta,
+    shard::{MetaShard, ReadError},
+    state::Node,
+};
+
+/// For how long those who were locked out count.
+const PASSED: Duration = Duration::from_secs(3_600);
+/// For how long those count who were held: a directory that goes on asking for them is still mistaken when the stop of before has ended.
+const HELD: Duration = Duration::from_secs(12 * 3_600);
+/// So many may always leave within that time, however small the company is.
+const FEW: usize = 10;
+/// People who are remembered.
+const REMEMBERED: usize = 100_000;
+
+/// Who was to be locked out lately: when, and whether they were held.
+#[derive(Default)]
+pub(crate) struct Leavers(Mutex<HashMap<PersonId, (Instant, bool)>>);
+
+impl Leavers {
+    /// Notes some, and whether there are too many now; how many there are.
+    fn add(&self, people: &[PersonId], most: usize, stopped: bool, now: Instant) -> (usize, bool) {
+        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        known.retain(|_, (at, held)| now.saturating_duration_since(*at) < if *held { HELD } else { PASSED });
+        let others = known.keys().filter(|person| !people.contains(person)).count();
+        let all = others + people.len();
+        let held = stopped || all > most;
+        if all <= REMEMBERED {
+            known.extend(people.iter().map(|person| (*person, (now, held))));
+        }
+        (all, held)
+    }
+
+    /// An operator says that it is right.
+    fn forget(&self) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).clear();
+    }
+}
+
+/// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most` within an hour are not, or half
+/// of a small company.
+pub(crate) async fn are_held(
+    node: &Arc<Node>,
+    replica: &MetaShard,
+    directory: PersonId,
+    people: &[PersonId],
+    most: usize,
+) -> Result<bool, ReadError> {
+    let look = move |rows: &ShardRows| {
+        let reach = person(rows, directory)?.and_then(|known| known.account.attributes.number(Attribute::Reach));
+        Ok::<_, StoreError>((brake::stop(rows, directory)?, reach, count_users(rows)?))
+    };
+    let (stop, reach, users) = replica.read(look).await?;
+    let now_us = node.seams.clock.now_us();
+    let stop = stop.filter(|stop| stop.what == LEAVERS);
+    if stop.as_ref().is_some_and(|stop| stop.is_released(now_us)) {
+        node.leavers.forget();
+        return Ok(false);
+    }
+    let half = usize::try_from(users / 2).unwrap_or(usize::MAX).max(FEW);
+    let most = reach.and_then(|reach| usize::try_from(reach).ok()).unwrap_or(most.min(half));
+    let stopped = stop.is_some_and(|stop| stop.holds(now_us));
+    let (count, held) = node.leavers.add(people, most, stopped, Instant::now());
+    if held && !stopped {
+        tell(node, replica, directory, count).await;
+    }
+    Ok(held)
+}
+
+/// Has it committed, so that operators see it and the next leader knows.
+async fn tell(node: &Node, replica: &MetaShard, directory: PersonId, count: usize) {
+    let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
+    match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
+        Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "many would leave at once, and nobody is told"),
+        Ok(_) => tracing::warn!(
+            count,
+            "the company's directory would lock out so many people at once that it is held to be a mistake: see `hansard operator stopped`"
+        ),
+        Err(error) => tracing::debug!(%error, "many would leave at once, and operators are told with the next one"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn people(numbers: std::ops::Range<u8>) -> Vec<PersonId> {
+        numbers.map(|number| PersonId::from_bytes([number; 16])).collect()
+    }
+
+    #[test]
+    fn a_few_leave_at_once_and_many_are_held() {
+        let (leavers, start) = (Leavers::default(), Instant::now());
+        for person in people(0..5) {
+            assert!(!leavers.add(&[person], 5, false, start).1, "one after the other");
+        }
+        assert!(!leavers.add(&people(0..5), 5, false, start).1, "who is said twice counts once");
+        assert_eq!(leavers.add(&people(5..6), 5, false, start), (6, true));
+        assert!(!leavers.add(&people(6..7), 5, false, start + HELD).1, "it was long ago");
+        assert_eq!(leavers.add(&people(10..20), 5, false, start + HELD), (11, true), "all of a look together");
+    }
+
+    #[test]
+    fn who_still_asks_for_many_when_the_stop_ends_is_held_on() {
+        let (leavers, start) = (Leavers::default(), Instant::now());
+        let day = Duration::from_secs(24 * 3_600);
+        for hour in 0..24 {
+            let now = start + Duration::from_secs(3_600 * hour);
+            assert!(people(0..9).iter().all(|person| leavers.add(&[*person], 5, true, now).1));
+        }
+        assert!(leavers.add(&people(0..1), 5, false, start + day).1);
+        assert!(!leavers.add(&people(0..1), 5, false, start + day + HELD).1, "the directory was put right");
+    }
+}
