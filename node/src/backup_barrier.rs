@@ -8,7 +8,11 @@ use hansard_domain::ShardId;
 use tokio::sync::OwnedRwLockWriteGuard;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
-use crate::{raft::RecordHead, shard::Replica, state::Node, sync::Mutex};
+use crate::{
+    raft::RecordHead,
+    shard::{Replica, ShardHost},
+    sync::Mutex,
+};
 
 /// Shards stand still for so long at most, whatever becomes of who asked for it. Two round trips between far offices, and a commit.
 const MOST: Duration = Duration::from_secs(1);
@@ -53,7 +57,8 @@ impl Standstill {
     ///
     /// # Errors
     /// Why they can't stand still; ask again.
-    pub(crate) async fn hold(&self, node: &Arc<Node>, id: u64) -> Result<Vec<Stand>, String> {
+    #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
+    pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<Stand>, String> {
         let since = Instant::now();
         let until = since + MOST;
         {
@@ -64,7 +69,7 @@ impl Standstill {
             // Whoever waits for a shard holds it up already. This counts if the call is given up.
             state.not_before = Some(until + MOST * GO_ON);
         }
-        let led = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+        let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
         let led = led.filter(|replica| replica.leadership().borrow().serving);
         let held = timeout_at(until, try_join_all(led.map(hold))).await;
         let held = held.unwrap_or_else(|_| Err("what is under way takes too long".to_owned()));
@@ -75,7 +80,7 @@ impl Standstill {
         });
         let stands = stands.collect();
         self.0.lock().holding = Some(Holding { id, since, shards });
-        tokio::spawn(end(Arc::downgrade(node), id, until));
+        tokio::spawn(end(Arc::downgrade(self), id, until));
         Ok(stands)
     }
 
@@ -116,10 +121,10 @@ async fn hold(replica: Replica) -> Result<Held, String> {
     Ok(Held { replica, term, _gate: gate })
 }
 
-async fn end(node: Weak<Node>, id: u64, at: Instant) {
+async fn end(barrier: Weak<Standstill>, id: u64, at: Instant) {
     sleep_until(at).await;
-    if let Some(node) = node.upgrade()
-        && node.standstill.let_go(id).is_some()
+    if let Some(barrier) = barrier.upgrade()
+        && barrier.let_go(id).is_some()
     {
         tracing::warn!("nobody let the shards go on in time; they do by themselves");
     }

@@ -10,7 +10,7 @@ use hansard_runtime::{
 
 use hansard_storage::{Keyring, OpenError, Options, Store};
 
-use crate::{error::RunError, meta, raft::Tuning};
+use crate::{error::RunError, raft::Tuning};
 
 /// Shards of a cluster that nobody sized: 4 led by each of 3 nodes, few enough to share entries, enough to use all cores.
 pub const DEFAULT_SHARDS: usize = 12;
@@ -25,6 +25,9 @@ const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 /// The shortest such time: followers and the disk need a moment.
 const LEAST_FORGET_WITHIN: Duration = Duration::from_secs(2);
 
+/// A replica that placement does not know is kept for so long after it was asked for, unless the configuration says
+/// otherwise: its move may still be under way.
+const KEEP_MOVED: Duration = Duration::from_secs(60);
 /// The slowest rate of snapshots: a mebibyte a second.
 const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
 
@@ -141,9 +144,22 @@ impl NodeConfig {
             snapshot_chunk_bytes: Tuning::default().snapshot_chunk_bytes,
             keys: None,
             forget_within: FORGET_WITHIN,
-            keep_moved: meta::GRACE,
+            keep_moved: KEEP_MOVED,
             memory: Memory::default(),
             newest_level: NEWEST,
+        }
+    }
+
+    /// The timing and bounds of the node's Raft groups.
+    pub(crate) fn tuning(&self) -> Tuning {
+        let tuning = Tuning::from_millis(self.heartbeat.as_millis() as u64, self.election.as_millis() as u64)
+            .with_snapshot_entries(self.snapshot_entries);
+        Tuning {
+            log_bytes: self.log_bytes,
+            snapshot_bytes_per_second: self.snapshot_bytes_per_second,
+            snapshot_chunk_bytes: self.snapshot_chunk_bytes,
+            shard_cache_bytes: self.memory.shard_cache,
+            ..tuning
         }
     }
 

@@ -6,7 +6,11 @@ use hansard_proto::cluster::v1::Status;
 use hansard_runtime::{Metrics, metrics::Format};
 use hansard_storage::disk_bytes;
 
-use crate::{rpc::known_status, state::Node};
+use crate::{
+    jobs::{Job, jobs},
+    rpc::known_status,
+    state::Node,
+};
 
 /// Looks at a running node. Does not keep it running.
 #[derive(Clone)]
@@ -43,14 +47,19 @@ impl Looker {
     pub fn look(&self) -> Option<Look> {
         let node = self.node.upgrade()?;
         Some(Look {
-            id: node.local.id,
-            name: node.local.name.clone(),
-            site: node.local.site.clone(),
-            lacks: node.health.lacks(),
-            free_bytes: node.store.pressure().free_bytes,
-            disk_bytes: disk_bytes(&node.config.data).unwrap_or(0),
+            id: node.member.local.id,
+            name: node.member.local.name.clone(),
+            site: node.member.local.site.clone(),
+            lacks: node.member.lifecycle.health.lacks(),
+            free_bytes: node.member.store.pressure().free_bytes,
+            disk_bytes: disk_bytes(&node.member.config.data).unwrap_or(0),
             cluster: known_status(&node),
         })
+    }
+
+    /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has ended.
+    pub fn jobs(&self) -> Vec<Job> {
+        self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
     }
 
     /// What its metrics are registered with, for what runs beside it.

@@ -3,15 +3,19 @@
 //! `raft` adapts openraft's traits; `shard` drives one group with its proposals and reads; `meta` founds the cluster,
 //! places shards and moves them; `fanout` feeds rooms to routers; `links` are those routers; `rpc` converts and calls.
 
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
+
 mod backup_barrier;
 mod checkpoints;
 mod clocks;
 mod config;
+mod counters;
 mod discovery;
 mod error;
 mod fanout;
 mod incarnations;
 mod inspect;
+mod jobs;
 mod links;
 mod member;
 mod meta;
@@ -33,4 +37,5 @@ pub use clocks::{Clocks, Disbelieved, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
 pub use inspect::{Look, Looker};
+pub use jobs::{Job, jobs};
 pub use run::{NodeHandle, run};

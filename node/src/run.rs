@@ -28,7 +28,6 @@ use hansard_storage::{FreshIdentity, Options, RocksOptions, SealedWith, Store, s
 use tokio::{task::JoinHandle, time::Instant};
 
 use crate::{
-    backup_barrier::Standstill,
     checkpoints::{Checkpoints, Keys},
     clocks::Clocks,
     config::{NodeConfig, Seams},
@@ -36,18 +35,18 @@ use crate::{
     fanout::Fanout,
     incarnations::{self, Notes},
     inspect::Looker,
-    links::{DirectoryHub, Links},
-    member::{Binding, Calls, Fullness, Known},
-    meta,
-    metrics::{self, NodeMetrics},
-    placement::Hosting,
-    raft::{Dial, NodeInfo, Peers, Tuning, blocking::blocking, handshake::Handshake},
+    jobs::RunningJobs,
+    links::Routers,
+    member::{Binding, Calls, ClusterMember, Fullness, Known, Lifecycle},
+    meta, metrics,
+    placement::{Hosting, Placement},
+    raft::{Dial, NodeInfo, Peers, blocking::blocking, handshake::Handshake},
     rebuild,
-    rpc::{Soft, server::serve},
+    rpc::server::serve,
     search_workers::Searchers,
     shard::{HostSeams, ShardHost},
     state::Node,
-    throttles::{brake::Brake, mass_lockout::Leavers},
+    throttles::Throttles,
 };
 
 /// How long the listener may take to end its streams after everything else has stopped.
@@ -69,7 +68,7 @@ pub struct NodeHandle {
     pub metrics_addr: String,
     looker: Looker,
     node: Arc<Node>,
-    tasks: Vec<JoinHandle<()>>,
+    jobs: RunningJobs,
     server: JoinHandle<()>,
     serving: DrainTrigger,
     probes: HealthListener,
@@ -87,10 +86,10 @@ impl NodeHandle {
         attributes.set_flag(Attribute::Operator, true);
         let (id, kind) = (id_of_hash(&secret_hash), CredentialKind::Invitation);
         let make = AccountAction::MakeCredential { id, kind, person: PersonId::SYSTEM, attributes, data: "".into() };
-        if self.node.view().is_none_or(|view| view.level() < ACCOUNTS) {
+        if self.node.member.view().is_none_or(|view| view.level() < ACCOUNTS) {
             return Err(Refusal::LevelTooLow.to_string());
         }
-        match meta::propose(&self.node, meta::by_system(&self.node, MetaAction::Account(make))).await {
+        match meta::propose(&self.node.member, meta::by_system(&self.node.member, MetaAction::Account(make))).await {
             Ok(MetaOutcome::Refused(refusal)) => Err(refusal.to_string()),
             Ok(_) => Ok(()),
             Err(error) => Err(error.to_string()),
@@ -102,23 +101,21 @@ impl NodeHandle {
     /// # Errors
     /// It can't be kept.
     pub fn renew_key(&self) -> Result<(), String> {
-        self.node.keys.renew(&*self.node.seams.entropy).map_err(|error| error.to_string())
+        self.node.checkpoints.keys.renew(&*self.node.member.seams.entropy).map_err(|error| error.to_string())
     }
 
     /// Drains and stops: no longer ready, hands its leaderships over, flushes, closes.
     pub async fn shutdown(mut self) {
         tracing::info!(node = self.id, "draining");
-        self.node.draining.store(true, Ordering::SeqCst);
-        self.node.health.set_draining();
-        for task in self.tasks.drain(..) {
-            task.abort();
-        }
-        self.node.host.shutdown().await;
-        for link in self.node.links.all() {
+        self.node.member.lifecycle.draining.store(true, Ordering::SeqCst);
+        self.node.member.lifecycle.health.set_draining();
+        self.jobs.abort();
+        self.node.member.host.shutdown().await;
+        for link in self.node.routers.links.all() {
             link.outbox.close();
         }
         tokio::time::sleep(FAREWELL).await;
-        let store = self.node.store.clone();
+        let store = self.node.member.store.clone();
         let id = self.id;
         self.part().await;
         if let Err(error) = blocking(|| store.close()) {
@@ -130,33 +127,31 @@ impl NodeHandle {
     /// Breaks all connections, and waits a little until nothing holds the node any more: then its directory is free.
     async fn part(mut self) {
         self.serving.start();
-        self.node.peers.close();
+        self.node.member.peers.close();
         if tokio::time::timeout(LINGER, &mut self.server).await.is_err() {
             self.server.abort();
         }
         self.probing.start();
         self.probes.closed().await;
         let until = Instant::now() + LINGER;
-        while Arc::strong_count(&self.node) > 1 && Instant::now() < until {
+        while self.node.is_in_use() && Instant::now() < until {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
     }
 
     /// Stops at once, as a crash would: nothing is handed over. What is on the disk stays as it is.
     pub async fn kill(mut self) {
-        for task in self.tasks.drain(..) {
-            task.abort();
-        }
+        self.jobs.abort();
         self.serving.start();
-        self.node.peers.close();
-        for shard in self.node.host.shards() {
+        self.node.member.peers.close();
+        for shard in self.node.member.host.shards() {
             // Stopping a shard does not fail.
-            let _ = self.node.host.stop(shard).await;
+            let _ = self.node.member.host.stop(shard).await;
         }
-        for link in self.node.links.all() {
+        for link in self.node.routers.links.all() {
             link.outbox.abandon();
         }
-        let store = self.node.store.clone();
+        let store = self.node.member.store.clone();
         self.part().await;
         // Tasks of shards end by themselves, a moment later.
         let until = Instant::now() + LINGER;
@@ -168,7 +163,7 @@ impl NodeHandle {
     /// Waits until the node finds that it must not go on, such as with another cluster's data; says why. It should be shut
     /// down then.
     pub async fn misplaced(&self) -> String {
-        let mut misplaced = self.node.misplaced.subscribe();
+        let mut misplaced = self.node.member.lifecycle.misplaced.subscribe();
         match misplaced.wait_for(Option::is_some).await {
             Ok(why) => why.as_ref().map(ToString::to_string).unwrap_or_default(),
             Err(_) => std::future::pending().await,
@@ -182,7 +177,7 @@ impl NodeHandle {
 
     /// Whether the node has caught up and serves.
     pub fn ready(&self) -> bool {
-        self.node.health.ready()
+        self.node.member.lifecycle.health.ready()
     }
 }
 
@@ -209,26 +204,37 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     metrics::register_state(&metrics, &node);
     let looker = Looker::new(&node, metrics.clone());
     let (probing, probe_drain) = drain();
-    let probes =
-        serve_health(&*node.seams.transport, &node.config.metrics_listen, node.health.clone(), metrics, probe_drain)
-            .await
-            .map_err(|source| RunError::Listen { address: node.config.metrics_listen.clone(), source })?;
+    let probes = serve_health(
+        &*node.member.seams.transport,
+        &node.member.config.metrics_listen,
+        node.member.lifecycle.health.clone(),
+        metrics,
+        probe_drain,
+    )
+    .await
+    .map_err(|source| RunError::Listen { address: node.member.config.metrics_listen.clone(), source })?;
     let metrics_addr = probes.address.clone();
-    if node.binding.cluster().is_some() {
+    if node.member.binding.cluster().is_some() {
         // What it had promised may be forgotten here, and others know.
-        node.host.hold();
+        node.member.host.hold();
     }
-    node.host.start_stored().await.map_err(|error| RunError::Host(error.to_string()))?;
-    node.health.set_started();
+    node.member.host.start_stored().await.map_err(|error| RunError::Host(error.to_string()))?;
+    node.member.lifecycle.health.set_started();
     let (serving, serve_drain) = drain();
     let server = serve(&node, listener, tls, serve_drain);
-    tracing::info!(node = node.local.id, name = node.local.name, site = node.local.site, addr, "node started");
+    tracing::info!(
+        node = node.member.local.id,
+        name = node.member.local.name,
+        site = node.member.local.site,
+        addr,
+        "node started"
+    );
     Ok(NodeHandle {
-        id: node.local.id,
+        id: node.member.local.id,
         addr,
         metrics_addr,
         looker,
-        tasks: meta::spawn(&node),
+        jobs: RunningJobs::start(&node),
         node,
         server,
         serving,
@@ -313,15 +319,7 @@ fn assemble(
     };
     let handshake = Handshake::default();
     let dial = Dial { transport: seams.transport.clone(), tls, handshake: handshake.clone() };
-    let tuning = Tuning::from_millis(config.heartbeat.as_millis() as u64, config.election.as_millis() as u64)
-        .with_snapshot_entries(config.snapshot_entries);
-    let tuning = Tuning {
-        log_bytes: config.log_bytes,
-        snapshot_bytes_per_second: config.snapshot_bytes_per_second,
-        snapshot_chunk_bytes: config.snapshot_chunk_bytes,
-        shard_cache_bytes: config.memory.shard_cache,
-        ..tuning
-    };
+    let tuning = config.tuning();
     let peers = Peers::new(local.clone(), dial, tuning.silence);
     let fanout = Arc::new(Fanout::default());
     let clocks = Arc::new(Clocks::new(seams.clock.clone()));
@@ -335,39 +333,44 @@ fn assemble(
         tuning,
     })
     .map_err(|error| RunError::Config(error.to_string()))?;
-    let links = Arc::new(Links::default());
-    let silence = config.election + OUT_OF_REACH;
-    Ok(Arc::new(Node {
-        calls,
-        notes: Notes::new(store.clone()),
-        binding: Binding::new(store.clone(), handshake),
-        known: Known::new(silence),
-        fullness: Fullness::default(),
-        standstill: Standstill::default(),
-        clocks,
-        keys: Keys::new(store.clone(), &*seams.entropy)?,
-        checkpoints: Checkpoints::default(),
-        hosting: Hosting::new(config.keep_moved),
-        placing: tokio::sync::Mutex::default(),
-        directory: DirectoryHub::new(links.clone()),
-        searchers: Searchers::default(),
-        metrics: NodeMetrics::register(metrics),
+    let incarnations = Notes::new(store.clone());
+    let binding = Binding::new(store.clone(), handshake);
+    let known = Known::new(config.election + OUT_OF_REACH);
+    let checkpoints = Checkpoints::new(Keys::new(store.clone(), &*seams.entropy)?);
+    let placement = Placement { hosting: Hosting::new(config.keep_moved), move_lock: tokio::sync::Mutex::default() };
+    let counters = metrics::register_counters(metrics);
+    let throttles = Throttles::default();
+    let lifecycle = Lifecycle {
         health: Health::new(),
-        soft: Soft::default(),
-        leavers: Leavers::default(),
-        brake: Brake::default(),
         draining: AtomicBool::new(false),
         started: Instant::now(),
         has_served: has_served(&store)?,
         lacks_key: AtomicBool::default(),
         misplaced: tokio::sync::watch::Sender::default(),
+    };
+    let member = ClusterMember {
         config,
         seams,
         local,
         store,
         host,
         peers,
-        fanout,
-        links,
+        calls,
+        binding,
+        known,
+        fullness: Fullness::default(),
+        clocks,
+        lifecycle,
+    };
+    Ok(Arc::new(Node {
+        member: Arc::new(member),
+        incarnations,
+        backup_barrier: Arc::default(),
+        checkpoints,
+        placement,
+        routers: Arc::new(Routers::new(fanout)),
+        search_workers: Searchers::default(),
+        throttles,
+        counters,
     }))
 }

@@ -1,157 +1,28 @@
-//! What the parts of a node share.
+//! The parts of a running node, put together for the modules that serve calls, report on it, and start its jobs.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicBool, Ordering},
-};
-
-use bytes::Bytes;
-use hansard_domain::meta::{MetaView, NodeState};
-use hansard_runtime::Health;
-use hansard_storage::Store;
-use tokio::{sync::watch, time::Instant};
+use std::sync::Arc;
 
 use crate::{
-    backup_barrier::Standstill,
-    checkpoints::{Checkpoints, Keys},
-    clocks::Clocks,
-    config::{NodeConfig, Seams},
-    error::RunError,
-    fanout::Fanout,
-    incarnations::Notes,
-    links::{DirectoryHub, Links},
-    member::{Binding, Calls, Fullness, Known},
-    metrics::NodeMetrics,
-    placement::Hosting,
-    raft::{NodeInfo, Peers},
-    rpc::Soft,
-    search_workers::Searchers,
-    shard::{MetaShard, ShardHost},
-    throttles::{brake::Brake, mass_lockout::Leavers},
+    backup_barrier::Standstill, checkpoints::Checkpoints, counters::NodeMetrics, incarnations::Notes, links::Routers,
+    member::ClusterMember, placement::Placement, search_workers::Searchers, throttles::Throttles,
 };
 
-/// See the module.
+/// A running node. Modules below this one take the parts that they need, never the whole.
 pub(crate) struct Node {
-    pub(crate) config: NodeConfig,
-    pub(crate) seams: Seams,
-    pub(crate) local: NodeInfo,
-    pub(crate) store: Store,
-    pub(crate) host: Arc<ShardHost>,
-    pub(crate) peers: Arc<Peers>,
-    pub(crate) calls: Calls,
-    pub(crate) binding: Binding,
-    pub(crate) known: Known,
-    pub(crate) notes: Notes,
-    pub(crate) standstill: Standstill,
-    pub(crate) fullness: Fullness,
-    pub(crate) clocks: Arc<Clocks>,
-    pub(crate) keys: Keys,
+    pub(crate) member: Arc<ClusterMember>,
+    pub(crate) incarnations: Notes,
+    pub(crate) backup_barrier: Arc<Standstill>,
     pub(crate) checkpoints: Checkpoints,
-    pub(crate) hosting: Hosting,
-    /// Held by whoever changes where replicas are, so that an operator and the controller do not undo each other's steps.
-    pub(crate) placing: tokio::sync::Mutex<()>,
-    pub(crate) fanout: Arc<Fanout>,
-    pub(crate) links: Arc<Links>,
-    pub(crate) directory: DirectoryHub,
-    pub(crate) searchers: Searchers,
-    pub(crate) metrics: NodeMetrics,
-    pub(crate) health: Health,
-    pub(crate) soft: Soft,
-    pub(crate) leavers: Leavers,
-    pub(crate) brake: Brake,
-    pub(crate) draining: AtomicBool,
-    pub(crate) started: Instant,
-    /// It took part in its cluster before this start.
-    pub(crate) has_served: bool,
-    /// Another node seals with a key that this one lacks.
-    pub(crate) lacks_key: AtomicBool,
-    /// Why the node must not go on.
-    pub(crate) misplaced: watch::Sender<Option<RunError>>,
+    pub(crate) placement: Placement,
+    pub(crate) routers: Arc<Routers>,
+    pub(crate) search_workers: Searchers,
+    pub(crate) throttles: Throttles,
+    pub(crate) counters: NodeMetrics,
 }
 
 impl Node {
-    /// 16 random bytes, or fewer.
-    pub(crate) fn draw<const N: usize>(&self) -> [u8; N] {
-        let mut bytes = [0; N];
-        self.seams.entropy.fill(&mut bytes);
-        bytes
-    }
-
-    /// Whether this node's replica of meta has a log: the cluster is founded as far as it is concerned.
-    pub(crate) fn is_founded(&self) -> bool {
-        self.host.meta().is_some_and(|meta| !meta.status().voters.is_empty())
-    }
-
-    /// The cluster as `Greet` tells it: none until it is founded.
-    pub(crate) fn greeted_cluster(&self) -> Bytes {
-        if self.is_founded() { self.binding.to_wire() } else { Bytes::new() }
-    }
-
-    /// The replica of meta, opened if need be.
-    pub(crate) async fn start_meta(&self) -> Result<MetaShard, String> {
-        self.host.start_meta().await.map_err(|error| error.to_string())
-    }
-
-    /// Meta's state as applied here.
-    pub(crate) fn view(&self) -> Option<Arc<MetaView>> {
-        self.host.meta().map(|meta| meta.view().borrow().clone())
-    }
-
-    /// Where a node is reached: as it said itself, else as meta says, else as others do.
-    pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
-        let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::meta::info_of));
-        self.known.own_word(id).or_else(placed).or_else(|| self.known.get(id))
-    }
-
-    /// Whether a node was decommissioned, as far as is applied here. That is for good.
-    pub(crate) fn has_retired(&self, id: u64) -> bool {
-        let state = self.view().and_then(|view| view.nodes.get(&id).map(|row| row.state));
-        state == Some(NodeState::Decommissioned)
-    }
-
-    /// A node said itself who and where it is. False: it is this one, or a copy of another, and nothing that it says counts.
-    pub(crate) fn said(&self, info: NodeInfo) -> bool {
-        let id = info.id;
-        let counts = id != self.local.id && self.known.said(info.clone(), || self.peers.detector().lost(id));
-        if counts {
-            self.peers.moved(info);
-        }
-        counts
-    }
-
-    /// Whether somebody of that cluster (16 bytes; empty: of none) has no part in ours: what it says of nodes is not about them.
-    pub(crate) fn is_foreign(&self, cluster: &[u8]) -> bool {
-        !cluster.is_empty() && self.binding.cluster().is_some_and(|ours| ours.as_bytes() != cluster)
-    }
-
-    /// Whether a node has its part of the shards, or had: only those are asked what time it is. Many new ones may come at once, from
-    /// one image.
-    pub(crate) fn holds_shards(&self, id: u64) -> bool {
-        let holds =
-            |row: &hansard_domain::meta::Node| matches!(row.state, NodeState::Active | NodeState::Decommissioning);
-        self.view().is_some_and(|view| view.nodes.get(&id).is_some_and(holds))
-    }
-
-    /// Whether it hears from another node (or is it).
-    pub(crate) fn reachable(&self, id: u64) -> bool {
-        id == self.local.id || self.known.is_heard(id)
-    }
-
-    /// Whether this node's disk is nearly full, or was a moment ago.
-    pub(crate) fn is_full(&self) -> bool {
-        self.fullness.look(self.store.accepting(), Instant::now())
-    }
-
-    /// Whether a node may lead: not while its disk is nearly full, nor while its clock is wrong.
-    pub(crate) fn may_lead(&self, id: u64) -> bool {
-        match id == self.local.id {
-            true => !self.is_full() && self.clocks.wrong().is_none(),
-            false => !self.known.is_full(id),
-        }
-    }
-
-    /// Whether it is on its way out.
-    pub(crate) fn is_draining(&self) -> bool {
-        self.draining.load(Ordering::SeqCst)
+    /// Whether a task still works for this node. The tasks that pass news on to routers hold that part alone.
+    pub(crate) fn is_in_use(self: &Arc<Self>) -> bool {
+        Arc::strong_count(self) > 1 || Arc::strong_count(&self.routers) > 1
     }
 }

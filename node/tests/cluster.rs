@@ -1,5 +1,7 @@
 //! Nodes over real TCP on loopback, in one process: founding, proposals, feeds, revocations, joining and leaving.
 
+#![allow(clippy::disallowed_methods, reason = "the tasks of a test end with it")]
+
 #[path = "cluster/harness.rs"]
 mod harness;
 #[path = "cluster/link.rs"]

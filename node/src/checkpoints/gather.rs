@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
     time::Duration,
 };
 
@@ -12,11 +11,11 @@ use hansard_evidence::{Checkpoint, Note, Signature, Verifier};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use tokio::time::{MissedTickBehavior, interval};
 
-use super::origin;
-use crate::{state::Node, sync::Mutex};
+use super::{Keys, origin};
+use crate::{member::ClusterMember, sync::Mutex};
 
 /// Between two looks at what has grown: with a round trip to the next site it stays below a second.
-const ROUND: Duration = Duration::from_millis(400);
+pub(crate) const PERIOD: Duration = Duration::from_millis(400);
 
 /// How long an answer may take. More than half of them are enough; the others are added when they come.
 const ANSWER: Duration = Duration::from_secs(1);
@@ -25,8 +24,9 @@ const ANSWER: Duration = Duration::from_secs(1);
 const ROUNDS: usize = 4;
 
 /// The newest checkpoints of the records that this node leads, or led.
-#[derive(Default)]
 pub(crate) struct Checkpoints {
+    /// What this node signs with.
+    pub(crate) keys: Keys,
     newest: Mutex<BTreeMap<ShardId, Gathered>>,
     /// Since when records have entries that no checkpoint covers, microseconds UTC.
     uncovered_us: Mutex<BTreeMap<ShardId, i64>>,
@@ -67,6 +67,11 @@ impl Gathered {
 }
 
 impl Checkpoints {
+    /// There is no checkpoint yet.
+    pub(crate) fn new(keys: Keys) -> Self {
+        Self { keys, newest: Mutex::default(), uncovered_us: Mutex::default() }
+    }
+
     /// The newest one of a shard that more than half of its voters have signed.
     pub(crate) fn newest(&self, shard: ShardId) -> Option<Signed> {
         let held = self.newest.lock();
@@ -109,17 +114,17 @@ impl Checkpoints {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn gather(node: Arc<Node>) {
-    let mut ticks = interval(ROUND);
+pub(crate) async fn gather(node: &ClusterMember, checkpoints: &Checkpoints) {
+    let mut ticks = interval(PERIOD);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut rounds = FuturesUnordered::new();
     loop {
         tokio::select! {
             _ = ticks.tick() => {
-                let due = due(&node);
-                node.checkpoints.wait(&due);
+                let due = due(node, checkpoints);
+                checkpoints.wait(&due);
                 if !due.is_empty() && rounds.len() < ROUNDS {
-                    rounds.push(round(&node, due));
+                    rounds.push(round(node, checkpoints, due));
                 }
             }
             Some(()) = rounds.next(), if !rounds.is_empty() => {}
@@ -135,7 +140,7 @@ pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option
 }
 
 /// The records that have grown, or whose voters are others.
-fn due(node: &Node) -> BTreeMap<ShardId, Gathered> {
+fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, Gathered> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
     let led = node
         .host
@@ -146,7 +151,7 @@ fn due(node: &Node) -> BTreeMap<ShardId, Gathered> {
     led.filter_map(|replica| {
         let (shard, size) = (replica.id(), replica.progress().record_size());
         let voters = voters(&view, shard);
-        if size == 0 || node.checkpoints.stands(shard, size, &voters) {
+        if size == 0 || checkpoints.stands(shard, size, &voters) {
             return None;
         }
         let head = replica.progress().record();
@@ -157,14 +162,14 @@ fn due(node: &Node) -> BTreeMap<ShardId, Gathered> {
     .collect()
 }
 
-async fn round(node: &Arc<Node>, mut due: BTreeMap<ShardId, Gathered>) {
+async fn round(node: &ClusterMember, checkpoints: &Checkpoints, mut due: BTreeMap<ShardId, Gathered>) {
     let own = node.local.id;
     let view = node.view();
-    let signer = view.as_ref().and_then(|view| node.keys.signer(view.cluster?, &view.nodes.get(&own)?.key?));
+    let signer = view.as_ref().and_then(|view| checkpoints.keys.signer(view.cluster?, &view.nodes.get(&own)?.key?));
     if let Some(signer) = signer {
         for gathered in due.values_mut() {
             let signature = signer.sign(&gathered.checkpoint.to_string());
-            take(node, gathered, own, &signature);
+            take(checkpoints, gathered, own, &signature);
         }
     }
     let others: BTreeSet<NodeId> = due.values().flat_map(|gathered| gathered.voters.keys().copied()).collect();
@@ -189,20 +194,20 @@ async fn round(node: &Arc<Node>, mut due: BTreeMap<ShardId, Gathered>) {
                     (gathered.checkpoint.size, "compare both nodes' folders with `hansard audit verify`");
                 tracing::error!(%shard, size, node = other, advice, "a replica's record differs from this one");
             } else {
-                take(node, gathered, other, &signed.signature);
+                take(checkpoints, gathered, other, &signed.signature);
             }
         }
     }
 }
 
 /// Takes a signature, and publishes the checkpoint as soon as enough have signed it.
-fn take(node: &Node, gathered: &mut Gathered, by: NodeId, signature: &[u8]) {
+fn take(checkpoints: &Checkpoints, gathered: &mut Gathered, by: NodeId, signature: &[u8]) {
     if gathered.add(by, signature) && gathered.counts() {
-        node.checkpoints.put(gathered);
+        checkpoints.put(gathered);
     }
 }
 
-async fn ask(node: &Arc<Node>, other: NodeId, records: Vec<wire::RecordSize>) -> (NodeId, Vec<wire::SignedRecord>) {
+async fn ask(node: &ClusterMember, other: NodeId, records: Vec<wire::RecordSize>) -> (NodeId, Vec<wire::SignedRecord>) {
     let asked = async {
         let mut peer = node.calls.client(&node.lookup(other)?.address).ok()?;
         let request = wire::SignRecordsRequest { cluster: node.binding.to_wire(), records };

@@ -1,6 +1,6 @@
 //! What this node signs with: made at its first start, and told to `meta`, whose record says to everybody whose key it is.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hansard_domain::{
     ClusterId,
@@ -11,10 +11,10 @@ use hansard_evidence::{Signer, node_name, succession};
 use hansard_runtime::Entropy;
 use hansard_storage::{OpenError, Seeds, Store};
 
-use crate::{meta, raft::blocking::blocking, state::Node, sync::Mutex};
+use crate::{member::ClusterMember, meta, raft::blocking::blocking, sync::Mutex};
 
 /// Between two looks whether `meta` knows the key.
-const ROUND: Duration = Duration::from_secs(1);
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// See the module.
 pub(crate) struct Keys {
@@ -69,13 +69,13 @@ impl Keys {
 }
 
 /// Tells `meta` of the newest key until it knows it. Runs until it is aborted.
-pub(crate) async fn announce(node: Arc<Node>) {
+pub(crate) async fn announce(node: &ClusterMember, keys: &Keys) {
     loop {
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
         let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { continue };
         let (Some(cluster), Some(row)) = (view.cluster, view.nodes.get(&node.local.id)) else { continue };
-        let Some(news) = node.keys.news(cluster, row.key.as_ref()) else { continue };
-        if let Err(error) = meta::propose(&node, meta::by_system(&node, news)).await {
+        let Some(news) = keys.news(cluster, row.key.as_ref()) else { continue };
+        if let Err(error) = meta::propose(node, meta::by_system(node, news)).await {
             tracing::warn!(%error, "meta does not know yet what this node signs with");
         }
     }

@@ -1,12 +1,12 @@
 //! How this node's records stand, signed: each voter signs the root that it has computed from its own rows, and the leader gathers the
 //! signatures into a checkpoint. Only records that have grown are looked at.
 
-mod gather;
-mod keys;
+pub(crate) mod gather;
+pub(crate) mod keys;
 mod sign;
 
-pub(crate) use gather::{Checkpoints, Signed, gather, voters};
-pub(crate) use keys::{Keys, announce};
+pub(crate) use gather::{Checkpoints, Signed, voters};
+pub(crate) use keys::Keys;
 pub(crate) use sign::answer;
 
 use hansard_domain::{ShardId, meta::MetaView};

@@ -1,6 +1,6 @@
 //! Signs how records stand, as this node has computed it.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
@@ -9,18 +9,22 @@ use hansard_evidence::{Checkpoint, Signer};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use tokio::time::Instant;
 
-use super::origin;
-use crate::{shard::Replica, state::Node};
+use super::{Keys, origin};
+use crate::{member::ClusterMember, shard::Replica};
 
 /// How long apply may take to come as far as the leader's.
 const CATCHING_UP: Duration = Duration::from_millis(300);
 
 /// Signs those of the records that are here, and have come so far.
-pub(crate) async fn answer(node: &Arc<Node>, request: wire::SignRecordsRequest) -> wire::SignRecordsResponse {
+pub(crate) async fn answer(
+    node: &ClusterMember,
+    keys: &Keys,
+    request: wire::SignRecordsRequest,
+) -> wire::SignRecordsResponse {
     let signed = async {
         let view = node.view()?;
         let known = view.nodes.get(&node.local.id)?.key?;
-        let signer = &node.keys.signer(view.cluster?, &known)?;
+        let signer = &keys.signer(view.cluster?, &known)?;
         let until = Instant::now() + CATCHING_UP;
         let view = &view;
         let records = request.records.into_iter().map(|record| async move {

@@ -1,39 +1,40 @@
 //! Whether the data directory is of the cluster that the seeds are of.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use hansard_domain::ClusterId;
 
-use super::{bootstrap::greet, decision::Greeting};
-use crate::{error::RunError, state::Node};
+use super::{decision::Greeting, greeting::greet};
+use crate::{error::RunError, member::ClusterMember};
 
 /// Between two rounds of greetings, until a seed has answered.
-const ROUND: Duration = Duration::from_secs(1);
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until this node serves, or another seed turns out to be of its cluster; or of another: then the node must not go on.
-pub(crate) async fn check(node: Arc<Node>) {
+pub(crate) async fn check(node: &ClusterMember) {
     loop {
         // Its cluster has a quorum, and this node is part of it. Who is of another one now is misplaced itself.
-        if node.health.ready() {
+        if node.lifecycle.health.ready() {
             return;
         }
         if let Some(ours) = node.binding.cluster() {
-            let seeds = join_all(node.config.seeds.iter().map(|seed| greet(&node, seed))).await;
+            let seeds = join_all(node.config.seeds.iter().map(|seed| greet(node, seed))).await;
             let answers: Vec<Greeting> = seeds.into_iter().flatten().collect();
             // The first start after a restore is refused where the old cluster runs: people would talk in both. Later it is for the old one to go.
-            let before = node.view().filter(|_| node.has_served).map(|view| view.before.clone()).unwrap_or_default();
+            let before =
+                node.view().filter(|_| node.lifecycle.has_served).map(|view| view.before.clone()).unwrap_or_default();
             match judge(ours, &before, node.local.id, &answers) {
                 Some(Ok(())) => return,
                 Some(Err(error)) => {
                     tracing::error!(%error, "this node must not go on");
-                    node.misplaced.send_replace(Some(error));
+                    node.lifecycle.misplaced.send_replace(Some(error));
                     return;
                 }
                 None => {}
             }
         }
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
     }
 }
 

@@ -3,24 +3,24 @@
 
 use std::sync::atomic::Ordering;
 
-use crate::{error::RunError, state::Node};
+use crate::{error::RunError, member::ClusterMember};
 
 /// The key that this node seals with, as `Greet` tells it; empty if it has none.
-pub(crate) fn told(node: &Node) -> String {
+pub(crate) fn told(node: &ClusterMember) -> String {
     node.config.keys.as_ref().map(|ring| ring.newest().id().to_string()).unwrap_or_default()
 }
 
 /// Another node has told the key that it seals with. Who lacks that joins nobody. Who is part of the cluster goes on: the nodes are getting a
 /// new key one by one, and its turn comes.
-pub(super) fn check(node: &Node, witness: &str, key: &str) {
+pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
     let has_it = key.is_empty() || node.config.keys.as_ref().is_some_and(|ring| ring.has(key));
     if has_it {
         return;
     }
     if !node.is_founded() {
         let error = RunError::OtherKey { key: key.to_owned(), witness: witness.to_owned() };
-        node.misplaced.send_replace(Some(error));
-    } else if !node.lacks_key.swap(true, Ordering::Relaxed) {
+        node.lifecycle.misplaced.send_replace(Some(error));
+    } else if !node.lifecycle.lacks_key.swap(true, Ordering::Relaxed) {
         tracing::warn!(
             key,
             witness,

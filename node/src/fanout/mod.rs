@@ -25,11 +25,11 @@ use std::{
 use hansard_domain::{RoomId, ShardId};
 use tokio::sync::Notify;
 
-use crate::{outbox::Outbox, sync::Mutex};
+use crate::{
+    outbox::{MAX_SUBSCRIPTIONS, Outbox},
+    sync::Mutex,
+};
 use shard::ShardFeed;
-
-/// Rooms that one router may subscribe to: beyond any router's need, and a bound for what one link costs.
-pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
 
 /// One link's side of its subscriptions.
 pub(crate) struct LinkFeed {

@@ -13,8 +13,12 @@ use futures_util::{FutureExt, future::BoxFuture};
 use hansard_domain::{RoomId, ShardId};
 use hansard_proto::cluster::v1::{Entry, RoomFeed};
 
-use super::{Fanout, LinkFeed, MAX_SUBSCRIPTIONS, Page, RoomSource, pump};
-use crate::{error::SourceError, outbox::Outbox, sync::Mutex};
+use super::{Fanout, LinkFeed, Page, RoomSource, pump};
+use crate::{
+    error::SourceError,
+    outbox::{MAX_SUBSCRIPTIONS, Outbox},
+    sync::Mutex,
+};
 
 const SHARD: ShardId = ShardId::from_bytes([1; 16]);
 const ROOMS: u8 = 3;

@@ -7,10 +7,10 @@ use bytes::Bytes;
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 
-use crate::state::Node;
+use crate::member::ClusterMember;
 
 /// This node's replicas that are not admitted yet.
-pub(super) async fn waiting(node: &Node) -> Vec<wire::WaitingReplica> {
+pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     let mut waiting = Vec::new();
     for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
         if !replica.admission().is_admitted() {
@@ -24,7 +24,7 @@ pub(super) async fn waiting(node: &Node) -> Vec<wire::WaitingReplica> {
 /// Of another node's waiting replicas, the shards whose voters have changed since, as far as this node's log tells, and of whose new
 /// voters a majority has noted that node's life.
 pub(super) async fn admitted_by_later_voters(
-    node: &Node,
+    node: &ClusterMember,
     waiting: Vec<wire::WaitingReplica>,
     has_noted: impl Fn(u64) -> bool + Sync,
 ) -> Vec<Bytes> {
@@ -42,7 +42,7 @@ pub(super) async fn admitted_by_later_voters(
 
 /// Whether a shard's voters of now have noted this node's life: whoever leads it, elected by a majority without this node, or a
 /// majority of those that meta names.
-pub(super) fn is_current(node: &Node, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
+pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
     let leads = |id: &u64| node.known.leads(*id).iter().any(|(led, _)| *led == shard);
     let led = view.nodes.keys().any(|id| *id != node.local.id && has_noted(*id) && leads(id));

@@ -2,7 +2,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
     time::Duration,
 };
 
@@ -13,28 +12,28 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 
 use super::{
-    admission,
+    Notes, admission,
     claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
     preflight::ANSWER,
 };
-use crate::{error::RunError, raft::NodeInfo, state::Node};
+use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 
 /// Between two rounds while a replica waits to be admitted.
 const HASTE: Duration = Duration::from_millis(100);
 
 /// Between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was synced in the last of them,
 /// where nobody finds it out.
-const ROUND: Duration = Duration::from_secs(3);
+pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// Runs until it is aborted, or somebody knows that this node must not go on.
-pub(crate) async fn tell(node: Arc<Node>) {
+pub(crate) async fn tell(node: &ClusterMember, ledger: &Notes) {
     while !node.host.holds() && !node.is_founded() {
         tokio::time::sleep(HASTE).await;
     }
-    if let Err(error) = go_on(&node).await {
+    if let Err(error) = go_on(node, ledger).await {
         tracing::error!(%error, "this node must not go on");
         node.host.hold();
-        node.misplaced.send_replace(Some(error));
+        node.lifecycle.misplaced.send_replace(Some(error));
     }
 }
 
@@ -48,18 +47,18 @@ struct Witnesses {
 
 /// First all are asked, so that a node which is refused was noted by nobody. Then they note it, and as soon as a majority of a shard's
 /// voters has, and all have answered that are within reach, the replica is admitted.
-async fn go_on(node: &Node) -> Result<(), RunError> {
+async fn go_on(node: &ClusterMember, ledger: &Notes) -> Result<(), RunError> {
     let mut asked = Witnesses::default();
-    ask(node, others(node), true, &mut asked).await?;
+    ask(node, ledger, others(node, ledger), true, &mut asked).await?;
     let mut within_reach = Some(asked.nodes);
-    let begun = node.notes.begin(u64::from_be_bytes(node.draw())).await;
+    let begun = ledger.begin(u64::from_be_bytes(node.draw())).await;
     // A failure to write has ended the process, or is about to.
     begun.map_err(|error| RunError::Host(error.to_string()))?;
     let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
     loop {
-        let mut others = others(node);
+        let mut others = others(node, ledger);
         // Who has noted the life is told again once a round: of how far the log has grown, and of who else has noted it.
-        if all_told_at.elapsed() >= ROUND {
+        if all_told_at.elapsed() >= PERIOD {
             all_told_at = Instant::now();
         } else {
             others.retain(|other| !noted.nodes.contains(&other.id));
@@ -67,21 +66,21 @@ async fn go_on(node: &Node) -> Result<(), RunError> {
         if let Some(within_reach) = within_reach.take() {
             others.retain(|other| within_reach.contains(&other.id));
         }
-        ask(node, others, false, &mut noted).await?;
+        ask(node, ledger, others, false, &mut noted).await?;
         let counts = |id| id == node.local.id || noted.nodes.contains(&id);
         let current = |shard| noted.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
         let all = node.host.admit(counts, current).await;
         if all && !noted.nodes.is_empty() {
-            node.notes.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
+            ledger.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
         }
-        tokio::time::sleep(if all { ROUND } else { HASTE }).await;
+        tokio::time::sleep(if all { PERIOD } else { HASTE }).await;
     }
 }
 
 /// All nodes that this one may share a shard with.
-fn others(node: &Node) -> Vec<NodeInfo> {
+fn others(node: &ClusterMember, ledger: &Notes) -> Vec<NodeInfo> {
     let mut others: BTreeMap<u64, NodeInfo> = BTreeMap::new();
-    for (id, address) in node.notes.addresses() {
+    for (id, address) in ledger.addresses() {
         others.insert(id, NodeInfo { id, address, ..NodeInfo::default() });
     }
     for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
@@ -90,7 +89,7 @@ fn others(node: &Node) -> Vec<NodeInfo> {
     }
     others.extend(node.known.all().into_iter().map(|known| (known.id, known)));
     if let Some(view) = node.view() {
-        others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::meta::info_of(row))));
+        others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::member::info_of(row))));
     }
     others.retain(|id, _| *id != node.local.id && !node.has_retired(*id));
     // Memberships and meta may have older addresses than the nodes themselves have told.
@@ -98,8 +97,14 @@ fn others(node: &Node) -> Vec<NodeInfo> {
 }
 
 /// Tells these nodes, or only asks them. Who has nothing against this one joins the witnesses.
-async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool, witnesses: &mut Witnesses) -> Result<(), RunError> {
-    let claim = node.notes.claim();
+async fn ask(
+    node: &ClusterMember,
+    ledger: &Notes,
+    others: Vec<NodeInfo>,
+    only_ask: bool,
+    witnesses: &mut Witnesses,
+) -> Result<(), RunError> {
+    let claim = ledger.claim();
     let request = wire::NoteLifeRequest {
         node: Some(node.local.clone().into()),
         cluster: node.binding.to_wire(),
@@ -136,17 +141,21 @@ async fn ask(node: &Node, others: Vec<NodeInfo>, only_ask: bool, witnesses: &mut
 }
 
 /// Answers a node that tells of its life.
-pub(crate) async fn answer(node: &Node, request: wire::NoteLifeRequest) -> Result<wire::NoteLifeResponse, Status> {
+pub(crate) async fn answer(
+    node: &ClusterMember,
+    ledger: &Notes,
+    request: wire::NoteLifeRequest,
+) -> Result<wire::NoteLifeResponse, Status> {
     let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
     let asker = asker.ok_or_else(|| Status::invalid_argument("the asker does not say who it is"))?;
     let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
     let objection = if node.has_retired(asker.id) {
         Some(Objection::Retired)
     } else if asker.id == node.local.id {
-        node.notes.against_double(&claim)
+        ledger.against_double(&claim)
     } else {
         let gone = |id| node.has_retired(id);
-        let noted = node.notes.note(asker.id, &asker.address, &claim, only_ask, gone).await;
+        let noted = ledger.note(asker.id, &asker.address, &claim, only_ask, gone).await;
         noted.map_err(|error| Status::unavailable(error.to_string()))?
     };
     let has_noted = |id| id == asker.id || id == node.local.id || noted_by.contains(&id);

@@ -5,11 +5,11 @@
 
 mod admission;
 mod claim;
-mod exchange;
+pub(crate) mod exchange;
 mod ledger;
 mod preflight;
 
 pub(crate) use claim::Claim;
-pub(crate) use exchange::{answer, tell};
+pub(crate) use exchange::answer;
 pub(crate) use ledger::Notes;
 pub(crate) use preflight::ask_before_opening;

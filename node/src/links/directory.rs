@@ -1,10 +1,6 @@
 //! What routers must know, told to every link: first all of it, then what changes.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, atomic::Ordering},
-    time::Duration,
-};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use hansard_domain::{ShardId, meta::MetaView};
 use hansard_proto::{
@@ -13,10 +9,11 @@ use hansard_proto::{
 };
 use tokio::{sync::Notify, time::Instant};
 
-use super::{Link, Links};
+use super::{Link, Links, Routers};
 use crate::{
+    member::ClusterMember,
     outbox::{Outbox, directory_updates},
-    state::Node,
+    shard::MetaShard,
     sync::Mutex,
 };
 
@@ -24,7 +21,7 @@ use crate::{
 const COALESCE: Duration = Duration::from_millis(10);
 
 /// How often the leader of meta says that the directory is fresh. Routers admit nobody after 10 s without.
-const HEARTBEAT: Duration = Duration::from_millis(500);
+pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 
 /// How long the quorum may take to confirm that. With a heartbeat it stays below the second that `fresh` promises.
 const CONFIRM: Duration = Duration::from_millis(450);
@@ -131,16 +128,17 @@ fn wire_leaders(leaders: &BTreeMap<ShardId, (u64, u64)>) -> Vec<Leader> {
 }
 
 /// Tells leaders, a burst at a time. Runs until it is aborted.
-pub(crate) async fn tell_leaders(node: Arc<Node>) {
+pub(crate) async fn tell_leaders(directory: &DirectoryHub) {
     loop {
-        node.directory.led.notified().await;
+        directory.led.notified().await;
         tokio::time::sleep(COALESCE).await;
-        node.directory.tell_leaders();
+        directory.tell_leaders();
     }
 }
 
 /// Tells what meta applies, and that it is fresh while this node leads meta. Runs until it is aborted.
-pub(crate) async fn tell_meta(node: Arc<Node>) {
+#[expect(clippy::disallowed_methods, reason = "ends with one confirmation")]
+pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
     let mut hosted = node.host.changed();
     let meta = loop {
         if let Some(meta) = node.host.meta() {
@@ -154,7 +152,7 @@ pub(crate) async fn tell_meta(node: Arc<Node>) {
     let mut next = Instant::now();
     loop {
         let now = view.borrow_and_update().clone();
-        node.directory.applied(now);
+        routers.directory.applied(now);
         tokio::select! {
             changed = view.changed() => {
                 if changed.is_err() {
@@ -163,17 +161,17 @@ pub(crate) async fn tell_meta(node: Arc<Node>) {
             }
             () = tokio::time::sleep_until(next) => {
                 next = Instant::now() + HEARTBEAT;
-                if meta.leadership().borrow().serving && !node.draining.load(Ordering::SeqCst) {
-                    tokio::spawn(confirm(node.clone(), meta.clone()));
+                if meta.leadership().borrow().serving && !node.is_draining() {
+                    tokio::spawn(confirm(routers.clone(), meta.clone()));
                 }
             }
         }
     }
 }
 
-async fn confirm(node: Arc<Node>, meta: crate::shard::MetaShard) {
+async fn confirm(routers: Arc<Routers>, meta: MetaShard) {
     if let Ok(Ok(())) = tokio::time::timeout(CONFIRM, meta.read_index()).await {
         let view = meta.view().borrow().clone();
-        node.directory.tell_fresh(view);
+        routers.directory.tell_fresh(view);
     }
 }

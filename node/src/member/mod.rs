@@ -4,8 +4,152 @@ mod binding;
 mod disk_pressure;
 mod peer_clients;
 mod registry;
+mod reports;
 
 pub(crate) use binding::Binding;
 pub(crate) use disk_pressure::Fullness;
 pub(crate) use peer_clients::Calls;
-pub(crate) use registry::{Known, Told};
+pub(crate) use registry::Known;
+pub(crate) use reports::{Held, Serves, Told};
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+
+use bytes::Bytes;
+use hansard_domain::meta::{MetaView, Node as NodeRow, NodeInfo as Listed, NodeState};
+use hansard_runtime::Health;
+use hansard_storage::Store;
+use tokio::{sync::watch, time::Instant};
+
+use crate::{
+    clocks::Clocks,
+    config::{NodeConfig, Seams},
+    error::RunError,
+    raft::{NodeInfo, Peers},
+    shard::{MetaShard, ShardHost},
+};
+
+/// This node's identity, its replicas, and its view of the other nodes. It knows nothing of routers and workers.
+pub(crate) struct ClusterMember {
+    pub(crate) config: NodeConfig,
+    pub(crate) seams: Seams,
+    pub(crate) local: NodeInfo,
+    pub(crate) store: Store,
+    pub(crate) host: Arc<ShardHost>,
+    /// The consensus streams to the other nodes.
+    pub(crate) peers: Arc<Peers>,
+    /// Clients for all other calls to them.
+    pub(crate) calls: Calls,
+    pub(crate) binding: Binding,
+    pub(crate) known: Known,
+    pub(crate) fullness: Fullness,
+    pub(crate) clocks: Arc<Clocks>,
+    pub(crate) lifecycle: Lifecycle,
+}
+
+/// Where the process stands between its start and its end.
+pub(crate) struct Lifecycle {
+    pub(crate) health: Health,
+    pub(crate) draining: AtomicBool,
+    pub(crate) started: Instant,
+    /// The node took part in its cluster before this start.
+    pub(crate) has_served: bool,
+    /// Another node seals with a key that this one lacks, and the log has said so once.
+    pub(crate) lacks_key: AtomicBool,
+    /// Set when the node must stop, with the reason.
+    pub(crate) misplaced: watch::Sender<Option<RunError>>,
+}
+
+impl ClusterMember {
+    /// 16 random bytes, or fewer.
+    pub(crate) fn draw<const N: usize>(&self) -> [u8; N] {
+        let mut bytes = [0; N];
+        self.seams.entropy.fill(&mut bytes);
+        bytes
+    }
+
+    /// Whether this node's replica of meta has a log: the cluster is founded as far as it is concerned.
+    pub(crate) fn is_founded(&self) -> bool {
+        self.host.meta().is_some_and(|meta| !meta.status().voters.is_empty())
+    }
+
+    /// The cluster as `Greet` tells it: none until it is founded.
+    pub(crate) fn greeted_cluster(&self) -> Bytes {
+        if self.is_founded() { self.binding.to_wire() } else { Bytes::new() }
+    }
+
+    /// The replica of meta, opened if need be.
+    pub(crate) async fn start_meta(&self) -> Result<MetaShard, String> {
+        self.host.start_meta().await.map_err(|error| error.to_string())
+    }
+
+    /// Meta's state as applied here.
+    pub(crate) fn view(&self) -> Option<Arc<MetaView>> {
+        self.host.meta().map(|meta| meta.view().borrow().clone())
+    }
+
+    /// Where a node is reached: as it said itself, else as meta says, else as others do.
+    pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
+        let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::member::info_of));
+        self.known.own_word(id).or_else(placed).or_else(|| self.known.get(id))
+    }
+
+    /// Whether a node was decommissioned, as far as is applied here. That is for good.
+    pub(crate) fn has_retired(&self, id: u64) -> bool {
+        let state = self.view().and_then(|view| view.nodes.get(&id).map(|row| row.state));
+        state == Some(NodeState::Decommissioned)
+    }
+
+    /// A node said itself who and where it is. False: it is this one, or a copy of another, and nothing that it says counts.
+    pub(crate) fn said(&self, info: NodeInfo) -> bool {
+        let id = info.id;
+        let counts = id != self.local.id && self.known.said(info.clone(), || self.peers.detector().lost(id));
+        if counts {
+            self.peers.moved(info);
+        }
+        counts
+    }
+
+    /// Whether somebody of that cluster (16 bytes; empty: of none) has no part in ours: what it says of nodes is not about them.
+    pub(crate) fn is_foreign(&self, cluster: &[u8]) -> bool {
+        !cluster.is_empty() && self.binding.cluster().is_some_and(|ours| ours.as_bytes() != cluster)
+    }
+
+    /// Whether a node has its part of the shards, or had: only those are asked what time it is. Many new ones may come at once, from
+    /// one image.
+    pub(crate) fn holds_shards(&self, id: u64) -> bool {
+        let holds = |row: &NodeRow| matches!(row.state, NodeState::Active | NodeState::Decommissioning);
+        self.view().is_some_and(|view| view.nodes.get(&id).is_some_and(holds))
+    }
+
+    /// Whether it hears from another node (or is it).
+    pub(crate) fn reachable(&self, id: u64) -> bool {
+        id == self.local.id || self.known.is_heard(id)
+    }
+
+    /// Whether this node's disk is nearly full, or was a moment ago.
+    pub(crate) fn is_full(&self) -> bool {
+        self.fullness.look(self.store.accepting(), Instant::now())
+    }
+
+    /// Whether a node may lead: not while its disk is nearly full, nor while its clock is wrong.
+    pub(crate) fn may_lead(&self, id: u64) -> bool {
+        match id == self.local.id {
+            true => !self.is_full() && self.clocks.wrong().is_none(),
+            false => !self.known.is_full(id),
+        }
+    }
+
+    /// Whether it is on its way out.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.lifecycle.draining.load(Ordering::SeqCst)
+    }
+}
+
+/// A node as memberships and the wire have it.
+pub(crate) fn info_of(row: &NodeRow) -> NodeInfo {
+    let Listed { id, name, site, address } = row.info.clone();
+    NodeInfo { id, name, site, address }
+}

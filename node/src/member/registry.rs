@@ -8,7 +8,8 @@ use std::{collections::BTreeMap, time::Duration};
 use hansard_domain::ShardId;
 use tokio::time::Instant;
 
-use crate::{meta::levels::Serves, placement::replica_reports::Held, raft::NodeInfo, sync::Mutex};
+use super::reports::{Held, Serves, Told};
+use crate::{raft::NodeInfo, sync::Mutex};
 
 /// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
 const KNOWN: usize = 1_024;
@@ -37,15 +38,6 @@ struct One {
     disk_free: Option<u64>,
     serves: Option<Serves>,
     round_trip: Option<Duration>,
-}
-
-/// What a node says of itself when it is greeted.
-#[derive(Default)]
-pub(crate) struct Told {
-    /// It should lead nothing: its disk is nearly full, or its clock is wrong.
-    pub(crate) full: bool,
-    /// The shards that it leads, and in which terms.
-    pub(crate) leads: Vec<(ShardId, u64)>,
 }
 
 impl Known {

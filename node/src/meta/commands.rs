@@ -1,35 +1,25 @@
 //! Meta's commands and rows, as the rest of the node uses them.
 
 use hansard_domain::{
-    ClusterId, NodeId, PersonId, RequestId, Salt, ShardId,
-    meta::{MetaAction, MetaCommand, MetaView, Node as NodeRow, NodeInfo as Listed, NodeState},
-    placement::{self, Step},
+    PersonId, RequestId, Salt,
+    meta::{MetaAction, MetaCommand, Node as NodeRow, NodeInfo as Listed, NodeState},
 };
 
-use crate::{raft::NodeInfo, state::Node};
-
-/// The epoch of a placement that was never changed.
-pub(crate) const FIRST_EPOCH: u64 = 1;
-
-/// A node as memberships and the wire have it.
-pub(crate) fn info_of(row: &NodeRow) -> NodeInfo {
-    let Listed { id, name, site, address } = row.info.clone();
-    NodeInfo { id, name, site, address }
-}
+use crate::{member::ClusterMember, raft::NodeInfo};
 
 /// A node as meta has it.
-pub(super) fn listed(info: NodeInfo) -> Listed {
+pub(crate) fn listed(info: NodeInfo) -> Listed {
     let NodeInfo { id, name, site, address } = info;
     Listed { id, name, site, address }
 }
 
 /// The cluster's own command.
-pub(crate) fn by_system(node: &Node, action: MetaAction) -> MetaCommand {
+pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand {
     command(node, PersonId::SYSTEM, RequestId::from_bytes(node.draw()), action)
 }
 
 /// Somebody's command, stamped and salted here.
-pub(crate) fn command(node: &Node, actor: PersonId, request: RequestId, action: MetaAction) -> MetaCommand {
+pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId, action: MetaAction) -> MetaCommand {
     MetaCommand {
         request,
         actor,
@@ -42,7 +32,7 @@ pub(crate) fn command(node: &Node, actor: PersonId, request: RequestId, action: 
 }
 
 /// How a node is known whose name another one has.
-pub(super) fn other_name(node: &NodeInfo) -> String {
+pub(crate) fn other_name(node: &NodeInfo) -> String {
     let name = format!("{}-{:08x}", node.name, node.id >> 32);
     tracing::warn!(
         node = node.id,
@@ -54,59 +44,6 @@ pub(super) fn other_name(node: &NodeInfo) -> String {
 }
 
 /// Whether the node is not gone.
-pub(super) fn is_present(row: &NodeRow) -> bool {
+pub(crate) fn is_present(row: &NodeRow) -> bool {
     row.state != NodeState::Decommissioned
-}
-
-/// Nodes that hold their share.
-pub(super) fn active(view: &MetaView) -> impl Iterator<Item = &NodeRow> {
-    view.nodes.values().filter(|row| row.state == NodeState::Active)
-}
-
-/// A node that takes its share by itself. A restored cluster begins on one node, and waits for as many as would have founded it: who
-/// restores one has enough to do.
-pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -> bool) -> Option<NodeId> {
-    if view.before.is_empty() || active(view).count() >= expect as usize {
-        return None;
-    }
-    let standby = view.nodes.values().filter(|row| row.state == NodeState::Standby).map(|row| row.info.id);
-    standby.into_iter().find(|id| reachable(*id))
-}
-
-/// The next step of placement, as voters.
-pub(super) fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Next> {
-    let voters = |shard: ShardId| view.place(shard).map(|place| place.voters.clone()).unwrap_or_default();
-    Some(match placement::next_step(view, reachable)? {
-        Step::MoveReplica { shard, from, to } => {
-            Next::Voters(shard, voters(shard).into_iter().map(|id| if id == from { to } else { id }).collect())
-        }
-        Step::AddReplica { shard, to } => Next::Voters(shard, voters(shard).into_iter().chain([to]).collect()),
-        Step::RemoveReplica { shard, from } => {
-            Next::Voters(shard, voters(shard).into_iter().filter(|id| *id != from).collect())
-        }
-        Step::Retire(node) => Next::Retire(node),
-    })
-}
-
-/// What placement wants next.
-pub(super) enum Next {
-    /// A shard shall have these voters.
-    Voters(ShardId, Vec<NodeId>),
-    /// A node has nothing left, and is gone for good.
-    Retire(NodeId),
-}
-
-/// The founding of a cluster by these nodes.
-pub(super) fn found(cluster: ClusterId, shards: Vec<ShardId>, nodes: Vec<NodeInfo>) -> MetaAction {
-    let meta = nodes.iter().map(|node| node.id).collect();
-    let nodes = nodes.into_iter().fold(Vec::new(), |mut known: Vec<Listed>, node| {
-        let node = match known.iter().any(|other| other.name == node.name) {
-            true => NodeInfo { name: other_name(&node), ..node },
-            false => node,
-        };
-        known.push(listed(node));
-        known
-    });
-    let places = placement::initial(&nodes, shards.len());
-    MetaAction::Found { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect() }
 }

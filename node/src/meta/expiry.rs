@@ -1,7 +1,7 @@
 //! What comes about by itself, once its time is over: acts of two people for which there is no second person, and the end
 //! of contacts and accounts that last until a day.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hansard_domain::{
     limits::MAX_PAGE,
@@ -13,34 +13,34 @@ use hansard_domain::{
 };
 
 use super::commands::by_system;
-use crate::{shard::MetaShard, state::Node};
+use crate::{member::ClusterMember, shard::MetaShard};
 
 /// Between two looks: what was a day in sight may be a minute late.
-const ROUND: Duration = Duration::from_secs(30);
+pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted; idles while another node leads meta.
-pub(super) async fn take_effect(node: Arc<Node>) {
+pub(crate) async fn take_effect(node: &ClusterMember) {
     loop {
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
         let Ok(open) = meta.read_applied(open_acts).await else { continue };
         // Whoever may object has all of that day, whatever a clock says.
         let Some(now_us) = node.clocks.surely_us() else { continue };
         for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
-            let confirm = by_system(&node, MetaAction::Account(AccountAction::ConfirmAct(act)));
+            let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
             match meta.propose(confirm).await {
                 Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(act, %refusal, "an act did not take effect"),
                 Ok(_) => tracing::info!(act, "an act took effect: its day is over, and nobody refused it"),
                 Err(error) => tracing::debug!(act, %error, "an act waits a little longer"),
             }
         }
-        end_contacts(&node, &meta, now_us).await;
-        end_accounts(&node, &meta, now_us).await;
+        end_contacts(node, &meta, now_us).await;
+        end_accounts(node, &meta, now_us).await;
     }
 }
 
 /// Locks out those whose accounts have come to their end; if there are many, the others a round later.
-async fn end_accounts(node: &Arc<Node>, meta: &MetaShard, now_us: i64) {
+async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let Ok(over) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
     for (person, revision) in over {
         // By the revision it is refused if somebody has given the account more time meanwhile.
@@ -56,7 +56,7 @@ async fn end_accounts(node: &Arc<Node>, meta: &MetaShard, now_us: i64) {
 
 /// Ends contacts whose time is over, so that whoever follows the record learns of it; if there are many, the others a round later. Those of
 /// before the index are brought into it first.
-async fn end_contacts(node: &Arc<Node>, meta: &MetaShard, now_us: i64) {
+async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_book = meta.view().borrow().book_version > 0;
     while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {
         let index = by_system(node, MetaAction::Book(BookAction::IndexContacts));

@@ -1,6 +1,6 @@
 //! Feature levels: what each node says that it can serve, and when the cluster rises to the next one.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hansard_domain::{
     level::{FIRST, LEVELS, release_of},
@@ -10,11 +10,9 @@ use hansard_proto::cluster::v1 as wire;
 
 use super::commands::{by_system, is_present};
 use crate::{
-    discovery::bootstrap::greet,
     error::RunError,
-    raft::NodeInfo,
+    member::{ClusterMember, Serves},
     shard::{MetaShard, ProposeError},
-    state::Node,
 };
 
 /// The release that this node runs.
@@ -25,35 +23,16 @@ pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 const SETTLED: Duration = Duration::from_secs(24 * 3_600);
 
 /// Between two looks.
-const ROUND: Duration = Duration::from_secs(1);
-
-/// What a node says of itself.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Serves {
-    /// Its release; empty if it does not say, as those of the first level.
-    pub(crate) release: String,
-    /// The newest level that it can serve.
-    pub(crate) newest: u64,
-    /// How long it had been running when it said so.
-    up: Duration,
-}
-
-impl Serves {
-    /// As `Greet` tells it.
-    pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> Serves {
-        let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
-        Serves { release, newest: u64::from(newest).max(FIRST), up: Duration::from_secs(up_s) }
-    }
-}
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// What this node tells in `Greet`.
-pub(crate) fn told(node: &Node) -> wire::Levels {
+pub(crate) fn told(node: &ClusterMember) -> wire::Levels {
     let in_force = node.store.level();
     wire::Levels {
         newest: number(node.config.newest_level),
         in_force: number(in_force),
         needs: release_of(in_force).unwrap_or_default().to_string(),
-        up_s: node.started.elapsed().as_secs(),
+        up_s: node.lifecycle.started.elapsed().as_secs(),
     }
 }
 
@@ -63,15 +42,15 @@ pub(crate) fn number(level: u64) -> u32 {
 }
 
 /// Another node has answered: if its cluster is at a level that this one cannot serve, this one must not go on.
-pub(crate) fn check(node: &Node, levels: Option<&wire::Levels>) {
+pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     if let Some(levels) = levels.filter(|levels| u64::from(levels.in_force) > node.config.newest_level) {
         let error = RunError::NewerLevel { level: levels.in_force.into(), release: levels.needs.clone() };
-        node.misplaced.send_replace(Some(error));
+        node.lifecycle.misplaced.send_replace(Some(error));
     }
 }
 
 /// Whether a node that can serve levels up to this one may take part; else which release it needs.
-pub(crate) fn admit(node: &Node, newest: u32) -> Result<(), String> {
+pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
     let level = node.view().map_or(FIRST, |view| view.level());
     if u64::from(newest).max(FIRST) >= level {
         return Ok(());
@@ -80,35 +59,21 @@ pub(crate) fn admit(node: &Node, newest: u32) -> Result<(), String> {
     Err(format!("this cluster is at feature level {level}: start Hansard {release} or later on the node that asks"))
 }
 
-/// The level that a new cluster of these nodes begins at.
-pub(super) async fn at_founding(node: &Arc<Node>, nodes: &[NodeInfo]) -> u64 {
-    let mut level = node.config.newest_level;
-    for other in nodes.iter().filter(|other| other.id != node.local.id) {
-        if node.known.serves(other.id).is_none() {
-            // What it said is noted; if it said nothing, that is judged below.
-            let _ = greet(node, &other.address).await;
-        }
-        // Whoever says nothing may be of any release.
-        level = level.min(node.known.serves(other.id).map_or(FIRST, |serves| serves.newest));
-    }
-    level
-}
-
 /// Raises the level once all nodes can serve a higher one, and have been running for a day. Runs until it is aborted;
 /// idles while another node leads meta.
-pub(super) async fn rise(node: Arc<Node>) {
+pub(crate) async fn rise(node: &ClusterMember) {
     let mut said = None;
     loop {
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
         let view = meta.view().borrow().clone();
         if view.cluster.is_none() || node.is_draining() {
             continue;
         }
-        let next = next(&node, &view, SETTLED);
+        let next = next(node, &view, SETTLED);
         match &next {
             Next::Rise(level) => {
-                if let Err(error) = raise(&meta, by_system(&node, MetaAction::RaiseLevel(*level))).await {
+                if let Err(error) = raise(&meta, by_system(node, MetaAction::RaiseLevel(*level))).await {
                     tracing::warn!(%error, feature_level = level, "the feature level did not rise; it is tried again");
                 }
             }
@@ -125,7 +90,7 @@ pub(super) async fn rise(node: Arc<Node>) {
 ///
 /// # Errors
 /// Who cannot serve the next one.
-pub(crate) fn at_once(node: &Node, view: &MetaView) -> Result<Option<u64>, String> {
+pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u64>, String> {
     match next(node, view, Duration::ZERO) {
         Next::Newest => Ok(None),
         Next::Rise(level) => Ok(Some(level)),
@@ -134,7 +99,7 @@ pub(crate) fn at_once(node: &Node, view: &MetaView) -> Result<Option<u64>, Strin
 }
 
 /// What the rise to the next level waits for, as `cluster status` shows it; empty if this node knows none.
-pub(crate) fn waits_for(node: &Node, view: &MetaView) -> String {
+pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
     match next(node, view, SETTLED) {
         Next::Wait(why) => why,
         Next::Rise(level) => format!("level {level} comes into force in a moment"),
@@ -164,11 +129,15 @@ enum Next {
     Rise(u64),
 }
 
-fn next(node: &Node, view: &MetaView, settled: Duration) -> Next {
+fn next(node: &ClusterMember, view: &MetaView, settled: Duration) -> Next {
     let present = view.nodes.values().filter(|row| is_present(row)).map(|row| {
         let id = row.info.id;
         let serves = if id == node.local.id {
-            Some(Serves { release: RELEASE.to_owned(), newest: node.config.newest_level, up: node.started.elapsed() })
+            Some(Serves {
+                release: RELEASE.to_owned(),
+                newest: node.config.newest_level,
+                up: node.lifecycle.started.elapsed(),
+            })
         } else {
             node.known.serves(id).filter(|_| node.reachable(id))
         };

@@ -1,6 +1,6 @@
 //! Commands for meta, wherever it is led.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hansard_domain::{
     Refusal,
@@ -10,7 +10,7 @@ use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
 use super::{commands::other_name, levels::number};
-use crate::{error::MetaError, raft::NodeInfo, state::Node};
+use crate::{error::MetaError, member::ClusterMember, raft::NodeInfo};
 
 /// How long a command looks for a leader.
 const PATIENCE: Duration = Duration::from_secs(8);
@@ -22,7 +22,7 @@ const ATTEMPT: Duration = Duration::from_secs(3);
 const PAUSE: Duration = Duration::from_millis(150);
 
 /// Proposes a command that may be proposed twice without harm.
-pub(crate) async fn propose(node: &Arc<Node>, command: MetaCommand) -> Result<MetaOutcome, MetaError> {
+pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Result<MetaOutcome, MetaError> {
     let until = Instant::now() + PATIENCE;
     let mut why = "meta has no leader".to_owned();
     let mut hint = None;
@@ -48,7 +48,7 @@ pub(crate) async fn propose(node: &Arc<Node>, command: MetaCommand) -> Result<Me
 }
 
 /// `None`: this node does not lead.
-async fn propose_here(node: &Arc<Node>, command: &MetaCommand) -> Option<Result<MetaOutcome, MetaError>> {
+async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Result<MetaOutcome, MetaError>> {
     let meta = node.host.meta().filter(|meta| meta.leadership().borrow().serving)?;
     match meta.propose(command.clone()).await {
         Ok(outcome) => Some(Ok(outcome)),
@@ -57,7 +57,7 @@ async fn propose_here(node: &Arc<Node>, command: &MetaCommand) -> Option<Result<
 }
 
 /// The leader first, if anybody knows it; else everybody.
-pub(crate) fn targets(node: &Arc<Node>, hint: Option<u64>) -> Vec<NodeInfo> {
+pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let led = node.host.meta().and_then(|meta| meta.leadership().borrow().leader);
     let leader = hint.or(led).filter(|id| *id != node.local.id).and_then(|id| node.lookup(id));
     let others = node.known.all().into_iter().filter(|other| other.id != node.local.id);
@@ -66,7 +66,7 @@ pub(crate) fn targets(node: &Arc<Node>, hint: Option<u64>) -> Vec<NodeInfo> {
 
 /// `Ok(Err(leader))`: it does not lead, but may know who does.
 async fn propose_at(
-    node: &Arc<Node>,
+    node: &ClusterMember,
     target: &NodeInfo,
     command: &MetaCommand,
 ) -> Result<Result<MetaOutcome, Option<u64>>, String> {
@@ -84,7 +84,7 @@ async fn propose_at(
 
 /// Makes this node known to meta under its name, or, where another node has it, under the name and a part of its id: a wiped
 /// node comes back as a new one beside its former self.
-pub(crate) async fn register(node: &Arc<Node>) -> Result<(), MetaError> {
+pub(crate) async fn register(node: &ClusterMember) -> Result<(), MetaError> {
     match propose(node, command(node, node.local.name.clone())).await? {
         MetaOutcome::Refused(Refusal::NodeNameTaken) => {
             expect_done(propose(node, command(node, other_name(&node.local))).await?)
@@ -93,7 +93,7 @@ pub(crate) async fn register(node: &Arc<Node>) -> Result<(), MetaError> {
     }
 }
 
-fn command(node: &Arc<Node>, name: String) -> MetaCommand {
+fn command(node: &ClusterMember, name: String) -> MetaCommand {
     let info = super::commands::listed(NodeInfo { name, ..node.local.clone() });
     super::commands::by_system(node, MetaAction::RegisterNode(info))
 }

@@ -1,6 +1,6 @@
 //! What time the cluster believes that it is: judged by every node, noted by the one that leads meta.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use hansard_domain::{
     NodeId,
@@ -14,32 +14,32 @@ use hansard_domain::{
 use hansard_storage::StoreError;
 
 use super::commands::by_system;
-use crate::{clocks::Trusted, shard::MetaShard, state::Node};
+use crate::{clocks::Trusted, member::ClusterMember, shard::MetaShard};
 
 /// Between two looks at the clocks.
-const ROUND: Duration = Duration::from_secs(1);
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted.
-pub(super) async fn keep(node: Arc<Node>) {
+pub(crate) async fn keep(node: &ClusterMember) {
     let mut believes = true;
     loop {
         if let Some(meta) = node.host.meta()
             && meta.view().borrow().cluster.is_some()
         {
-            match noted(&node, &meta).await {
-                Ok(Some(noted)) => judge(&node, &meta, noted).await,
+            match noted(node, &meta).await {
+                Ok(Some(noted)) => judge(node, &meta, noted).await,
                 Ok(None) => {}
                 Err(error) => tracing::error!(%error, "it is not known what time the cluster believes that it is"),
             }
-            tell(&node, &mut believes);
+            tell(node, &mut believes);
         }
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
     }
 }
 
 /// What the cluster has noted; before it has, its newest entry of before this node's start says what time it was. Later ones don't: they are
 /// dated by the clocks that are judged.
-async fn noted(node: &Node, meta: &MetaShard) -> Result<Option<BelievedTime>, StoreError> {
+async fn noted(node: &ClusterMember, meta: &MetaShard) -> Result<Option<BelievedTime>, StoreError> {
     if let Some(noted) = believed(&meta.rows())?.or_else(|| node.clocks.noted()) {
         return Ok(Some(noted));
     }
@@ -50,7 +50,7 @@ async fn noted(node: &Node, meta: &MetaShard) -> Result<Option<BelievedTime>, St
     Ok((newest_us > 0).then(|| Trusted::since_entry(newest_us)))
 }
 
-async fn judge(node: &Node, meta: &MetaShard, noted: BelievedTime) {
+async fn judge(node: &ClusterMember, meta: &MetaShard, noted: BelievedTime) {
     let view = meta.view().borrow().clone();
     let holders = view.nodes.keys().copied().filter(|id| node.holds_shards(*id)).chain([node.local.id]);
     let Some(to_note) = node.clocks.judge_trusted(&holders.collect::<BTreeSet<NodeId>>(), noted) else { return };
@@ -65,7 +65,7 @@ async fn judge(node: &Node, meta: &MetaShard, noted: BelievedTime) {
 }
 
 /// Says in the log when the clocks are not believed, and when they are again.
-fn tell(node: &Node, believes: &mut bool) {
+fn tell(node: &ClusterMember, believes: &mut bool) {
     let disbelieved = node.clocks.disbelieved();
     match disbelieved {
         Some(found) if *believes => tracing::error!(

@@ -9,12 +9,12 @@ use hansard_runtime::Metrics;
 use hansard_storage::{Durations, disk_bytes};
 use prometheus_client::{
     collector::Collector,
-    encoding::{DescriptorEncoder, EncodeLabelSet, EncodeMetric, NoLabelSet},
-    metrics::{MetricType, counter::ConstCounter, counter::Counter, family::Family, gauge::ConstGauge},
+    encoding::{DescriptorEncoder, EncodeMetric, NoLabelSet},
+    metrics::{MetricType, counter::ConstCounter, gauge::ConstGauge},
     registry::{Registry, Unit},
 };
 
-use crate::{placement::leaders, raft::service::Stores, state::Node};
+use crate::{counters::NodeMetrics, placement::leaders, raft::service::Stores, state::Node};
 
 mod peers;
 mod shards;
@@ -22,53 +22,16 @@ pub(crate) mod workers;
 
 pub(crate) use shards::bytes as shard_bytes;
 
-/// Why something was refused.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, EncodeLabelSet)]
-struct Reason {
-    reason: String,
-}
-
-/// Counters that the handlers increment.
-#[derive(Clone, Default)]
-pub(crate) struct NodeMetrics {
-    proposals: Counter,
-    refusals: Family<Reason, Counter>,
-    calls: Counter,
-    terms: Counter,
-}
-
-impl NodeMetrics {
-    /// Registers the counters.
-    pub(crate) fn register(metrics: &Metrics) -> Self {
-        let made = Self::default();
-        metrics.register(|registry| {
-            registry.register("node_proposals", "Commands of people that were committed", made.proposals.clone());
-            registry.register("node_refusals", "Calls of routers that were refused, by reason", made.refusals.clone());
-            registry.register("node_calls", "Calls of routers", made.calls.clone());
-            registry.register("node_terms", "Raft terms begun, of all shards here", made.terms.clone());
-        });
-        made
-    }
-
-    /// A router's call.
-    pub(crate) fn called(&self) {
-        self.calls.inc();
-    }
-
-    /// So many terms of a shard have begun.
-    pub(crate) fn terms_begun(&self, terms: u64) {
-        self.terms.inc_by(terms);
-    }
-
-    /// A command was committed.
-    pub(crate) fn committed(&self) {
-        self.proposals.inc();
-    }
-
-    /// A call was refused. The reasons are ours, so the label is bounded.
-    pub(crate) fn refused(&self, reason: &str) {
-        self.refusals.get_or_create(&Reason { reason: reason.to_owned() }).inc();
-    }
+/// Registers the counters.
+pub(crate) fn register_counters(metrics: &Metrics) -> NodeMetrics {
+    let made = NodeMetrics::default();
+    metrics.register(|registry| {
+        registry.register("node_proposals", "Commands of people that were committed", made.proposals.clone());
+        registry.register("node_refusals", "Calls of routers that were refused, by reason", made.refusals.clone());
+        registry.register("node_calls", "Calls of routers", made.calls.clone());
+        registry.register("node_terms", "Raft terms begun, of all shards here", made.terms.clone());
+    });
+    made
 }
 
 /// Registers what is read when somebody looks.
@@ -88,11 +51,11 @@ impl fmt::Debug for NodeState {
 impl Collector for NodeState {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
         let Some(node) = self.0.upgrade() else { return Ok(()) };
-        let store = node.store.stats().view();
-        let fanout = node.fanout.gauges();
-        let transfers = node.host.transfers();
+        let store = node.member.store.stats().view();
+        let fanout = node.routers.fanout.gauges();
+        let transfers = node.member.host.transfers();
         // A failure ends the node, and is told there.
-        let state_bytes = node.store.state_bytes().unwrap_or(0);
+        let state_bytes = node.member.store.state_bytes().unwrap_or(0);
         for (name, help, value) in [
             ("node_fsyncs", "Syncs of the log, for all shards", store.fsyncs),
             ("node_log_written_bytes", "Bytes written to the log", store.log_bytes_written),
@@ -108,25 +71,29 @@ impl Collector for NodeState {
             counter.encode(encoder.encode_descriptor(name, help, None, counter.metric_type())?)?;
         }
         for (name, help, value) in [
-            ("node_links", "Routers that are linked", node.links.count() as i64),
+            ("node_links", "Routers that are linked", node.routers.links.count() as i64),
             ("node_subscriptions", "Rooms that routers are fed", fanout.subscriptions.load(Ordering::Relaxed)),
             ("node_subscriptions_lagging", "Of these, fed from storage", fanout.lagging.load(Ordering::Relaxed)),
             ("node_leaders", "Shards that this node leads", shards::led(&node) as i64),
             ("node_log_bytes", "Bytes of the log on disk, of all shards", store.log_bytes as i64),
             ("node_log_queue_depth", "Operations that wait for the log", store.queue_depth as i64),
             ("node_disk_free_bytes", "Free bytes of the disk", store.free_bytes as i64),
-            ("node_disk_bytes", "Bytes of the disk", disk_bytes(&node.config.data).unwrap_or(0) as i64),
+            ("node_disk_bytes", "Bytes of the disk", disk_bytes(&node.member.config.data).unwrap_or(0) as i64),
             ("node_state_bytes", "Bytes of the state on disk, without the log", state_bytes as i64),
-            ("node_accepting", "Whether the disk has room for messages", i64::from(node.store.accepting())),
-            ("node_known_leaders", "Shards whose leader this node knows", leaders(&node).len() as i64),
+            ("node_accepting", "Whether the disk has room for messages", i64::from(node.member.store.accepting())),
+            (
+                "node_known_leaders",
+                "Shards whose leader this node knows",
+                leaders(&node.member, &node.routers.directory).len() as i64,
+            ),
         ] {
             let gauge = ConstGauge::new(value);
             gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
         }
-        let ahead_us = node.clocks.all(node.local.id).get(&node.local.id).copied();
-        let leapt_us = node.clocks.disbelieved().map_or(0, |found| found.said_us - found.believed_us);
+        let ahead_us = node.member.clocks.all(node.member.local.id).get(&node.member.local.id).copied();
+        let leapt_us = node.member.clocks.disbelieved().map_or(0, |found| found.said_us - found.believed_us);
         for (name, help, us) in [
-            ("node_clock_seconds", "This node's wall clock, Unix time", Some(node.seams.clock.now_us())),
+            ("node_clock_seconds", "This node's wall clock, Unix time", Some(node.member.seams.clock.now_us())),
             ("node_clock_ahead_seconds", "How far it is ahead of the middle one of all nodes", ahead_us),
             (
                 "node_clocks_disbelieved_seconds",
@@ -138,15 +105,15 @@ impl Collector for NodeState {
             let gauge = ConstGauge::new(us as f64 / 1e6);
             gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
         }
-        let timings = node.host.timings();
+        let timings = node.member.host.timings();
         for (name, help, took) in [
-            ("node_fsync", "Syncs of the log", &node.store.stats().sync_durations),
+            ("node_fsync", "Syncs of the log", &node.member.store.stats().sync_durations),
             ("node_commit", "From a proposal here until it is committed and applied", &timings.commits),
             ("node_apply", "Applying what is committed together", &timings.applies),
         ] {
             durations(&mut encoder, name, help, took)?;
         }
-        others::encode(&node, &mut encoder)?;
+        peers::encode(&node.member, &mut encoder)?;
         workers::encode(&node, &mut encoder)?;
         workers::searches(&node, &mut encoder)?;
         shards::encode(&node, state_bytes, &mut encoder)

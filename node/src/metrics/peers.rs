@@ -9,9 +9,9 @@ use prometheus_client::{
     registry::Unit,
 };
 
-use crate::state::Node;
+use crate::member::ClusterMember;
 
-pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
+pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let Some(view) = node.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
     let present = || view.nodes.values().filter(|row| row.state != NodeState::Decommissioned);

@@ -16,7 +16,13 @@ use crate::{
 
 /// How many shards this node leads.
 pub(super) fn led(node: &Node) -> usize {
-    node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).filter(Replica::is_leader).count()
+    node.member
+        .host
+        .shards()
+        .into_iter()
+        .filter_map(|shard| node.member.host.replica(shard))
+        .filter(Replica::is_leader)
+        .count()
 }
 
 /// A figure of a replica; none where it says nothing.
@@ -38,13 +44,13 @@ const READINGS: [(&str, &str, Reading); 8] = [
     (
         "node_shard_replication_lag_entries",
         "Entries that the slowest follower lacks, by its own word; told by the leader",
-        |node, replica| replica_reports::replication_lag(node, replica).map(|entries| entries as i64),
+        |node, replica| replica_reports::replication_lag(&node.member, replica).map(|entries| entries as i64),
     ),
     (
         "node_checkpoint_behind_seconds",
         "For how long the shard's record has had entries that no checkpoint covers; told by the leader",
         |node, replica| {
-            let behind_us = |since_us| node.seams.clock.now_us().saturating_sub(since_us).max(0);
+            let behind_us = |since_us| node.member.seams.clock.now_us().saturating_sub(since_us).max(0);
             let since_us = node.checkpoints.uncovered_us(replica.id());
             replica.is_leader().then(|| since_us.map_or(0, behind_us) / 1_000_000)
         },
@@ -53,7 +59,7 @@ const READINGS: [(&str, &str, Reading); 8] = [
 
 pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let mut hosted: Vec<Replica> =
-        node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).collect();
+        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
     hosted.sort_unstable_by_key(Replica::id);
     for (name, help, read) in READINGS {
         one_each(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
@@ -62,7 +68,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     let bytes = shares(state_bytes, &hosted);
     one_each(encoder, "node_shard_bytes", help, hosted.iter().map(Replica::id).zip(bytes.into_iter().map(Some)))?;
 
-    let Some(view) = node.view() else { return Ok(()) };
+    let Some(view) = node.member.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
     let mut names = encoder.encode_descriptor("node_shard_name", "1 for each shard here, with its name", None, kind)?;
     for shard in hosted.iter().map(Replica::id) {
@@ -89,8 +95,9 @@ fn one_each(
 
 /// What each shard here takes on this disk.
 pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
-    let hosted: Vec<Replica> = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).collect();
-    let bytes = shares(node.store.state_bytes().unwrap_or(0), &hosted);
+    let hosted: Vec<Replica> =
+        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
+    let bytes = shares(node.member.store.state_bytes().unwrap_or(0), &hosted);
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }
 

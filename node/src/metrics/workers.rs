@@ -14,7 +14,7 @@ use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) = ("node_worker_still_seconds", "For how long a worker has had something to do and not moved");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
-    let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
+    let replicas = node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard));
     for replica in replicas.filter(|replica| replica.id() != ShardId::META && replica.is_leader()) {
         // They are a few rows.
         for (still_us, cursor) in blocking(|| standing(node, &replica)) {
@@ -28,9 +28,9 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
 /// The cursors that a replica keeps, each with for how long its worker has had something to do and not moved. What can't be read has
 /// ended the process, or will.
 pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
-    let now_us = node.seams.clock.now_us();
+    let now_us = node.member.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {
-        let followed = node.host.replica(cursor.of)?;
+        let followed = node.member.host.replica(cursor.of)?;
         let next = read::leaf(&followed.rows(), cursor.of, cursor.index).ok()??;
         Some(next.header.time_us)
     };
@@ -47,8 +47,8 @@ fn still_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
 pub(super) fn searches(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) = ("node_search_behind_seconds", "How old the newest entry is at most that a search index lacks");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
-    for (worker, searched_us) in node.searchers.searched_us() {
-        let behind_us = node.seams.clock.now_us().saturating_sub(searched_us).max(0);
+    for (worker, searched_us) in node.search_workers.searched_us() {
+        let behind_us = node.member.seams.clock.now_us().saturating_sub(searched_us).max(0);
         ConstGauge::new(behind_us / 1_000_000).encode(descriptor.encode_family(&[("worker", worker)])?)?;
     }
     Ok(())

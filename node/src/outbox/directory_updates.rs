@@ -10,13 +10,13 @@ use hansard_proto::{
 };
 
 /// All that a router must know, but for what was revoked.
-pub(super) fn all(view: &MetaView) -> Directory {
+pub(crate) fn all(view: &MetaView) -> Directory {
     let (placement, notice) = (view.cluster.map(|_| placement(view)), view.notice.as_ref().map(notice));
     Directory { revision: view.revision, placement, notice, ..Directory::default() }
 }
 
 /// What is new, if anything is.
-pub(super) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directory> {
+pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directory> {
     let Some(before) = before else {
         return Some(Directory { revoked: revoked_since(&MetaView::default(), now), ..all(now) });
     };
@@ -43,7 +43,7 @@ fn notice(head: &domain::NoticeHead) -> NoticeHead {
 }
 
 fn placement(view: &MetaView) -> Placement {
-    let node = |row: &hansard_domain::meta::Node| NodeInfo::from(crate::meta::info_of(row));
+    let node = |row: &hansard_domain::meta::Node| NodeInfo::from(crate::member::info_of(row));
     let shard = |place: &hansard_domain::meta::ShardPlace| ShardPlace {
         shard: bytes(place.shard),
         epoch: place.epoch,

@@ -21,11 +21,12 @@ use prost::Message;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 
 use crate::{
-    fanout::MAX_SUBSCRIPTIONS,
     outbox::pending_directory::Untold,
     sync::{Mutex, Share},
 };
 
+/// Rooms that one router may subscribe to: beyond any router's need, and a bound for what one link costs.
+pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
 /// Bytes of entries that may wait for one link. Beyond it, its subscriptions lag and are fed from storage.
 const FEED_BYTES: usize = 2 << 20;
 

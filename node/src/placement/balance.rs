@@ -2,7 +2,7 @@
 //! time, when nothing has changed for a while. If its disk is nearly full or its clock wrong, it hands over all that others can
 //! take: messages to what it leads are refused.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{collections::BTreeMap, time::Duration};
 
 use hansard_domain::{
     NodeId, ShardId,
@@ -11,10 +11,10 @@ use hansard_domain::{
 };
 
 use super::leaders;
-use crate::state::Node;
+use crate::{links::DirectoryHub, member::ClusterMember};
 
 /// Between two looks.
-const ROUND: Duration = Duration::from_millis(1_000);
+pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 
 /// So many rounds without any change of leaders make a cluster stable.
 const STABLE: u32 = 5;
@@ -26,18 +26,18 @@ const BREATH: Duration = Duration::from_millis(20);
 const CERTAIN: u32 = 2;
 
 /// Runs until it is aborted.
-pub(super) async fn balance(node: Arc<Node>) {
+pub(crate) async fn balance(node: &ClusterMember, directory: &DirectoryHub) {
     let me = node.local.id;
     let mut before = BTreeMap::new();
-    let (mut stable, mut tries, mut wrong, mut pause) = (0, 0, 0, ROUND);
+    let (mut stable, mut tries, mut wrong, mut pause) = (0, 0, 0, PERIOD);
     loop {
         tokio::time::sleep(pause).await;
-        pause = ROUND;
+        pause = PERIOD;
         wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
         let leaves = node.is_full() || wrong >= CERTAIN;
         let Some(view) = node.view().filter(|view| view.cluster.is_some()) else { continue };
         let now: BTreeMap<ShardId, NodeId> =
-            leaders(&node).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
+            leaders(node, directory).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
         stable = if now == before { stable + 1 } else { 0 };
         before = now;
         if node.is_draining() || !(leaves || stable >= STABLE) {
@@ -53,7 +53,7 @@ pub(super) async fn balance(node: Arc<Node>) {
         match node.host.transfer_leader(shard, heir).await {
             Ok(()) => {
                 tracing::info!(%shard, heir, leaves, "handed a leadership over");
-                pause = if leaves { BREATH } else { ROUND };
+                pause = if leaves { BREATH } else { PERIOD };
             }
             Err(error) => tracing::debug!(%shard, heir, leaves, %error, "a leadership was not handed over"),
         }

@@ -1,7 +1,7 @@
 //! Carries placement out, on the node that leads meta: one step at a time, each of which may be repeated. What is to be done
 //! follows from meta's state alone, so another leader goes on where this one stopped.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use hansard_domain::{
     NodeId, ShardId,
@@ -13,25 +13,25 @@ use hansard_proto::{
     cluster::v1::{self as wire, adjust_shard_request::Change},
     convert::bytes,
 };
+use tokio::sync::Mutex;
 
 use super::{
     leader_calls::{adjust, infos, is_member},
     meta_voters,
+    steps::{self, Next},
 };
 use crate::{
+    discovery::greeting,
     error::MetaError,
-    meta::{
-        commands::{self, Next},
-        levels,
-        proposing::propose,
-    },
+    links::DirectoryHub,
+    member::ClusterMember,
+    meta::{self, propose},
     raft::NodeInfo,
     shard::MetaShard,
-    state::Node,
 };
 
 /// Between two looks at what is to be done.
-const ROUND: Duration = Duration::from_millis(300);
+pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// And between two steps: a node that is filled or emptied takes one for each of its shards.
 const BREATH: Duration = Duration::from_millis(20);
@@ -46,19 +46,19 @@ const SEARCH: Duration = Duration::from_secs(8);
 const AUDIT: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted; idles while another node leads meta.
-pub(super) async fn control(node: Arc<Node>) {
-    let (mut turn, mut pause) = (0, ROUND);
+pub(crate) async fn control(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
+    let (mut turn, mut pause) = (0, PERIOD);
     loop {
         tokio::time::sleep(pause).await;
-        pause = ROUND;
+        pause = PERIOD;
         let Some(meta) = node.host.meta() else { continue };
-        let _alone = node.placing.lock().await;
+        let _alone = move_lock.lock().await;
         if !meta.leadership().borrow().serving || node.is_draining() {
             continue;
         }
         let view = || meta.view().borrow().clone();
         let done = if view().cluster.is_none() {
-            found(&node, &meta).await.map(|()| true)
+            found(node, &meta).await.map(|()| true)
         } else {
             turn += 1;
             if turn % HOURLY == 1 && view().living().count() >= CROWDED_NODES {
@@ -68,30 +68,30 @@ pub(super) async fn control(node: Arc<Node>) {
                     "the cluster knows many nodes, and no new one can join beyond the bound: decommission those that are gone"
                 );
             }
-            audit(&node, &view(), turn).await;
+            audit(node, directory, &view(), turn).await;
             // The audit may have taken long, and nodes may have come or gone.
-            step(&node, &meta, &view()).await
+            step(node, directory, &meta, &view()).await
         };
         match done {
             Ok(true) => pause = BREATH,
             Ok(false) => {}
             Err(why) => {
                 tracing::warn!(why, "a step of the cluster's upkeep did not succeed; it is tried again");
-                pause = ROUND * 2;
+                pause = PERIOD * 2;
             }
         }
     }
 }
 
 /// Puts the first state into meta: the cluster's id, its nodes, and shards spread over them.
-async fn found(node: &Arc<Node>, meta: &MetaShard) -> Result<(), String> {
+async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let cluster = node.binding.cluster().ok_or("this node leads meta without a cluster")?;
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.draw())).collect();
     let nodes = meta.status().voters;
-    let level = levels::at_founding(node, &nodes).await;
+    let level = greeting::at_founding(node, &nodes).await;
     // Who makes a command of the first level says none: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
-    let command = commands::by_system(node, commands::found(cluster, shards, nodes));
+    let command = meta::by_system(node, steps::found(cluster, shards, nodes));
     done(propose(node, MetaCommand { level, ..command }).await)?;
     tracing::info!(%cluster, shards = node.config.shards, feature_level = level, "the cluster is founded");
     Ok(())
@@ -99,42 +99,53 @@ async fn found(node: &Arc<Node>, meta: &MetaShard) -> Result<(), String> {
 
 /// Makes one shard's voters what placement says, one in each turn: a controller that stopped in the middle of a move may have
 /// left others, or its change may come to pass now. Whoever is out of reach could not catch up: the next step replaces it.
-async fn audit(node: &Arc<Node>, view: &MetaView, turn: usize) {
+async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, turn: usize) {
     let Some(place) = view.shards.get(turn % view.shards.len().max(1)) else { return };
     if !place.voters.iter().all(|voter| node.reachable(*voter)) {
         return;
     }
     // A shard without a leader has its turn again.
-    if let Err(why) = make_so(node, view, place, AUDIT).await {
+    if let Err(why) = make_so(node, directory, view, place, AUDIT).await {
         tracing::debug!(shard = %place.shard, why, "a shard's voters could not be compared with its placement");
     }
 }
 
-async fn make_so(node: &Arc<Node>, view: &MetaView, place: &ShardPlace, search: Duration) -> Result<(), String> {
+async fn make_so(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    view: &MetaView,
+    place: &ShardPlace,
+    search: Duration,
+) -> Result<(), String> {
     let nodes = infos(view, &place.voters)?;
     let change = Change::Voters(wire::VoterChange { nodes, epoch: place.epoch });
-    adjust(node, view, place.shard, change, search).await
+    adjust(node, directory, view, place.shard, change, search).await
 }
 
 /// Does what is to be done next; whether there was anything.
-async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) -> Result<bool, String> {
+async fn step(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    meta: &MetaShard,
+    view: &MetaView,
+) -> Result<bool, String> {
     if meta_voters::step(node, meta, view).await? {
         return Ok(true);
     }
-    if let Some(id) = commands::awaited(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
+    if let Some(id) = steps::awaited(view, node.config.bootstrap_expect, |id| node.reachable(id)) {
         put(node, MetaAction::ActivateNode(id)).await?;
         tracing::info!(node = id, "a node takes its share of the restored cluster");
         return Ok(true);
     }
-    let done = match commands::next_step(view, |id| node.reachable(id)) {
+    let done = match steps::next_step(view, |id| node.reachable(id)) {
         None => return Ok(false),
         Some(Next::Voters(ShardId::META, voters)) => meta_voters::move_meta(node, meta, view, &voters).await.map(drop),
-        Some(Next::Voters(shard, voters)) => move_shard(node, view, shard, voters).await,
+        Some(Next::Voters(shard, voters)) => move_shard(node, directory, view, shard, voters).await,
         Some(Next::Retire(id)) => {
             // Placement knows it no more. Does any shard? Whoever votes must not be switched off.
             for place in &view.shards {
-                if is_member(node, view, place.shard, id).await? {
-                    make_so(node, view, place, SEARCH).await?;
+                if is_member(node, directory, view, place.shard, id).await? {
+                    make_so(node, directory, view, place, SEARCH).await?;
                 }
             }
             put(node, MetaAction::RetireNode(id)).await?;
@@ -146,7 +157,13 @@ async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) -> Result<boo
 }
 
 /// Gives a shard these voters, then says so in meta. Messages flow meanwhile.
-async fn move_shard(node: &Arc<Node>, view: &MetaView, shard: ShardId, voters: Vec<u64>) -> Result<(), String> {
+async fn move_shard(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    view: &MetaView,
+    shard: ShardId,
+    voters: Vec<u64>,
+) -> Result<(), String> {
     let place = view.place(shard).ok_or("the shard is not placed")?;
     let cluster = node.binding.to_wire();
     let wanted = infos(view, &voters)?;
@@ -155,13 +172,13 @@ async fn move_shard(node: &Arc<Node>, view: &MetaView, shard: ShardId, voters: V
         tracing::info!(%shard, to = fresh.id, "moving a replica");
         node.calls.host_shard(&NodeInfo::from(fresh.clone()), request).await?;
     }
-    let leader = node.directory.leader(shard).map(|(_, leader)| leader);
+    let leader = directory.leader(shard).map(|(_, leader)| leader);
     if let Some(leader) = leader.filter(|leader| !voters.contains(leader)) {
         let heirs = place.voters.iter().filter(|id| **id != leader && voters.contains(id) && node.reachable(**id));
         let mut handed = Ok(());
         for heir in heirs {
             // One that has yet to catch up is refused, and another may not be.
-            handed = adjust(node, view, shard, Change::Leader(*heir), Duration::ZERO).await;
+            handed = adjust(node, directory, view, shard, Change::Leader(*heir), Duration::ZERO).await;
             if handed.is_ok() {
                 break;
             }
@@ -169,13 +186,14 @@ async fn move_shard(node: &Arc<Node>, view: &MetaView, shard: ShardId, voters: V
         handed?;
     }
     let epoch = place.epoch + 1;
-    adjust(node, view, shard, Change::Voters(wire::VoterChange { nodes: wanted, epoch }), SEARCH).await?;
+    adjust(node, directory, view, shard, Change::Voters(wire::VoterChange { nodes: wanted, epoch }), SEARCH).await?;
     put(node, MetaAction::SetPlacement { shard, voters, epoch }).await
 }
 
-/// An operator moves one replica. The caller holds `node.placing`.
+/// An operator moves one replica. The caller holds `Placement::move_lock`.
 pub(crate) async fn move_replica(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    directory: &DirectoryHub,
     meta: &MetaShard,
     shard: ShardId,
     from: u64,
@@ -196,7 +214,7 @@ pub(crate) async fn move_replica(
     }
     let voters: Vec<NodeId> = place.voters.iter().map(|id| if *id == from { to } else { *id }).collect();
     if shard != ShardId::META {
-        return move_shard(node, &view, shard, voters).await;
+        return move_shard(node, directory, &view, shard, voters).await;
     }
     match meta_voters::move_meta(node, meta, &view, &voters).await? {
         true => Ok(()),
@@ -205,13 +223,19 @@ pub(crate) async fn move_replica(
 }
 
 /// An operator hands a leadership over.
-pub(crate) async fn transfer_leader(node: &Arc<Node>, view: &MetaView, shard: ShardId, to: u64) -> Result<(), String> {
-    adjust(node, view, shard, Change::Leader(to), SEARCH).await
+pub(crate) async fn transfer_leader(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    view: &MetaView,
+    shard: ShardId,
+    to: u64,
+) -> Result<(), String> {
+    adjust(node, directory, view, shard, Change::Leader(to), SEARCH).await
 }
 
 /// Changes meta's state.
-pub(super) async fn put(node: &Arc<Node>, action: MetaAction) -> Result<(), String> {
-    done(propose(node, commands::by_system(node, action)).await)
+pub(super) async fn put(node: &ClusterMember, action: MetaAction) -> Result<(), String> {
+    done(propose(node, meta::by_system(node, action)).await)
 }
 
 fn done(outcome: Result<MetaOutcome, MetaError>) -> Result<(), String> {

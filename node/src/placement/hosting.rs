@@ -13,19 +13,21 @@ use hansard_domain::{
 use hansard_failpoint::{self as failpoint, Point};
 use tokio::{sync::watch, task::JoinHandle, time::Instant};
 
-use super::leader_calls;
-use crate::{meta::info_of, shard::Replica, state::Node, sync::Mutex};
-
-/// A replica that placement does not know is kept for so long after it was asked for, unless the configuration says
-/// otherwise: its move may still be under way.
-pub(crate) const GRACE: Duration = Duration::from_secs(60);
+use super::{leader_calls, steps::FIRST_EPOCH};
+use crate::{
+    counters::NodeMetrics,
+    links::Routers,
+    member::{ClusterMember, info_of},
+    shard::{Replica, ShardHost},
+    sync::Mutex,
+};
 
 /// How often placement is compared with what is open, besides whenever either changes.
-const ROUND: Duration = Duration::from_secs(2);
+pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
 /// When a replica was last asked for by somebody who is moving it here.
 pub(crate) struct Hosting {
-    /// See [`GRACE`].
+    /// How long a replica that placement does not know is kept after it was requested.
     keep: Duration,
     started: Instant,
     asked: Mutex<HashMap<ShardId, Instant>>,
@@ -54,7 +56,12 @@ impl Hosting {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn host_shards(node: Arc<Node>) {
+pub(crate) async fn host_shards(
+    node: &ClusterMember,
+    hosting: &Hosting,
+    routers: &Arc<Routers>,
+    counters: &NodeMetrics,
+) {
     let mut watchers: HashMap<ShardId, JoinHandle<()>> = HashMap::new();
     let mut hosted = node.host.changed();
     let mut views: Option<watch::Receiver<Arc<MetaView>>> = None;
@@ -64,9 +71,9 @@ pub(crate) async fn host_shards(node: Arc<Node>) {
         }
         let view = views.as_mut().map(|views| views.borrow_and_update().clone());
         if let Some(view) = view {
-            reconcile(&node, &view).await;
+            reconcile(node, hosting, routers, &view).await;
         }
-        watch_leaders(&node, &mut watchers);
+        watch_leaders(&node.host, routers, counters, &mut watchers);
         let changed = async {
             match &mut views {
                 Some(views) => views.changed().await.is_ok(),
@@ -77,15 +84,15 @@ pub(crate) async fn host_shards(node: Arc<Node>) {
             alive = changed => if !alive {
                 // The replica of meta has stopped. It may be opened again; there is nothing to hear of before.
                 views = None;
-                tokio::time::sleep(ROUND).await;
+                tokio::time::sleep(PERIOD).await;
             },
             _ = hosted.changed() => {}
-            () = tokio::time::sleep(ROUND) => {}
+            () = tokio::time::sleep(PERIOD) => {}
         }
     }
 }
 
-async fn reconcile(node: &Arc<Node>, view: &MetaView) {
+async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView) {
     for (id, row) in &view.nodes {
         node.peers.update(node.lookup(*id).unwrap_or_else(|| info_of(row)));
     }
@@ -102,19 +109,17 @@ async fn reconcile(node: &Arc<Node>, view: &MetaView) {
     let open: BTreeSet<ShardId> = node.host.shards().into_iter().filter(|shard| *shard != ShardId::META).collect();
     for shard in open {
         let placed = view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
-        if !placed && view.cluster.is_some() && node.hosting.may_remove(shard) {
-            remove(node, view, shard).await;
+        if !placed && view.cluster.is_some() && hosting.may_remove(shard) {
+            remove(node, hosting, routers, view, shard).await;
         }
     }
 }
 
 /// The first voter of a shard that was never moved begins its group. Nobody else does, and nobody does later: from the
 /// second epoch on the group has a membership of its own that replicates.
-async fn found_group(node: &Arc<Node>, view: &MetaView, place: &ShardPlace, replica: &Replica) {
+async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
     let shard = place.shard;
-    if place.epoch != crate::meta::FIRST_EPOCH
-        || place.voters.first() != Some(&node.local.id)
-        || !replica.status().voters.is_empty()
+    if place.epoch != FIRST_EPOCH || place.voters.first() != Some(&node.local.id) || !replica.status().voters.is_empty()
     {
         return;
     }
@@ -129,48 +134,54 @@ async fn found_group(node: &Arc<Node>, view: &MetaView, place: &ShardPlace, repl
 }
 
 /// Whoever votes counts on its replica, whatever the placement says: so the shard is asked.
-async fn remove(node: &Arc<Node>, view: &MetaView, shard: ShardId) {
-    match leader_calls::is_member(node, view, shard, node.local.id).await {
-        Ok(false) if node.hosting.may_remove(shard) => {}
+async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView, shard: ShardId) {
+    match leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await {
+        Ok(false) if hosting.may_remove(shard) => {}
         Ok(_) => return,
         Err(why) => {
             return tracing::debug!(%shard, why, "a replica that is placed elsewhere stays until its shard can be asked");
         }
     }
     // Somebody may have asked for it since.
-    match node.host.remove_unless(shard, || !node.hosting.may_remove(shard)).await {
+    match node.host.remove_unless(shard, || !hosting.may_remove(shard)).await {
         Ok(true) => tracing::info!(%shard, "removed a replica that has moved away"),
         Ok(false) => return,
         Err(error) => tracing::warn!(%shard, %error, "a replica that has moved away cannot be removed yet"),
     }
-    node.fanout.forget(shard);
-    node.hosting.forget(shard);
+    routers.fanout.forget(shard);
+    hosting.forget(shard);
 }
 
-fn watch_leaders(node: &Arc<Node>, watchers: &mut HashMap<ShardId, JoinHandle<()>>) {
+#[expect(clippy::disallowed_methods, reason = "ends with the replica")]
+fn watch_leaders(
+    host: &ShardHost,
+    routers: &Arc<Routers>,
+    counters: &NodeMetrics,
+    watchers: &mut HashMap<ShardId, JoinHandle<()>>,
+) {
     watchers.retain(|_, watcher| !watcher.is_finished());
-    for shard in node.host.shards() {
-        if let Some(replica) = node.host.replica(shard) {
-            watchers.entry(shard).or_insert_with(|| tokio::spawn(watch(node.clone(), replica)));
+    for shard in host.shards() {
+        if let Some(replica) = host.replica(shard) {
+            watchers.entry(shard).or_insert_with(|| tokio::spawn(watch(routers.clone(), counters.clone(), replica)));
         }
     }
 }
 
 /// Follows one replica's leader until the replica stops.
-async fn watch(node: Arc<Node>, replica: Replica) {
+async fn watch(routers: Arc<Routers>, counters: NodeMetrics, replica: Replica) {
     let shard = replica.id();
     let mut leadership = replica.leadership();
     let mut term = leadership.borrow().term;
     loop {
         let now = *leadership.borrow_and_update();
-        node.metrics.terms_begun(now.term.saturating_sub(term));
+        counters.terms_begun(now.term.saturating_sub(term));
         term = now.term;
         tracing::debug!(%shard, term = now.term, leader = now.leader, serving = now.serving, "leadership");
-        node.fanout.set_serving(shard, now.serving, now.leader);
-        node.directory.lead(shard, now.term, now.leader.filter(|_| now.heard));
+        routers.fanout.set_serving(shard, now.serving, now.leader);
+        routers.directory.lead(shard, now.term, now.leader.filter(|_| now.heard));
         if leadership.changed().await.is_err() {
             break;
         }
     }
-    node.fanout.set_serving(shard, false, None);
+    routers.fanout.set_serving(shard, false, None);
 }

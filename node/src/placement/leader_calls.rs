@@ -1,6 +1,6 @@
 //! Asks a shard's leader, wherever it is.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use hansard_domain::{NodeId, ShardId, meta::MetaView};
 use hansard_proto::{
@@ -11,7 +11,10 @@ use tokio::time::Instant;
 use tonic::{Response, Status};
 
 use super::membership;
-use crate::{meta::info_of, state::Node};
+use crate::{
+    links::DirectoryHub,
+    member::{ClusterMember, info_of},
+};
 
 /// How long one change may take: a new replica catches up meanwhile. It is asked for again after that, and goes on.
 const CHANGE: Duration = Duration::from_secs(60);
@@ -39,31 +42,39 @@ type Answer = Result<BTreeSet<NodeId>, NodeId>;
 
 /// Changes a shard. The leader is looked for as long as `search`.
 pub(super) async fn adjust(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    directory: &DirectoryHub,
     view: &MetaView,
     shard: ShardId,
     change: Change,
     search: Duration,
 ) -> Result<(), String> {
-    ask_leader(node, view, shard, Question::Change(change), search).await.map(drop)
+    ask_leader(node, directory, view, shard, Question::Change(change), search).await.map(drop)
 }
 
 /// Whether somebody is a member of a shard, as a quorum of it knows.
-pub(super) async fn is_member(node: &Arc<Node>, view: &MetaView, shard: ShardId, who: NodeId) -> Result<bool, String> {
-    let members = ask_leader(node, view, shard, Question::Members, ANSWER).await?;
+pub(super) async fn is_member(
+    node: &ClusterMember,
+    directory: &DirectoryHub,
+    view: &MetaView,
+    shard: ShardId,
+    who: NodeId,
+) -> Result<bool, String> {
+    let members = ask_leader(node, directory, view, shard, Question::Members, ANSWER).await?;
     Ok(members.contains(&who))
 }
 
 /// Asks whoever is thought to lead, then all voters, and whomever they name.
 async fn ask_leader(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    directory: &DirectoryHub,
     view: &MetaView,
     shard: ShardId,
     question: Question,
     search: Duration,
 ) -> Result<BTreeSet<NodeId>, String> {
     let until = Instant::now() + search;
-    let mut hint = node.directory.leader(shard).map(|(_, leader)| leader);
+    let mut hint = directory.leader(shard).map(|(_, leader)| leader);
     let voters = view.place(shard).map_or_else(|| known_voters(node, shard), |place| place.voters.clone());
     loop {
         let mut why = String::new();
@@ -89,7 +100,7 @@ async fn ask_leader(
     }
 }
 
-async fn ask_here(node: &Arc<Node>, shard: ShardId, question: &Question) -> Result<Answer, String> {
+async fn ask_here(node: &ClusterMember, shard: ShardId, question: &Question) -> Result<Answer, String> {
     match question {
         Question::Change(change) => {
             let done = in_time(CHANGE, membership::adjust(node, shard, change.clone())).await?;
@@ -99,7 +110,7 @@ async fn ask_here(node: &Arc<Node>, shard: ShardId, question: &Question) -> Resu
     }
 }
 
-async fn ask(node: &Arc<Node>, target: NodeId, shard: ShardId, question: &Question) -> Result<Answer, String> {
+async fn ask(node: &ClusterMember, target: NodeId, shard: ShardId, question: &Question) -> Result<Answer, String> {
     let info = node.lookup(target).ok_or_else(|| format!("node {target} is not known"))?;
     let mut peer = node.calls.client(&info.address).map_err(|error| error.to_string())?;
     let (shard, cluster) = (bytes(shard), node.binding.to_wire());
@@ -123,7 +134,7 @@ async fn in_time<T>(within: Duration, answer: impl Future<Output = Result<T, Sta
     answer.map_err(|status| status.message().to_owned())
 }
 
-fn known_voters(node: &Node, shard: ShardId) -> Vec<NodeId> {
+fn known_voters(node: &ClusterMember, shard: ShardId) -> Vec<NodeId> {
     let status = node.host.replica(shard).map(|replica| replica.status());
     status.map(|status| status.voters.iter().map(|voter| voter.id).collect()).unwrap_or_default()
 }

@@ -3,7 +3,6 @@
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
 };
 
 use hansard_domain::{
@@ -12,11 +11,12 @@ use hansard_domain::{
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
+use super::steps;
 use crate::{
-    meta::{commands, info_of},
+    member::{ClusterMember, info_of},
+    meta,
     raft::NodeInfo,
     shard::{MembershipError, MetaShard},
-    state::Node,
 };
 
 /// A node as the choice sees it.
@@ -84,12 +84,12 @@ fn decides(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
 
 /// Whether a node is within reach, and has the log if it is no voter yet: until a new voter had caught up, meta might have to wait
 /// for it.
-fn answers(node: &Node, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
+fn answers(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
     node.reachable(id) && (voters.contains(&id) || meta.keeps_up(id))
 }
 
 /// Takes one step towards the right membership. True: something was done.
-pub(super) async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) -> Result<bool, String> {
+pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView) -> Result<bool, String> {
     if meta.is_joint() {
         meta.finish_change().await.map_err(|error| error.to_string())?;
         return Ok(true);
@@ -97,7 +97,7 @@ pub(super) async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) ->
     let status = meta.status();
     let voters: BTreeSet<u64> = status.voters.iter().map(|voter| voter.id).collect();
     let learners: BTreeSet<u64> = status.learners.iter().map(|learner| learner.id).collect();
-    for (&id, row) in view.nodes.iter().filter(|(_, row)| commands::is_present(row)) {
+    for (&id, row) in view.nodes.iter().filter(|(_, row)| meta::is_present(row)) {
         if !voters.contains(&id) && !learners.contains(&id) && node.reachable(id) {
             let info = info_of(row);
             let request = wire::HostShardRequest { shard: bytes(ShardId::META), cluster: node.binding.to_wire() };
@@ -107,14 +107,14 @@ pub(super) async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) ->
         }
     }
     for id in &learners {
-        if !view.nodes.get(id).is_some_and(commands::is_present) {
+        if !view.nodes.get(id).is_some_and(meta::is_present) {
             meta.remove_observer(*id).await.map_err(|error| error.to_string())?;
             return Ok(true);
         }
     }
     let answers = |id| answers(node, meta, &voters, id);
     let active: Vec<Candidate> =
-        commands::active(view).map(|row| Candidate { id: row.info.id, site: row.info.site.clone() }).collect();
+        steps::active(view).map(|row| Candidate { id: row.info.id, site: row.info.site.clone() }).collect();
     if !active.iter().any(|candidate| candidate.id == node.local.id)
         && let Some(heir) =
             active.iter().find(|candidate| answers(candidate.id) && meta.may_hand_over(candidate.id).is_ok())
@@ -131,7 +131,7 @@ pub(super) async fn step(node: &Arc<Node>, meta: &MetaShard, view: &MetaView) ->
 }
 
 /// Says in meta's own state who its voters are.
-async fn tell(node: &Arc<Node>, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
+async fn tell(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
     let Some(place) = &view.meta else { return Ok(false) };
     if place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters {
         return Ok(false);
@@ -144,7 +144,7 @@ async fn tell(node: &Arc<Node>, view: &MetaView, voters: &BTreeSet<u64>) -> Resu
 /// Gives meta these voters, all of which are members already. False: it handed the leadership over first, to one of them, so it is
 /// for the heir to go on.
 pub(super) async fn move_meta(
-    node: &Arc<Node>,
+    node: &ClusterMember,
     meta: &MetaShard,
     view: &MetaView,
     voters: &[u64],

@@ -8,7 +8,15 @@ mod leaders;
 pub(crate) mod membership;
 mod meta_voters;
 pub(crate) mod replica_reports;
+mod steps;
 
 pub(crate) use controller::{move_replica, transfer_leader};
 pub(crate) use hosting::Hosting;
 pub(crate) use leaders::leaders;
+
+/// A node's state for carrying placement out.
+pub(crate) struct Placement {
+    pub(crate) hosting: Hosting,
+    /// Held while replicas are moved, so that an operator and the controller do not undo each other's steps.
+    pub(crate) move_lock: tokio::sync::Mutex<()>,
+}

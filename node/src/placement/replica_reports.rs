@@ -4,7 +4,6 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    sync::Arc,
     time::Duration,
 };
 
@@ -13,10 +12,13 @@ use futures_util::future::join_all;
 use hansard_domain::{NodeId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
-use crate::{shard::Replica, state::Node};
+use crate::{
+    member::{ClusterMember, Held},
+    shard::Replica,
+};
 
 /// Between two questions.
-const ROUND: Duration = Duration::from_secs(3);
+pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// How long an answer may take.
 const ANSWER: Duration = Duration::from_secs(2);
@@ -24,37 +26,24 @@ const ANSWER: Duration = Duration::from_secs(2);
 /// An answer counts until the third question after it was not answered.
 const COUNTS: Duration = Duration::from_secs(15);
 
-/// What a node has of a shard.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Held {
-    /// The newest entry that it has applied.
-    pub(crate) applied: u64,
-    /// Entries of the record there.
-    pub(crate) size: u64,
-    /// The record's root there.
-    pub(crate) root: Bytes,
-    /// Entries that it should have applied long since, by what this node had applied a round before.
-    pub(crate) lacks: u64,
-}
-
 /// Asks all nodes. Runs until it is aborted.
-pub(super) async fn ask_others(node: Arc<Node>) {
+pub(crate) async fn ask_others(node: &ClusterMember) {
     loop {
-        let due = applied(&node);
+        let due = applied(node);
         // News of what is committed reaches a follower that keeps up in a fraction of it.
-        tokio::time::sleep(ROUND).await;
+        tokio::time::sleep(PERIOD).await;
         let others = node.known.all().into_iter().map(|other| other.id);
         let others = others.filter(|id| *id != node.local.id && node.known.is_heard(*id));
-        join_all(others.map(|id| ask(&node, id, &due))).await;
+        join_all(others.map(|id| ask(node, id, &due))).await;
     }
 }
 
-fn applied(node: &Node) -> BTreeMap<ShardId, u64> {
+fn applied(node: &ClusterMember) -> BTreeMap<ShardId, u64> {
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     replicas.map(|replica| (replica.id(), replica.progress().applied().borrow().1)).collect()
 }
 
-async fn ask(node: &Node, other: NodeId, due: &BTreeMap<ShardId, u64>) {
+async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) {
     let Some(info) = node.lookup(other) else { return };
     let Ok(mut client) = node.calls.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
@@ -78,12 +67,12 @@ pub(crate) fn held_here(replica: &Replica) -> Held {
 }
 
 /// Free bytes of a node's disk, if it is known.
-pub(crate) fn disk_free(node: &Node, id: NodeId) -> Option<u64> {
+pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
     if id == node.local.id { Some(node.store.stats().view().free_bytes) } else { node.known.disk_free(id, COUNTS) }
 }
 
 /// What this node has, as it tells others.
-pub(crate) fn answer(node: &Node) -> wire::ReplicasResponse {
+pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     let state = |replica: Replica| {
         let Held { applied, size, root, .. } = held_here(&replica);
@@ -93,13 +82,13 @@ pub(crate) fn answer(node: &Node) -> wire::ReplicasResponse {
 }
 
 /// What each other node has of a shard, as far as it has said so lately.
-pub(crate) fn held(node: &Node, shard: ShardId) -> BTreeMap<NodeId, Held> {
+pub(crate) fn held(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId, Held> {
     node.known.held(shard, COUNTS)
 }
 
 /// Entries that the slowest follower of this leader lacks: those that it never took, or those that it does not have, by its own word.
 /// `None`: this replica does not lead.
-pub(crate) fn replication_lag(node: &Node, replica: &Replica) -> Option<u64> {
+pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
     let taken = replica.lag().replication?;
     let status = replica.status();
     let members: BTreeSet<NodeId> = status.voters.iter().chain(&status.learners).map(|member| member.id).collect();

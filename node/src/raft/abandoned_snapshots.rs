@@ -12,11 +12,16 @@ use super::blocking::blocking;
 /// How many times within the time that they are kept it is looked whether they have grown.
 const LOOKS: u32 = 5;
 
+/// The time between two checks, if a snapshot that does not grow is kept for `keep`.
+pub(crate) fn period(keep: Duration) -> Duration {
+    keep / LOOKS
+}
+
 /// Runs until it is aborted, or storage fails.
-pub async fn drop_abandoned(store: Store, keep: Duration) {
+pub(crate) async fn drop_abandoned(store: Store, keep: Duration) {
     let mut seen: HashMap<ShardId, (Partial, Instant)> = HashMap::new();
     loop {
-        sleep(keep / LOOKS).await;
+        sleep(period(keep)).await;
         let now = Instant::now();
         let here = store.partials();
         seen.retain(|shard, (partial, _)| here.get(shard) == Some(partial));

@@ -20,6 +20,11 @@ pub(super) const SILENT_BEATS: u32 = 3;
 /// Ticks in the silence of a lost node.
 pub(super) const SILENT_TICKS: u32 = 15;
 
+/// The time between two ticks, if a node is lost after `silence`.
+pub(crate) fn period(silence: Duration) -> Duration {
+    silence / SILENT_TICKS
+}
+
 /// What this node sees of all others.
 pub struct Detector {
     nodes: Mutex<HashMap<u64, Arc<Signs>>>,
@@ -28,9 +33,10 @@ pub struct Detector {
 
 impl Detector {
     /// Nobody is lost yet. Who says nothing for `silence` will be.
+    #[expect(clippy::disallowed_methods, reason = "the job `failure-detector`")]
     pub(super) fn start(silence: Duration) -> Arc<Detector> {
         let detector = Arc::new(Detector::new());
-        tokio::spawn(tick(Arc::downgrade(&detector), silence / SILENT_TICKS));
+        tokio::spawn(tick(Arc::downgrade(&detector), period(silence)));
         detector
     }
 

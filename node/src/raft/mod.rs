@@ -23,11 +23,11 @@
 //! service::install_snapshot(Arc<ShardHost>, Streaming<InstallSnapshotRequest>) -> Result<InstallSnapshotResponse, Status>   // async
 //! ```
 
-mod abandoned_snapshots;
+pub(crate) mod abandoned_snapshots;
 mod admission;
 pub(crate) mod blocking;
 pub(crate) mod candidate_order;
-mod detector;
+pub(crate) mod detector;
 pub mod entry;
 #[doc(hidden)]
 pub mod fuzzing;
@@ -57,7 +57,6 @@ mod tuning;
 pub mod types;
 mod wire;
 
-pub use abandoned_snapshots::drop_abandoned;
 pub use admission::Admission;
 pub use detector::{Detector, Standing};
 pub use log::LogStore;

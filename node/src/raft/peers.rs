@@ -140,6 +140,7 @@ impl Peers {
     }
 
     /// The peer, its stream being opened if this is its first use.
+    #[expect(clippy::disallowed_methods, reason = "ends with the peer")]
     pub(super) fn peer(&self, node: &NodeInfo) -> Arc<Peer> {
         let mut peers = self.peers.lock().expect("no holder panics");
         let peer = peers.entry(node.id).or_insert_with(|| {

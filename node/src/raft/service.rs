@@ -45,6 +45,7 @@ pub trait Groups: Send + Sync + 'static {
 }
 
 /// Serves one peer's stream, which stands until it ends.
+#[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
 pub fn consensus<G: Groups>(
     groups: Arc<G>,
     standing: Standing,
@@ -84,6 +85,7 @@ struct Desk<G> {
 }
 
 impl<G: Groups> Desk<G> {
+    #[expect(clippy::disallowed_methods, reason = "ends with the request")]
     async fn take(&mut self, request: wire::ConsensusRequest) -> Result<(), Gone> {
         let id = request.id;
         let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "not a shard id").await };
@@ -134,6 +136,7 @@ fn shard_id(bytes: &Bytes) -> Option<ShardId> {
     Some(ShardId::from_bytes(bytes.as_ref().try_into().ok()?))
 }
 
+#[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
 fn start_appends(group: Group, answers: Answers) -> mpsc::Sender<(u64, wire::Append)> {
     let (queue, appends) = mpsc::channel(SHARD_WINDOW);
     tokio::spawn(run_appends(group, appends, answers));

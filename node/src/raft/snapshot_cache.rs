@@ -70,6 +70,7 @@ pub(super) struct Delivered(Mutex<HashMap<u64, Arc<Hold>>>);
 
 impl Delivered {
     /// A node has taken one, and is to take the log, too; until it gets on no more for so long.
+    #[expect(clippy::disallowed_methods, reason = "ends with the hold on the log")]
     pub(super) fn to(self: &Arc<Self>, node: u64, outgoing: &Outgoing, keep: Duration) {
         let hold = outgoing.hold();
         let (delivered, this) = (Arc::downgrade(self), Arc::downgrade(&hold));
@@ -197,6 +198,7 @@ impl Outgoing {
     }
 
     /// Its sending, which somebody had begun to take, was interrupted: it is kept for a while.
+    #[expect(clippy::disallowed_methods, reason = "a timer")]
     pub(super) fn interrupted(self: Arc<Self>, keep: Duration) {
         let Some(shelf) = self.shelf.upgrade() else { return };
         let before = {

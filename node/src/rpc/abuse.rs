@@ -51,8 +51,8 @@ pub(super) async fn look_at_sent(
     audit::look_by_role(node, who, &wanted.reason, what).await?;
     let look = move |rows: &ShardRows| read::sent(rows, person, since_us, after, limit).map(Ok);
     let (mut found, next) = calls::read(shard, look).await?;
-    let now_us = node.seams.clock.now_us();
-    let takes_two = node.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
+    let now_us = node.member.seams.clock.now_us();
+    let takes_two = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
     // That nothing was sent tells of nobody.
     if takes_two && since_us < now_us - ALONE_SEES_US && !found.is_empty() {
         let look = move |rows: &ShardRows| scope_about(rows, who.person, person, now_us);
@@ -86,7 +86,7 @@ pub(super) async fn busiest(
 ) -> Result<wire::Busiest, Status> {
     only_operators(node, who).await?;
     let (since_us, id) = (wanted.since_us, shard.id());
-    if since_us < node.seams.clock.now_us() - ALONE_SEES_US {
+    if since_us < node.member.seams.clock.now_us() - ALONE_SEES_US {
         return Err(invalid("`since` is more than a day ago, and further back nobody's writing is counted"));
     }
     audit::note_look(node, who, format!("who has written most since {}", convert::timestamp(since_us))).await?;
@@ -109,7 +109,7 @@ pub(super) async fn stopped(
 ) -> Result<wire::StoppedPage, Status> {
     only_operators(node, who).await?;
     let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (limit, now_us) = (limit(wanted.limit), node.seams.clock.now_us());
+    let (limit, now_us) = (limit(wanted.limit), node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
     let found = replica(node)?.read(look).await.map_err(reply::reading)?;
     audit::note_look(node, who, "whose messages are stopped".to_owned()).await?;

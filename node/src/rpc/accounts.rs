@@ -46,7 +46,7 @@ pub(super) async fn change(
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
     let action = MetaAction::of_people(kind, &wanted.content).map_err(|error| invalid(error.to_string()))?;
     // Replicas of earlier releases could not read it.
-    if node.view().is_none_or(|view| view.level() < action.since()) {
+    if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     let who = match (principal, &action) {
@@ -66,7 +66,7 @@ pub(super) async fn change(
         }
     };
     let rule = permit.rule().number();
-    let command = MetaCommand { rule, ..meta::command(node, permit.actor(), request, permit.into_action()) };
+    let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
@@ -212,7 +212,7 @@ pub(super) async fn credentials(
     if found.len() < ids.len() {
         found = replica.read(look(ids)).await.map_err(reply::reading)?;
     }
-    let now_s = node.seams.clock.now_us().div_euclid(1_000_000);
+    let now_s = node.member.seams.clock.now_us().div_euclid(1_000_000);
     let credentials = found.into_iter().map(|(id, row, person)| {
         if is_first_use(&row, now_s) {
             note_use(node, id);
@@ -230,11 +230,12 @@ fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
 }
 
 /// Notes, beside all else, that somebody came by a credential: so its owner sees which ones are forgotten.
+#[expect(clippy::disallowed_methods, reason = "ends with one proposal")]
 fn note_use(node: &Arc<Node>, id: CredentialId) {
     let node = node.clone();
     tokio::spawn(async move {
         let used = MetaAction::Account(AccountAction::UseCredential(id));
-        if let Err(error) = meta::propose(&node, meta::by_system(&node, used)).await {
+        if let Err(error) = meta::propose(&node.member, meta::by_system(&node.member, used)).await {
             tracing::debug!(%error, "the use of a credential was not noted");
         }
     });

@@ -60,7 +60,7 @@ pub(super) async fn scan(
     };
     let (case, person) = (wanted.case.clone(), optional_id_of_bytes("person", &wanted.person)?);
     let mut filter = RecordFilter { case, person, kind, id: wanted.id.to_vec(), in_force_us: None };
-    let (after, limit, now_us) = (wanted.after.clone(), limit(wanted.limit), node.seams.clock.now_us());
+    let (after, limit, now_us) = (wanted.after.clone(), limit(wanted.limit), node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| {
         let officer = principal.operator || audit::is_officer(rows, principal.person)?;
         match listed {
@@ -190,10 +190,10 @@ fn said(wanted: &wire::LookAtShard) -> String {
 
 /// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these are counted.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
-    if !node.soft.looks_in_vain(person, Instant::now()) {
+    if !node.throttles.refused_looks.looks_in_vain(person, Instant::now()) {
         return Ok(());
     }
-    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.seams.clock.now_us());
+    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
     // Any replica of meta will do: the one that leads is rarely here.
     let may = replica(node)?.read_applied(move |rows| audit::may_look(rows, person, &case, &reason, now_us)).await;
     match may.map_err(reply::reading)? {
@@ -274,13 +274,13 @@ pub(super) async fn look_by_role(
 ) -> Result<(), Status> {
     let permit = hansard_policy::look_by_role(&asks(principal), reason.to_owned(), what);
     check_readable(node, permit.action())?;
-    let request = RequestId::derive_minute(node.seams.clock.now_us(), &permit.action().content());
+    let request = RequestId::derive_minute(node.member.seams.clock.now_us(), &permit.action().content());
     propose(node, request, permit).await.map(drop)
 }
 
 /// The same of a list that there is at all feature levels: where no look can be on record there is nothing in it yet.
 pub(super) async fn note_look(node: &Arc<Node>, principal: Principal, what: String) -> Result<(), Status> {
-    match node.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
+    match node.member.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
         true => Ok(()),
         false => look_by_role(node, principal, "", what).await,
     }
@@ -292,7 +292,7 @@ fn asks(Principal { person, operator, provision }: Principal) -> hansard_policy:
 
 /// What replicas can't read must never get into the log. Those of earlier releases could not read any of it.
 fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
-    if node.view().is_none_or(|view| view.level() < action.since()) {
+    if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     MetaAction::of_people(action.kind(), &action.content()).map(drop).map_err(|error| invalid(error.to_string()))
@@ -300,11 +300,11 @@ fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
 
 async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Result<i64, Status> {
     let (person, rule) = (permit.actor(), permit.rule().number());
-    let command = MetaCommand { rule, ..meta::command(node, permit.actor(), request, permit.into_action()) };
-    match meta::propose(node, command).await {
+    let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
+    match meta::propose(&node.member, command).await {
         Ok(MetaOutcome::Committed { time_us, .. }) => Ok(time_us),
         Ok(MetaOutcome::Refused(refusal)) => {
-            node.soft.looked_in_vain(person, Instant::now());
+            node.throttles.refused_looks.looked_in_vain(person, Instant::now());
             Err(status::from_refusal(refusal))
         }
         Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("meta gave an answer of another kind")),
@@ -357,13 +357,13 @@ pub(super) async fn erase(
     check_officer(node, principal).await?;
     let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
     let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
-    let now_us = node.seams.clock.now_us();
+    let now_us = node.member.seams.clock.now_us();
     // Who leads the room need not lead meta. What two people have said to it, who looks for whom, and all rules of that time.
     catch_up(&replica(node)?, wanted.time_us).await?;
     let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
     let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
     let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
-    let takes_another = node.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
+    let takes_another = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
     if takes_another && shard.read(look).await.map_err(reply::reading)? {
         refusals::note(node, who, Refusal::AboutYou).await;
         return Err(status::from_refusal(Refusal::AboutYou));

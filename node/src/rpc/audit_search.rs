@@ -87,9 +87,9 @@ pub(super) async fn search(
     // An edit stands where its message does, so the beginning of a scope leaves nothing out.
     let latest_us = reaches.iter().map(|reach| reach.until_us).max().unwrap_or_default();
     search.until_us = if search.until_us == 0 { latest_us } else { search.until_us.min(latest_us) };
-    let (site, person) = (&node.config.site, bytes(principal.person));
+    let (site, person) = (&node.member.config.site, bytes(principal.person));
     let left = until.saturating_duration_since(Instant::now());
-    node.searchers.ask(site, &person, &search, Some(wire::Looking { case, time_us }), left).await
+    node.search_workers.ask(site, &person, &search, Some(wire::Looking { case, time_us }), left).await
 }
 
 /// Messages of a room with all their versions, as the record has them.
@@ -102,7 +102,7 @@ pub(super) async fn export(
     check_seqs(&wanted.seqs)?;
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     // Of a talk that no scope speaks of nothing is said, not even that it is there.
-    let now_us = node.seams.clock.now_us();
+    let now_us = node.member.seams.clock.now_us();
     let seen = known_reaches(node, principal.person, &wanted.case, now_us, Grant::Reading).await?;
     let look = move |rows: &ShardRows| {
         let is_direct = read::room_state(rows, room)?.is_some_and(|room| room.visibility == Visibility::Direct);
@@ -143,7 +143,7 @@ pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes)
     if heights.len() > HASHES || heights.len() != indexes.len() || heights.iter().any(|height| *height >= u64::BITS) {
         return Err(invalid(format!("at most {HASHES} hashes of heights below 64 can be asked for at once")));
     }
-    let replica = node.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
+    let replica = node.member.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
     let size = replica.progress().record_size();
     if heights.iter().zip(&indexes).any(|(height, index)| *index >= size >> height) {
         return Err(invalid("the record has no such subtree: ask for those of a checkpoint"));

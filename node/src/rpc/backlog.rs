@@ -16,7 +16,7 @@ const READS: usize = 4;
 pub(super) async fn read(node: &Arc<Node>, shard: &ShardHandle, principal: Principal) -> Result<wire::Backlog, Status> {
     audit::check_officer(node, principal).await?;
     let [held, passed] = shard.read(queued).await.map_err(reply::reading)?;
-    let keeper = node.host.replica(shard.id()).ok_or_else(|| reply::not_leader(None))?;
+    let keeper = node.member.host.replica(shard.id()).ok_or_else(|| reply::not_leader(None))?;
     let cursor = |(still_us, Cursor { name, moved_us, .. })| wire::CursorBacklog { worker: name, still_us, moved_us };
     // They are a few rows.
     let cursors = blocking(|| workers::standing(node, &keeper)).into_iter().map(cursor).collect();

@@ -52,12 +52,12 @@ impl Backup {
     /// A worker's certificate reads all.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
-        self.node.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
+        self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
     }
 
     fn replica(&self, shard: &[u8]) -> Result<Replica, Status> {
         let shard = ShardId::from_slice(shard).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))?;
-        let replica = self.node.host.replica(shard).filter(|_| !self.node.is_draining());
+        let replica = self.node.member.host.replica(shard).filter(|_| !self.node.member.is_draining());
         replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))
     }
 }
@@ -73,7 +73,11 @@ impl BackupService for Backup {
     ) -> Result<Response<wire::HoldShardsResponse>, Status> {
         self.admit(&request)?;
         let node = &self.node;
-        let stands = node.standstill.hold(node, request.into_inner().hold).await.map_err(Status::unavailable)?;
+        let stands = node
+            .backup_barrier
+            .hold(&node.member.host, request.into_inner().hold)
+            .await
+            .map_err(Status::unavailable)?;
         let shards = stands.into_iter().map(|stand| wire::HeldShard {
             shard: bytes(stand.shard),
             term: stand.term,
@@ -83,8 +87,8 @@ impl BackupService for Backup {
         });
         Ok(Response::new(wire::HoldShardsResponse {
             shards: shards.collect(),
-            now_us: node.clocks.stamp().unwrap_or_default(),
-            level: node.store.level(),
+            now_us: node.member.clocks.stamp().unwrap_or_default(),
+            level: node.member.store.level(),
         }))
     }
 
@@ -93,10 +97,11 @@ impl BackupService for Backup {
         request: Request<wire::ReleaseShardsRequest>,
     ) -> Result<Response<wire::ReleaseShardsResponse>, Status> {
         self.admit(&request)?;
-        let held = self.node.standstill.release(request.into_inner().hold).await;
+        let held = self.node.backup_barrier.release(request.into_inner().hold).await;
         Ok(Response::new(wire::ReleaseShardsResponse { held }))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "ends with the stream")]
     async fn read_rows(
         &self,
         request: Request<wire::ReadRowsRequest>,

@@ -22,8 +22,8 @@ use tonic::Code;
 
 use super::{
     abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads,
-    name_history, operate, ownerless_bots, people, policy, provider_keys, quarantine, refusals, rehearsal, reply,
-    reviews, status_view, threads, views,
+    name_history, operate, ownerless_bots, people, policy, quarantine, refusals, rehearsal, reply, reviews,
+    status_view, threads, views,
 };
 use crate::{
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
@@ -98,7 +98,7 @@ pub(super) struct Desk {
 impl Desk {
     /// By what is known now.
     pub(super) fn new(node: &Arc<Node>) -> Desk {
-        Desk { node: node.clone(), view: node.view(), shards: Vec::new(), now_s: node.brake.now_s() }
+        Desk { node: node.clone(), view: node.member.view(), shards: Vec::new(), now_s: node.throttles.brake.now_s() }
     }
 
     /// The shard that a proposal is for, checked as far as the shard does not do it; and whether the brake holds what is said.
@@ -113,24 +113,27 @@ impl Desk {
         let at = match self.shards.iter().position(|shard| shard.id() == wanted.shard) {
             Some(at) => at,
             None => {
-                self.shards.push(self.node.host.get(wanted.shard).ok_or_else(|| reply::not_leader(None))?);
+                self.shards.push(self.node.member.host.get(wanted.shard).ok_or_else(|| reply::not_leader(None))?);
                 self.shards.len() - 1
             }
         };
-        Ok((&self.shards[at], brake::look(&self.node, view, self.now_s, &wanted.request)))
+        Ok((
+            &self.shards[at],
+            brake::look(&self.node.member, &self.node.throttles.brake, view, self.now_s, &wanted.request),
+        ))
     }
 }
 
 /// The answer to a proposal.
 pub(super) fn proposed(node: &Node, outcome: Result<hansard_domain::Outcome, ProposeError>) -> Result<Outcome, Status> {
     let proposed = convert::proposed(outcome.map_err(reply::proposing)?)?;
-    node.metrics.committed();
+    node.counters.committed();
     Ok(Outcome::Proposed(proposed))
 }
 
 /// Does what is asked; proposals are not asked for here.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
-    let view = node.view().ok_or_else(|| reply::not_leader(None))?;
+    let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let principal = call.principal.as_ref().map(|principal| check(principal, &view)).transpose()?;
     let asked = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
     if let Call::ResolvePerson(wanted) = asked {
@@ -140,7 +143,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         Call::ChangeMeta(wanted) => return accounts::change(node, principal, wanted).await.map(Outcome::MetaChanged),
         Call::FindAccounts(wanted) => return accounts::find(node, principal, wanted).await.map(Outcome::People),
         Call::TakeTurn(wanted) => return coordination::take_turn(node, wanted).await.map(Outcome::Turn),
-        Call::ShareKeys(told) => return provider_keys::share(node, told).map(Outcome::ProviderKeys),
+        Call::ShareKeys(told) => return coordination::share_keys(node, told).map(Outcome::ProviderKeys),
         Call::CountGuess(tried) => return coordination::count_guess(node, tried).await.map(Outcome::Guess),
         Call::CountLeavers(wanted) => {
             return coordination::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
@@ -173,9 +176,9 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
         Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
         Call::Search(wanted) => {
-            let (site, within) = (&node.config.site, Duration::from_millis(call.deadline_ms.into()));
+            let (site, within) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
             let person = convert::bytes(principal.person);
-            return node.searchers.ask(site, &person, wanted, None, within).await.map(Outcome::Found);
+            return node.search_workers.ask(site, &person, wanted, None, within).await.map(Outcome::Found);
         }
         Call::SearchRecord(wanted) => {
             let within = Duration::from_millis(call.deadline_ms.into());
@@ -206,7 +209,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
 fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
-    node.host.get(shard).ok_or_else(|| reply::not_leader(None))
+    node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
 }
 
 /// Refuses a call of a router whose placement of the shard is older than ours.
@@ -287,7 +290,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
 /// A public room of people whom the rule book keeps apart from who asks is none to them, whatever they ask.
 async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
-        _ if node.host.rules().version() == 0 => return Ok(()),
+        _ if node.member.host.rules().version() == 0 => return Ok(()),
         Call::ReadHistory(wanted) => &wanted.room,
         Call::ReadRoom(wanted) => &wanted.room,
         Call::ScanMembers(wanted) => &wanted.room,
@@ -311,7 +314,7 @@ async fn report_refusals(
     report: &wire::ReportRefusals,
 ) -> Result<Outcome, Status> {
     let request = optional_id_of_bytes("request_id", &report.request_id)?;
-    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.draw()));
+    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.member.draw()));
     let counted = RefusalReport {
         person: principal.person,
         room: None,

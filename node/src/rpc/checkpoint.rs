@@ -25,7 +25,7 @@ pub(super) async fn read(
     wanted: &wire::ReadRecordCheckpoint,
 ) -> Result<wire::RecordCheckpoint, Status> {
     let shard: ShardId = id_of_bytes("shard", shard)?;
-    let replica = node.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
+    let replica = node.member.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
     if !replica.is_leader() {
         return Err(reply::not_leader(replica.leadership().borrow().leader));
     }
@@ -35,7 +35,7 @@ pub(super) async fn read(
     let known = wanted.known.iter().find(|known| known.shard[..] == shard.as_bytes()[..]).map_or(0, |known| known.size);
     let prove = move |rows: &ShardRows| prove(rows, shard, known, checkpoint.size);
     let proof = replica.read_applied(prove).await.map_err(reply::reading)?;
-    let voters = node.view().map(|view| voters(&view, shard)).unwrap_or_default();
+    let voters = node.member.view().map(|view| voters(&view, shard)).unwrap_or_default();
     Ok(wire::RecordCheckpoint {
         note,
         consistency: proof.iter().map(|hash| Bytes::copy_from_slice(hash)).collect(),

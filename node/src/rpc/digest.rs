@@ -51,7 +51,7 @@ pub(super) async fn addressees(
     let ids = ids.map_err(wrong)?;
     let elsewhere =
         |leader: Option<u64>| wire::ListAddresseesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.meta() else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
     let look = move |rows: &ShardRows| -> Result<_, StoreError> {
         if !ids.is_empty() {
             let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
@@ -102,7 +102,7 @@ pub(super) async fn waiting(
     let ids = ids.map_err(wrong)?;
     let elsewhere =
         |leader: Option<u64>| wire::ReadWaitingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.replica(shard) else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.replica(shard) else { return Ok(elsewhere(None)) };
     let look = move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
         ids.into_iter().map(|person| Ok(of(person, read::waiting(rows, person)?))).collect()
     };
@@ -136,10 +136,10 @@ pub(super) async fn note(
     let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
     let elsewhere =
         |leader: Option<u64>| wire::NoteDigestResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.meta() else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
     let (revision, text) = (wanted.revision, wanted.told_us.to_string());
     let keep = AccountAction::KeepNotes { person, kind: NotesKind::Digest, revision, text };
-    match replica.propose(meta::by_system(node, MetaAction::Account(keep))).await {
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(keep))).await {
         Ok(outcome) => {
             let noted = matches!(outcome, MetaOutcome::Committed { .. });
             Ok(wire::NoteDigestResponse { done: true, leader: 0, noted })
@@ -158,7 +158,7 @@ pub(super) async fn mail_reset(
     let hash: [u8; 32] =
         wanted.secret_hash.as_ref().try_into().map_err(|_| Status::invalid_argument("secret_hash has 32 bytes"))?;
     let elsewhere = |leader: Option<u64>| wire::MailResetResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.meta() else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
     let look = move |rows: &ShardRows| -> Result<_, StoreError> {
         let mut open = accounts::open_acts(rows)?.into_iter();
         let act = open.find(|(_, act)| act.deed == accounts::Deed::ResetPassword(person)).map(|(act, _)| act);
@@ -177,7 +177,7 @@ pub(super) async fn mail_reset(
     }
     let Some(act) = act else { return Ok(nobody) };
     let reset = MetaAction::Account(AccountAction::MailReset { act, hash });
-    match replica.propose(meta::by_system(node, reset)).await {
+    match replica.propose(meta::by_system(&node.member, reset)).await {
         Ok(MetaOutcome::Committed { .. }) => Ok(wire::MailResetResponse { addressee, ..nobody }),
         Ok(_) => Ok(nobody),
         Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),

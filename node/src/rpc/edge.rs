@@ -69,9 +69,10 @@ impl Service<http::Request<Body>> for Edge {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "ends with the link")]
 fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response<Responses>, Status> {
     handshake::role(request.extensions(), Role::Router)?;
-    if node.binding.cluster().is_none() {
+    if node.member.binding.cluster().is_none() {
         return Err(HandshakeError::Homeless.into());
     }
     let mut requests = request.into_inner();

@@ -36,10 +36,10 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
     }
     let elsewhere =
         |leader: Option<u64>| wire::NoteExportResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.meta() else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.meta() else { return Ok(elsewhere(None)) };
     let counts = counting.is_some();
     if let Some(wire::Counting { from_us, until_us }) = counting {
-        let (case, now_us) = (case.clone(), node.seams.clock.now_us());
+        let (case, now_us) = (case.clone(), node.member.seams.clock.now_us());
         if until_us > now_us {
             return Err(Status::failed_precondition("it is counted once the month is over: ask again then"));
         }
@@ -55,7 +55,7 @@ pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Re
     }
     let look = AuditAction::Look { case, reason, room: None, what };
     let action = MetaAction::Account(AccountAction::Audit(look));
-    let command = meta::command(node, PersonId::of_worker(&worker), request, action);
+    let command = meta::command(&node.member, PersonId::of_worker(&worker), request, action);
     let command = MetaCommand { rule: RuleId::ClusterKeepsItself.number(), ..command };
     match replica.propose(command).await {
         Ok(_) => Ok(wire::NoteExportResponse { done: true, leader: 0, counts }),

@@ -40,10 +40,10 @@ pub(super) async fn judge(
     let (shard, room): (ShardId, RoomId) = (id("shard", &said.shard)?, id("room", &said.room)?);
     let action = Action::JudgeFile { room, target: said.seq };
     let content = Content { verdict: Some(said.verdict.clone()), ..Content::default() };
-    let fits = action.takes().check(&content, node.store.level());
+    let fits = action.takes().check(&content, node.member.store.level());
     fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
     let elsewhere = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.host.get(shard) else { return Ok(elsewhere(None)) };
+    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
     // The keeper of files says it of all files anew after a restore, also of those that a scanner has looked into.
     if let Some(said_by_none) = Verdict::read(&said.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
         let (seq, place) = (said.seq, said_by_none.file);
@@ -72,7 +72,7 @@ pub(super) async fn unsaid(
 ) -> Result<wire::ListUnsaidFilesResponse, tonic::Status> {
     let elsewhere =
         |leader: Option<u64>| wire::ListUnsaidFilesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(shard) = node.host.get(id("shard", &asked.shard)?) else { return Ok(elsewhere(None)) };
+    let Some(shard) = node.member.host.get(id("shard", &asked.shard)?) else { return Ok(elsewhere(None)) };
     let after = asked.after.map_or((false, 0), |after| (after.decided, after.item));
     let attached = |item: &ReviewItem| Content::decode(&item.held).unwrap_or_default().attached();
     let look = move |rows: &ShardRows| read::unsaid(rows, after, MAX_PAGE, |item| !attached(item).is_empty());
@@ -96,7 +96,7 @@ pub(super) async fn attached(
         |leader: Option<u64>| wire::ListAttachedResponse { leader: leader.unwrap_or(0), ..Default::default() };
     let (shard, person): (_, PersonId) = (id("shard", &asked.shard)?, id("person", &asked.person)?);
     let files: BTreeSet<FileId> = asked.files.iter().filter_map(|file| FileId::from_slice(file).ok()).collect();
-    let Some(shard) = node.host.get(shard) else { return Ok(elsewhere(None)) };
+    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
     let look = move |rows: &ShardRows| {
         read::attached(rows, person, &files, Some(&*asked.after).filter(|after| !after.is_empty()))
     };

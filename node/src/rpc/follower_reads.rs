@@ -27,11 +27,11 @@ pub(super) async fn read<T: Send + 'static>(
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
 ) -> Result<(T, Duration), Status> {
     let age = replica.age_within(max, confirmed(node, replica)).await.map_err(reply::reading)?;
-    let known = Moment::now(&*node.seams.clock);
+    let known = Moment::now(&*node.member.seams.clock);
     let leader = replica.leadership().borrow().leader;
     let found = replica.read_applied(read).await.map_err(reply::reading)?;
     // A read may wait for its turn and for the disk.
-    let age = age + known.elapsed(&*node.seams.clock);
+    let age = age + known.elapsed(&*node.member.seams.clock);
     match found {
         Ok(found) if age <= max => Ok((found, age)),
         _ => Err(reply::not_leader(leader)),
@@ -72,8 +72,8 @@ pub(super) async fn index(replica: &Replica) -> Result<u64, ReadError> {
 }
 
 async fn ask(node: &Arc<Node>, shard: ShardId, leader: NodeId) -> Option<u64> {
-    let mut peer = node.calls.client(&node.lookup(leader)?.address).ok()?;
-    let request = wire::ReadIndexRequest { shard: bytes(shard), cluster: node.binding.to_wire() };
+    let mut peer = node.member.calls.client(&node.member.lookup(leader)?.address).ok()?;
+    let request = wire::ReadIndexRequest { shard: bytes(shard), cluster: node.member.binding.to_wire() };
     let answer = peer.read_index(request).await.ok()?.into_inner();
     answer.done.then_some(answer.index)
 }

@@ -20,16 +20,16 @@ pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), Handshak
 pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, HandshakeError> {
     let cluster = headers.get(handshake::CLUSTER).and_then(|value| value.to_str().ok());
     let cluster: Option<ClusterId> = cluster.and_then(|hex| hex.parse().ok());
-    node.binding.admit(cluster.ok_or(HandshakeError::NoCluster)?.as_bytes())?;
+    node.member.binding.admit(cluster.ok_or(HandshakeError::NoCluster)?.as_bytes())?;
     match handshake::node(headers, handshake::TO) {
-        Some(wanted) if wanted != node.local.id => {
-            return Err(HandshakeError::WrongNode { ours: node.local.id, wanted });
+        Some(wanted) if wanted != node.member.local.id => {
+            return Err(HandshakeError::WrongNode { ours: node.member.local.id, wanted });
         }
         _ => {}
     }
     let from = handshake::node(headers, handshake::FROM).ok_or(HandshakeError::NoSender)?;
     // By its old membership it would stand for election for ever.
-    if node.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
+    if node.member.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
         Err(HandshakeError::Retired { node: from })
     } else {
         Ok(from)

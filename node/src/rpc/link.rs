@@ -49,13 +49,14 @@ const KNOWING: Duration = Duration::from_secs(2);
 /// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found. `None`: it has not;
 /// the node names no cluster then, and the router comes again.
 async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
-    let (cluster, meta) = (node.binding.cluster()?, node.host.meta()?);
+    let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
     let known = tokio::time::timeout(KNOWING, views.wait_for(|view| view.cluster == Some(cluster))).await;
     known.ok()?.ok().map(|view| view.clone())
 }
 
 /// Serves a link until either side ends it.
+#[expect(clippy::disallowed_methods, reason = "ends with the link")]
 pub(super) async fn serve(
     node: &Arc<Node>,
     hello: wire::LinkHello,
@@ -65,19 +66,19 @@ pub(super) async fn serve(
     let view = rooms_are_known(node).await;
     let before = view.iter().flat_map(|view| &view.before);
     let welcome = wire::LinkWelcome {
-        node: Some(node.local.clone().into()),
-        cluster: view.as_ref().map(|_| node.binding.to_wire()).unwrap_or_default(),
+        node: Some(node.member.local.clone().into()),
+        cluster: view.as_ref().map(|_| node.member.binding.to_wire()).unwrap_or_default(),
         protocol: PROTOCOL,
         rooms_of: before.flat_map(|cluster| cluster.as_bytes()).copied().collect(),
     };
     outbox.welcome(welcome, hello.protocol);
-    let Some(link) = node.directory.open(&hello, outbox.clone()) else {
+    let Some(link) = node.routers.directory.open(&hello, outbox.clone()) else {
         tracing::warn!("too many routers are linked; one was turned away");
         return;
     };
     tracing::info!(router = link.router, site = hello.site, "a router linked");
-    let rooms = Arc::new(StoredRooms(node.host.clone()));
-    let pump = tokio::spawn(fanout::pump(node.fanout.clone(), link.feed.clone(), rooms));
+    let rooms = Arc::new(StoredRooms(node.member.host.clone()));
+    let pump = tokio::spawn(fanout::pump(node.routers.fanout.clone(), link.feed.clone(), rooms));
     let mut reader = Reader { node, link: link.clone(), bounds: Bounds::new() };
     let closed = outbox.closed();
     tokio::pin!(closed);
@@ -98,8 +99,8 @@ pub(super) async fn serve(
             break;
         }
     }
-    node.directory.close(&link);
-    node.fanout.drop_link(&link.feed);
+    node.routers.directory.close(&link);
+    node.routers.fanout.drop_link(&link.feed);
     pump.abort();
     tracing::info!(router = link.router, "a router's link ended");
 }
@@ -129,16 +130,16 @@ impl Reader<'_> {
         for wanted in request.subscribe {
             if let (Ok(room), Ok(shard)) = (RoomId::from_slice(&wanted.room), ShardId::from_slice(&wanted.shard)) {
                 let after = (!wanted.from_now).then_some(wanted.after_seq);
-                self.node.fanout.subscribe(feed, shard, room, after);
+                self.node.routers.fanout.subscribe(feed, shard, room, after);
             }
         }
         for room in request.unsubscribe {
             if let Ok(room) = RoomId::from_slice(&room) {
-                self.node.fanout.unsubscribe(feed, &room);
+                self.node.routers.fanout.unsubscribe(feed, &room);
             }
         }
         for signal in request.signals {
-            self.node.links.signal(&self.link, signal);
+            self.node.routers.links.signal(&self.link, signal);
         }
         Ok(())
     }
@@ -176,12 +177,12 @@ impl Reader<'_> {
         let outbox = self.link.outbox.clone();
         match self.bounds.enter(shard, person, kib).await {
             Ok((permit, page)) => {
-                self.node.metrics.called();
+                self.node.counters.called();
                 let span = calls::span(id, traceparent);
                 Some((Asked { node: self.node.clone(), outbox, id, permit, span }, page))
             }
             Err(permit) => {
-                self.node.metrics.refused(reason::OVERLOADED);
+                self.node.counters.refused(reason::OVERLOADED);
                 outbox.reply(refuse(id, overloaded()), Some(permit));
                 None
             }
@@ -190,6 +191,7 @@ impl Reader<'_> {
 }
 
 /// Does work as far as it goes at once, so that proposals wait for their shard in the order in which they came; the rest beside others.
+#[expect(clippy::disallowed_methods, reason = "ends with the call")]
 fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     let mut work = Box::pin(work.instrument(span));
     if work.as_mut().now_or_never().is_none() {
@@ -261,7 +263,7 @@ impl Asked {
             Ok(Outcome::Proposed(proposed)) => return self.outbox.proposed(self.id, proposed, self.permit),
             Ok(outcome) => outcome,
             Err(status) => {
-                self.node.metrics.refused(&status::reason_of(&status).unwrap_or_default());
+                self.node.counters.refused(&status::reason_of(&status).unwrap_or_default());
                 Outcome::Status(status)
             }
         };

@@ -25,7 +25,7 @@ mod ownerless_bots;
 mod peer;
 mod people;
 mod policy;
-mod provider_keys;
+
 mod quarantine;
 mod record;
 mod refusals;
@@ -41,11 +41,8 @@ mod views;
 mod visibility;
 
 pub(crate) use backup::Backup;
-pub(crate) use coordination::Soft;
+
 pub(crate) use edge::Edge;
 pub(crate) use peer::Peer;
 pub(crate) use record::Record;
 pub(crate) use status_view::known_status;
-
-/// The version of the messages between nodes and routers that this program speaks.
-pub(crate) const PROTOCOL: u32 = 1;

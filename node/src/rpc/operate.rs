@@ -24,6 +24,7 @@ use super::{calls::Principal, refusals, reply};
 use crate::{
     error::invalid,
     meta::{self, levels},
+    placement,
     shard::{MetaShard, ProposeError, name_of},
     state::Node,
 };
@@ -38,10 +39,10 @@ pub(super) async fn operate(
         refusals::note(node, principal.person, Refusal::NotOperator).await;
         return Err(status::from_refusal(Refusal::NotOperator));
     }
-    let replica = node.host.meta().ok_or_else(|| reply::not_leader(None))?;
+    let replica = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     let led = *replica.leadership().borrow();
     if !led.serving {
-        return Err(reply::not_leader(led.leader.filter(|leader| *leader != node.local.id)));
+        return Err(reply::not_leader(led.leader.filter(|leader| *leader != node.member.local.id)));
     }
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let view = replica.view().borrow().clone();
@@ -60,8 +61,12 @@ pub(super) async fn operate(
         Command::TransferLeader(wanted) => {
             let shard = shard_named(&view, &wanted.shard)?;
             may_lead(&view, shard, wanted.to_node)?;
-            let from = meta::leaders(node).get(&shard).map_or(wanted.to_node, |(_, leader)| *leader);
-            meta::transfer_leader(node, &view, shard, wanted.to_node).await.map_err(not_done)?;
+            let from = placement::leaders(&node.member, &node.routers.directory)
+                .get(&shard)
+                .map_or(wanted.to_node, |(_, leader)| *leader);
+            placement::transfer_leader(&node.member, &node.routers.directory, &view, shard, wanted.to_node)
+                .await
+                .map_err(not_done)?;
             return keep(node, principal.person, shard, Order::Lead(Shift { from, to: wanted.to_node })).await;
         }
         Command::MoveReplica(wanted) => {
@@ -69,8 +74,10 @@ pub(super) async fn operate(
             let (from, to) = (wanted.from_node, wanted.to_node);
             may_move(&view, shard, from, to)?;
             // Held until the order is in meta: the controller, not knowing of it, could move the replica back.
-            let _alone = node.placing.lock().await;
-            meta::move_replica(node, &replica, shard, from, to).await.map_err(not_done)?;
+            let _alone = node.placement.move_lock.lock().await;
+            placement::move_replica(&node.member, &node.routers.directory, &replica, shard, from, to)
+                .await
+                .map_err(not_done)?;
             return keep(node, principal.person, shard, Order::Vote(Shift { from, to })).await;
         }
         Command::RebalanceShard(_) if view.level() < PLACEMENT_ORDERS => {
@@ -81,8 +88,10 @@ pub(super) async fn operate(
         }
         Command::Upgrade(_) => {
             let waits = |why| status::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, why);
-            let Some(level) = levels::at_once(node, &view).map_err(waits)? else { return Ok(wire::Done::default()) };
-            let command = meta::command(node, principal.person, request, MetaAction::RaiseLevel(level));
+            let Some(level) = levels::at_once(&node.member, &view).map_err(waits)? else {
+                return Ok(wire::Done::default());
+            };
+            let command = meta::command(&node.member, principal.person, request, MetaAction::RaiseLevel(level));
             return done(levels::raise(&replica, command).await);
         }
     };
@@ -98,7 +107,7 @@ async fn revoke_person(
     person: PersonId,
 ) -> Result<wire::Done, Status> {
     let not_before = async || {
-        let now_us = node.seams.clock.now_us();
+        let now_us = node.member.seams.clock.now_us();
         let asked = replica.read_applied(move |rows| domain::not_before(rows, actor, request, now_us));
         asked.await.map_err(reply::reading)
     };
@@ -127,7 +136,7 @@ async fn put(
     request: RequestId,
     action: MetaAction,
 ) -> Result<wire::Done, Status> {
-    let command = meta::command(node, actor, request, action);
+    let command = meta::command(&node.member, actor, request, action);
     done(replica.propose(command).await)
 }
 
@@ -140,11 +149,11 @@ fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status
 
 /// Notes that what an operator has done is to stay. Who did it first led `meta`, and may not any more.
 async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -> Result<wire::Done, Status> {
-    if node.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
+    if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
         // Asked again it says the same, but for who led before: so it is another request each time.
-        let request = RequestId::from_bytes(node.draw());
-        let command = meta::command(node, actor, request, MetaAction::OrderPlacement { shard, order });
-        match meta::propose(node, command).await.map_err(|error| not_done(error.to_string()))? {
+        let request = RequestId::from_bytes(node.member.draw());
+        let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
+        match meta::propose(&node.member, command).await.map_err(|error| not_done(error.to_string()))? {
             MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
             _ => tracing::info!(%shard, ?order, "an operator's order is kept"),
         }

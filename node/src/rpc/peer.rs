@@ -16,7 +16,7 @@ use tonic::{Request, Response, Status, Streaming};
 use super::{follower_reads, handshake, refusals, reply};
 use crate::{
     checkpoints,
-    discovery::key_check,
+    discovery::{greeting, key_check},
     incarnations,
     meta::levels,
     placement::{membership, replica_reports},
@@ -39,7 +39,7 @@ impl Peer {
     /// A snapshot stands beside the rows that it replaces until it is whole: on a disk that is nearly full it waits.
     fn has_room(&self) -> Result<(), Status> {
         let full = || Status::unavailable("the disk of this node is nearly full: it takes no snapshots in");
-        self.0.store.accepting().then_some(()).ok_or_else(full)
+        self.0.member.store.accepting().then_some(()).ok_or_else(full)
     }
 }
 
@@ -51,30 +51,31 @@ impl PeerService for Peer {
         self.admit(&request)?;
         let node = &self.0;
         let asked = request.into_inner();
-        if let Some(asker) = asked.node.filter(|_| !node.is_foreign(&asked.cluster)) {
+        if let Some(asker) = asked.node.filter(|_| !node.member.is_foreign(&asked.cluster)) {
             let id = asker.id;
-            if node.said(asker.into()) && node.holds_shards(id) {
-                node.clocks.asked(id, asked.now_us);
+            if node.member.said(asker.into()) && node.member.holds_shards(id) {
+                node.member.clocks.asked(id, asked.now_us);
             }
         }
-        let mut known = node.known.all();
-        known.retain(|other| other.id != node.local.id);
-        known.push(node.local.clone());
-        let led = node.directory.leaders().into_iter().filter(|(_, (_, leader))| *leader == node.local.id);
+        let mut known = node.member.known.all();
+        known.retain(|other| other.id != node.member.local.id);
+        known.push(node.member.local.clone());
+        let led =
+            node.routers.directory.leaders().into_iter().filter(|(_, (_, leader))| *leader == node.member.local.id);
         let led = led.map(|(shard, (term, _))| wire::LedShard { shard: bytes(shard), term });
         Ok(Response::new(wire::GreetResponse {
-            node: Some(node.local.clone().into()),
-            cluster: node.greeted_cluster(),
-            protocol: super::PROTOCOL,
+            node: Some(node.member.local.clone().into()),
+            cluster: node.member.greeted_cluster(),
+            protocol: greeting::PROTOCOL,
             release: levels::RELEASE.to_owned(),
-            levels: Some(levels::told(node)),
-            bootstrap_expect: node.config.bootstrap_expect,
+            levels: Some(levels::told(&node.member)),
+            bootstrap_expect: node.member.config.bootstrap_expect,
             known: known.into_iter().map(Into::into).collect(),
-            full: !node.may_lead(node.local.id),
+            full: !node.member.may_lead(node.member.local.id),
             leads: led.collect(),
-            now_us: node.seams.clock.now_us(),
-            cluster_key: key_check::told(node),
-            before: node.view().map(|view| view.before.iter().copied().map(bytes).collect()).unwrap_or_default(),
+            now_us: node.member.seams.clock.now_us(),
+            cluster_key: key_check::told(&node.member),
+            before: node.member.view().map(|view| view.before.iter().copied().map(bytes).collect()).unwrap_or_default(),
         }))
     }
 
@@ -84,8 +85,8 @@ impl PeerService for Peer {
     ) -> Result<Response<Answers>, Status> {
         self.admit(&request)?;
         let from = handshake::stream(request.metadata(), &self.0)?;
-        let standing = self.0.peers.detector().opened(from);
-        let answers = service::consensus(self.0.host.clone(), standing, request.into_inner());
+        let standing = self.0.member.peers.detector().opened(from);
+        let answers = service::consensus(self.0.member.host.clone(), standing, request.into_inner());
         Ok(Response::new(Box::pin(answers)))
     }
 
@@ -96,7 +97,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         handshake::stream(request.metadata(), &self.0)?;
         let chunks = request.into_inner().map(|chunk| self.has_room().and(chunk));
-        let installed = service::install_snapshot(self.0.host.clone(), chunks).await?;
+        let installed = service::install_snapshot(self.0.member.host.clone(), chunks).await?;
         Ok(Response::new(installed))
     }
 
@@ -107,7 +108,7 @@ impl PeerService for Peer {
         self.admit(&request)?;
         handshake::stream(request.metadata(), &self.0)?;
         self.has_room()?;
-        Ok(Response::new(service::offer_snapshot(&*self.0.host, request.into_inner())?))
+        Ok(Response::new(service::offer_snapshot(&*self.0.member.host, request.into_inner())?))
     }
 
     async fn host_shard(
@@ -118,18 +119,18 @@ impl PeerService for Peer {
         let request = request.into_inner();
         let shard = shard_id(&request.shard)?;
         let node = &self.0;
-        if shard == ShardId::META && !node.is_founded() {
+        if shard == ShardId::META && !node.member.is_founded() {
             let cluster = hansard_domain::ClusterId::from_slice(&request.cluster);
-            node.binding.offer(cluster.map_err(|_| Status::invalid_argument("cluster must have 16 bytes"))?)?;
-            node.start_meta().await.map_err(Status::unavailable)?;
+            node.member.binding.offer(cluster.map_err(|_| Status::invalid_argument("cluster must have 16 bytes"))?)?;
+            node.member.start_meta().await.map_err(Status::unavailable)?;
             return Ok(Response::new(wire::HostShardResponse {}));
         }
-        node.binding.admit(&request.cluster)?;
-        node.hosting.ask(shard);
+        node.member.binding.admit(&request.cluster)?;
+        node.placement.hosting.ask(shard);
         if shard == ShardId::META {
-            node.start_meta().await.map_err(Status::unavailable)?;
+            node.member.start_meta().await.map_err(Status::unavailable)?;
         } else {
-            node.host.start(shard).await.map_err(|error| Status::unavailable(error.to_string()))?;
+            node.member.host.start(shard).await.map_err(|error| Status::unavailable(error.to_string()))?;
         }
         Ok(Response::new(wire::HostShardResponse {}))
     }
@@ -140,17 +141,17 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::ProposeMetaResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
-        levels::admit(&self.0, request.newest_level).map_err(Status::failed_precondition)?;
+        self.0.member.binding.admit(&request.cluster)?;
+        levels::admit(&self.0.member, request.newest_level).map_err(Status::failed_precondition)?;
         let mut command =
             MetaCommand::decode(&request.command).map_err(|error| Status::invalid_argument(error.to_string()))?;
         let nothing =
             |leader: Option<u64>| wire::ProposeMetaResponse { leader: leader.unwrap_or(0), outcome: Bytes::new() };
-        let Some(meta) = self.0.host.meta() else { return Ok(Response::new(nothing(None))) };
-        command.stamp_us = self.0.seams.clock.now_us();
+        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(nothing(None))) };
+        command.stamp_us = self.0.member.seams.clock.now_us();
         match meta.propose(command).await {
             Ok(outcome) => Ok(Response::new(wire::ProposeMetaResponse {
-                leader: self.0.local.id,
+                leader: self.0.member.local.id,
                 outcome: Bytes::from(outcome.encode()),
             })),
             Err(ProposeError::NotLeader { leader }) => Ok(Response::new(nothing(leader))),
@@ -165,10 +166,10 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::AdjustShardResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
+        self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let change = request.change.ok_or_else(|| Status::invalid_argument("no change is asked for"))?;
-        let elsewhere = membership::adjust(&self.0, shard, change).await?;
+        let elsewhere = membership::adjust(&self.0.member, shard, change).await?;
         Ok(Response::new(wire::AdjustShardResponse { done: elsewhere.is_none(), leader: elsewhere.unwrap_or(0) }))
     }
 
@@ -178,8 +179,8 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::ShardMembersResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
-        let found = membership::members(&self.0, shard_id(&request.shard)?).await?;
+        self.0.member.binding.admit(&request.cluster)?;
+        let found = membership::members(&self.0.member, shard_id(&request.shard)?).await?;
         Ok(Response::new(match found {
             Ok(nodes) => wire::ShardMembersResponse { done: true, leader: 0, nodes: nodes.into_iter().collect() },
             Err(leader) => wire::ShardMembersResponse { done: false, leader, nodes: Vec::new() },
@@ -192,10 +193,10 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::ReadIndexResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
+        self.0.member.binding.admit(&request.cluster)?;
         let elsewhere =
             |leader: Option<u64>| wire::ReadIndexResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(replica) = self.0.host.replica(shard_id(&request.shard)?) else {
+        let Some(replica) = self.0.member.host.replica(shard_id(&request.shard)?) else {
             return Ok(Response::new(elsewhere(None)));
         };
         Ok(Response::new(match follower_reads::index(&replica).await {
@@ -210,8 +211,8 @@ impl PeerService for Peer {
         request: Request<wire::ReplicasRequest>,
     ) -> Result<Response<wire::ReplicasResponse>, Status> {
         self.admit(&request)?;
-        self.0.binding.admit(&request.into_inner().cluster)?;
-        Ok(Response::new(replica_reports::answer(&self.0)))
+        self.0.member.binding.admit(&request.into_inner().cluster)?;
+        Ok(Response::new(replica_reports::answer(&self.0.member)))
     }
 
     async fn note_refusal(
@@ -220,7 +221,7 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::NoteRefusalResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
+        self.0.member.binding.admit(&request.cluster)?;
         let shard = shard_id(&request.shard)?;
         let person = PersonId::from_slice(&request.person);
         let person = person.map_err(|_| Status::invalid_argument("a person's id has 16 bytes"))?;
@@ -235,15 +236,15 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::CountSendingResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
+        self.0.member.binding.admit(&request.cluster)?;
         let elsewhere =
             |leader: Option<u64>| wire::CountSendingResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(meta) = self.0.host.meta() else { return Ok(Response::new(elsewhere(None))) };
+        let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(elsewhere(None))) };
         let led = *meta.leadership().borrow();
         if !led.serving {
-            return Ok(Response::new(elsewhere(led.leader.filter(|leader| *leader != self.0.local.id))));
+            return Ok(Response::new(elsewhere(led.leader.filter(|leader| *leader != self.0.member.local.id))));
         }
-        let refusal = brake::count(&self.0, &meta, &request).await;
+        let refusal = brake::count(&self.0.member, &self.0.throttles.brake, &meta, &request).await;
         let refusal = refusal.map_err(|()| Status::invalid_argument("this cannot be counted"))?;
         let refusal = refusal.map_or(0, |refusal| refusal.number().into());
         Ok(Response::new(wire::CountSendingResponse { done: true, leader: 0, refusal }))
@@ -255,8 +256,8 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::NoteLifeResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
-        Ok(Response::new(incarnations::answer(&self.0, request).await?))
+        self.0.member.binding.admit(&request.cluster)?;
+        Ok(Response::new(incarnations::answer(&self.0.member, &self.0.incarnations, request).await?))
     }
 
     async fn sign_records(
@@ -265,11 +266,11 @@ impl PeerService for Peer {
     ) -> Result<Response<wire::SignRecordsResponse>, Status> {
         self.admit(&request)?;
         let request = request.into_inner();
-        self.0.binding.admit(&request.cluster)?;
+        self.0.member.binding.admit(&request.cluster)?;
         if request.records.len() > MAX_SHARDS + 1 {
             return Err(Status::invalid_argument("there are no so many records"));
         }
-        Ok(Response::new(checkpoints::answer(&self.0, request).await))
+        Ok(Response::new(checkpoints::answer(&self.0.member, &self.0.checkpoints.keys, request).await))
     }
 }
 

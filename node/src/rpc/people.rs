@@ -78,11 +78,11 @@ pub(super) async fn resolve(
     if wanted.only_known {
         return known(&replica, wanted).await;
     }
-    let person = PersonId::from_bytes(node.draw());
+    let person = PersonId::from_bytes(node.member.draw());
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
-    let bounded = node.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
+    let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
     let actor = by.filter(|_| bounded).unwrap_or(PersonId::SYSTEM);
-    let command = meta::command(node, actor, RequestId::from_bytes(node.draw()), action);
+    let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.draw()), action);
     let outcome = replica.propose(command).await.map_err(reply::proposing)?;
     match outcome {
         MetaOutcome::Enrolled { person, epoch, not_before_s, .. } => Ok(wire::PersonView {
@@ -105,7 +105,7 @@ async fn known_after(
     wanted: &wire::ResolvePerson,
     change: AccountAction,
 ) -> Result<wire::PersonView, Status> {
-    match replica.propose(meta::by_system(node, MetaAction::Account(change))).await.map_err(reply::proposing)? {
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(change))).await.map_err(reply::proposing)? {
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
         _ => known(replica, wanted).await,
     }
@@ -177,7 +177,7 @@ pub(super) async fn scan(
 }
 
 pub(super) fn replica(node: &Node) -> Result<MetaShard, Status> {
-    node.host.meta().ok_or_else(|| reply::not_leader(None))
+    node.member.host.meta().ok_or_else(|| reply::not_leader(None))
 }
 
 pub(super) fn view(person: domain::PersonView) -> wire::PersonView {

@@ -89,7 +89,7 @@ async fn book_of(node: &Arc<Node>, version: u64) -> Result<wire::PolicyView, Sta
 async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Result<wire::PolicyView, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("the policy speaks of two people"))?;
-    let (at_us, now_us, about_others) = (wanted.at_us, node.seams.clock.now_us(), !pair.contains(&who.person));
+    let (at_us, now_us, about_others) = (wanted.at_us, node.member.seams.clock.now_us(), !pair.contains(&who.person));
     if about_others || at_us != 0 {
         only_operators(who)?;
     }
@@ -176,7 +176,7 @@ async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView
 /// The rules that would speak of people no more by a draft, and those that would hold what nobody could release.
 async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Status> {
     let draft = Book::decode(draft).map_err(|error| invalid(error.to_string()))?;
-    let now_us = node.seams.clock.now_us();
+    let now_us = node.member.seams.clock.now_us();
     let look = move |rows: &ShardRows| {
         let ending = match book::in_force(rows)? {
             Some((_, row)) => book::ending(rows, &row.book, &draft)?,
@@ -190,7 +190,7 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
 
 /// The rules of the book in force that have lately ended for people, whose groups or zones have changed.
 async fn ended(node: &Arc<Node>) -> Result<wire::PolicyView, Status> {
-    let from_us = node.seams.clock.now_us() - ENDED_WITHIN_US;
+    let from_us = node.member.seams.clock.now_us() - ENDED_WITHIN_US;
     let look = move |rows: &ShardRows| match book::in_force(rows)? {
         Some((_, row)) => book::ended(rows, as_of(rows, from_us.max(row.since_us))?.rows(), &row.book),
         None => Ok(Vec::new()),
@@ -233,7 +233,7 @@ fn may_see_all(rows: &ShardRows, who: Principal) -> Result<bool, StoreError> {
 async fn contacts(node: &Arc<Node>, who: Principal, wanted: &wire::ScanContacts) -> Result<wire::PolicyView, Status> {
     let after: Vec<PersonId> = wanted.after.iter().map(|id| id_of_bytes("after", id)).collect::<Result<_, _>>()?;
     let after: Option<[PersonId; 2]> = after.try_into().ok();
-    let (all, limit, now_us) = (wanted.all, limit(wanted.limit), node.seams.clock.now_us());
+    let (all, limit, now_us) = (wanted.all, limit(wanted.limit), node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| {
         if all && !may_see_all(rows, who)? {
             return Ok(Err(Refusal::NotApprover));
@@ -283,10 +283,10 @@ pub(super) async fn check_rooms(
 ) -> Result<wire::SplitRooms, Status> {
     only_operators(who)?;
     let draft = Book::decode(&wanted.book).map_err(|error| invalid(error.to_string()))?;
-    let level = node.view().map_or(0, |view| view.level());
+    let level = node.member.view().map_or(0, |view| view.level());
     let draft = if level >= SECOND_PEOPLE { draft.with_contacts_in_rooms() } else { draft };
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (rules, now_us) = (node.host.rules().clone(), node.seams.clock.now_us());
+    let (rules, now_us) = (node.member.host.rules().clone(), node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| {
         let rooms = read::room_ids(rows, None, after, LOOKED_AT)?;
         let Some(meta) = rules.meta()? else { return Ok((Vec::new(), rooms)) };

@@ -48,7 +48,7 @@ impl Record {
     /// A worker's certificate reads all and changes nothing but cursors; nobody else's opens this.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
-        self.0.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
+        self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
     }
 }
 
@@ -63,17 +63,17 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ListReplicasResponse>, Status> {
         self.admit(&request)?;
         let node = &self.0;
-        let view = node.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::Homeless)?;
-        let leaders = node.directory.leaders();
-        let present = view.nodes.keys().filter(|id| !node.has_retired(**id));
+        let view = node.member.view().filter(|view| view.cluster.is_some()).ok_or(HandshakeError::Homeless)?;
+        let leaders = node.routers.directory.leaders();
+        let present = view.nodes.keys().filter(|id| !node.member.has_retired(**id));
         let shards = view.places().map(|place| wire::ShardReplicas {
             shard: bytes(place.shard),
             nodes: place.voters.clone(),
             leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
         });
         Ok(Response::new(wire::ListReplicasResponse {
-            cluster: node.binding.to_wire(),
-            nodes: present.filter_map(|id| node.lookup(*id)).map(Into::into).collect(),
+            cluster: node.member.binding.to_wire(),
+            nodes: present.filter_map(|id| node.member.lookup(*id)).map(Into::into).collect(),
             shards: shards.collect(),
         }))
     }
@@ -97,7 +97,7 @@ impl RecordService for Record {
         let shard = shard_id(&request.into_inner().shard)?;
         let elsewhere =
             |leader: Option<u64>| wire::ReadCursorsResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(replica) = self.0.host.replica(shard) else { return Ok(Response::new(elsewhere(None))) };
+        let Some(replica) = self.0.member.host.replica(shard) else { return Ok(Response::new(elsewhere(None))) };
         let found = replica.read(|rows| Ok((read::record_size(rows)?, read::cursors(rows)?))).await;
         let (entries, cursors) = match found {
             Ok(found) => found,
@@ -110,7 +110,7 @@ impl RecordService for Record {
             index: cursor.index,
             moved_us: cursor.moved_us,
         });
-        let (cursors, surely_us) = (cursors.collect(), self.0.clocks.surely_us().unwrap_or_default());
+        let (cursors, surely_us) = (cursors.collect(), self.0.member.clocks.surely_us().unwrap_or_default());
         Ok(Response::new(wire::ReadCursorsResponse { done: true, leader: 0, entries, cursors, surely_us }))
     }
 
@@ -124,7 +124,7 @@ impl RecordService for Record {
         let (keeper, of) = (shard_id(&keeper)?, shard_id(&cursor.shard)?);
         let action = if end { Action::EndCursor { of } } else { Action::MoveCursor { of, index: cursor.index } };
         let content = Content { name: Some(cursor.worker.clone()), ..Content::default() };
-        let level = self.0.store.level();
+        let level = self.0.member.store.level();
         if level < action.level() {
             let why = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
             return Err(Status::failed_precondition(why));
@@ -133,7 +133,7 @@ impl RecordService for Record {
         fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
         let elsewhere =
             |leader: Option<u64>| wire::MoveCursorResponse { leader: leader.unwrap_or(0), ..Default::default() };
-        let Some(shard) = self.0.host.get(keeper) else { return Ok(Response::new(elsewhere(None))) };
+        let Some(shard) = self.0.member.host.get(keeper) else { return Ok(Response::new(elsewhere(None))) };
         match shard.move_cursor(PersonId::of_worker(&cursor.worker), action, content.encode()).await {
             Ok(index) => Ok(Response::new(wire::MoveCursorResponse { done: true, leader: 0, index })),
             Err(ProposeError::NotLeader { leader }) => Ok(Response::new(elsewhere(leader))),
@@ -243,7 +243,7 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ReadCheckpointResponse>, Status> {
         self.admit(&request)?;
         let shard = shard_id(&request.into_inner().shard)?;
-        let replica = self.0.host.replica(shard);
+        let replica = self.0.member.host.replica(shard);
         let leader = replica.as_ref().and_then(|replica| replica.leadership().borrow().leader).unwrap_or(0);
         let done = replica.is_some_and(|replica| replica.is_leader());
         let note = self.0.checkpoints.newest(shard).filter(|_| done).map(|signed| signed.note).unwrap_or_default();
@@ -256,7 +256,7 @@ impl RecordService for Record {
     ) -> Result<Response<wire::ReadTreeResponse>, Status> {
         self.admit(&request)?;
         let wire::ReadTreeRequest { shard, subtrees: wanted } = request.into_inner();
-        let replica = self.0.host.replica(shard_id(&shard)?);
+        let replica = self.0.member.host.replica(shard_id(&shard)?);
         let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
         Ok(Response::new(wire::ReadTreeResponse { hashes: subtrees(&replica, wanted).await? }))
     }
@@ -291,7 +291,7 @@ struct Follower {
 impl Follower {
     /// The replica here, while it hears of the others: one that is cut off would only seem to have nothing new.
     fn replica(&self) -> Result<Replica, Status> {
-        let replica = self.node.host.replica(self.shard).filter(|_| !self.node.is_draining());
+        let replica = self.node.member.host.replica(self.shard).filter(|_| !self.node.member.is_draining());
         let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
         let leads = replica.leadership().borrow().leader;
         leads.map(|_| replica).ok_or_else(|| Status::unavailable("the replica here knows no leader"))

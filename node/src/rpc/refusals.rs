@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 
 /// Notes a refusal of a person. Routers refuse and report most of what they can; this is for one that did not.
 pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
-    let Some(view) = node.view() else { return };
+    let Some(view) = node.member.view() else { return };
     let Some(home) = view.home_of(person) else { return };
     let why = match tokio::time::timeout(SEARCH, note_at_leader(node, home, person, reason)).await {
         Ok(Ok(())) => return,
@@ -29,10 +29,10 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
 /// Asks the leader, then whoever is said to lead, then all voters, until one notes it. What may have been noted is not
 /// noted again: better once too few than a refusal made up.
 async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, reason: Refusal) -> Result<(), String> {
-    let mut hint = node.directory.leader(home.shard).map(|(_, leader)| leader);
+    let mut hint = node.routers.directory.leader(home.shard).map(|(_, leader)| leader);
     loop {
         for target in hint.take().into_iter().chain(home.voters.iter().copied()) {
-            hint = match target == node.local.id {
+            hint = match target == node.member.local.id {
                 true => note_here(node, home.shard, person, reason).await.map_err(|error| error.to_string())?,
                 false => note_there(node, target, home.shard, person, reason).await?,
             };
@@ -53,7 +53,7 @@ pub(super) async fn note_here(
     person: PersonId,
     reason: Refusal,
 ) -> Result<Option<NodeId>, ProposeError> {
-    let Some(replica) = node.host.get(shard) else { return Ok(Some(0)) };
+    let Some(replica) = node.member.host.get(shard) else { return Ok(Some(0)) };
     match replica.note_refusal(person, None, reason).await {
         Ok(()) => Ok(None),
         Err(ProposeError::NotLeader { leader }) => Ok(Some(leader.unwrap_or(0))),
@@ -70,11 +70,11 @@ async fn note_there(
     person: PersonId,
     reason: Refusal,
 ) -> Result<Option<NodeId>, String> {
-    let Some(info) = node.lookup(target) else { return Ok(Some(0)) };
-    let mut client = node.calls.client(&info.address).map_err(|error| error.to_string())?;
+    let Some(info) = node.member.lookup(target) else { return Ok(Some(0)) };
+    let mut client = node.member.calls.client(&info.address).map_err(|error| error.to_string())?;
     let request = wire::NoteRefusalRequest {
         shard: bytes(shard),
-        cluster: node.binding.to_wire(),
+        cluster: node.member.binding.to_wire(),
         person: bytes(person),
         reason: reason.reason().to_owned(),
     };

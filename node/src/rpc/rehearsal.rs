@@ -64,11 +64,11 @@ pub(super) async fn run(
         return Err(status::from_refusal(Refusal::NotOperator));
     }
     let book = Book::decode(&wanted.book).map_err(|error| invalid(error.to_string()))?;
-    let level = node.view().map_or(0, |view| view.level());
+    let level = node.member.view().map_or(0, |view| view.level());
     let book = if level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
     let screen = Screen::new(&book).map_err(|error| invalid(error.to_string()))?;
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (now_us, days) = (node.seams.clock.now_us(), wanted.days);
+    let (now_us, days) = (node.member.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
     // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new scope, which
     // would otherwise be answered by the refusal of the call before it.
@@ -82,7 +82,7 @@ pub(super) async fn run(
     // A scope may have ended since that entry was made.
     let reaches =
         audit_search::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
-    let (rules, from_us) = (node.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
+    let (rules, from_us) = (node.member.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
     let look = move |rows: &ShardRows| {
         let Some(meta) = rules.meta()? else { return Ok(wire::Rehearsal::default()) };
         let (book, screen, reaches) = (&book, screen.as_ref(), &reaches[..]);

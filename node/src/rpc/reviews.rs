@@ -106,7 +106,7 @@ pub(super) async fn unsaid(
     let people = asked.people.iter().map(|person| id("people", person));
     let (shard, people): (ShardId, BTreeSet<PersonId>) =
         (id("shard", &asked.shard)?, people.collect::<Result<_, _>>()?);
-    let Some(shard) = node.host.get(shard) else { return Ok(elsewhere(None)) };
+    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
     let after = asked.after.map_or((false, 0), |after| (after.decided, after.item));
     let look = move |rows: &ShardRows| read::unsaid(rows, after, UNSAID, |item| people.contains(&item.writer));
     let (found, next) = match shard.read(look).await {

@@ -41,7 +41,7 @@ pub(super) async fn sights(
     if wanted.len() > ROOMS {
         return Err(Status::invalid_argument(format!("at most {ROOMS} rooms can be asked for at once")));
     }
-    let replica = node.host.replica(shard).filter(|_| !node.is_draining());
+    let replica = node.member.host.replica(shard).filter(|_| !node.member.is_draining());
     let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;
     if let Some(looking) = &asked.looking {
         return in_scope(node, &replica, person, looking, (wanted, after)).await;
@@ -105,7 +105,7 @@ pub(super) async fn messages(
         asked.messages.iter().map(|place| Ok((id("room", &place.room)?, place.seq))).collect::<Result<_, Status>>()?;
     let elsewhere =
         |leader: Option<u64>| wire::ReadMessagesResponse { leader: leader.unwrap_or(0), ..Default::default() };
-    let Some(replica) = node.host.replica(shard) else { return Ok(elsewhere(None)) };
+    let Some(replica) = node.member.host.replica(shard) else { return Ok(elsewhere(None)) };
     let reaches = match &asked.looking {
         Some(looking) => {
             let reaches = audit_search::reaches(node, person, &looking.case, looking.time_us, Grant::Reading).await;
@@ -140,6 +140,7 @@ pub(super) async fn messages(
 }
 
 /// Takes a worker's offer, and passes on what is asked until either side ends it.
+#[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
 pub(super) fn offered(
     node: &Arc<Node>,
     mut told: Streaming<wire::AnswerSearchesRequest>,
@@ -148,7 +149,7 @@ pub(super) fn offered(
     let node = node.clone();
     tokio::spawn(async move {
         let Ok(Ok(Some(hello))) = tokio::time::timeout(SILENCE, told.message()).await else { return };
-        let Some((searcher, mut asked)) = node.searchers.open(&hello) else {
+        let Some((searcher, mut asked)) = node.search_workers.open(&hello) else {
             tracing::warn!(worker = hello.worker, "too many workers offer to search; one was turned away");
             return;
         };
@@ -156,7 +157,7 @@ pub(super) fn offered(
         let listen = async {
             let mut next = Some(hello);
             while let Some(message) = next {
-                node.searchers.told(&searcher, message);
+                node.search_workers.told(&searcher, message);
                 next = tokio::time::timeout(SILENCE, told.message()).await.ok().and_then(Result::ok).flatten();
             }
         };
@@ -175,7 +176,7 @@ pub(super) fn offered(
             () = listen => {}
             () = ask => {}
         }
-        node.searchers.close(&searcher);
+        node.search_workers.close(&searcher);
     });
     questions
 }

@@ -45,6 +45,7 @@ const STREAM_WINDOW: u32 = 4 << 20;
 const CONNECTION_WINDOW: u32 = 16 << 20;
 
 /// Serves until the drain begins, which breaks every connection.
+#[expect(clippy::disallowed_methods, reason = "the job `listener`")]
 pub(crate) fn serve(
     node: &Arc<Node>,
     listener: Box<dyn Listener>,

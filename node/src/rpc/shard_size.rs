@@ -19,10 +19,11 @@ const RECENT_US: i64 = 30 * 86_400 * 1_000_000;
 pub(super) async fn all(node: &Arc<Node>, shards: &mut [ShardStatus]) -> Result<(), Status> {
     let bytes = shard_bytes(node);
     for status in shards {
-        let Some(replica) = ShardId::from_slice(&status.shard).ok().and_then(|shard| node.host.replica(shard)) else {
+        let Some(replica) = ShardId::from_slice(&status.shard).ok().and_then(|shard| node.member.host.replica(shard))
+        else {
             continue;
         };
-        let (shard, size, now_us) = (replica.id(), replica.status().record.size, node.seams.clock.now_us());
+        let (shard, size, now_us) = (replica.id(), replica.status().record.size, node.member.seams.clock.now_us());
         let measured = replica.read_applied(move |rows| measure(rows, shard, size, now_us)).await;
         let measures = measured.map_err(reply::reading)?;
         status.measures = Some(ShardMeasures { bytes: bytes.get(&shard).copied().unwrap_or(0), ..measures });

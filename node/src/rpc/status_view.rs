@@ -11,18 +11,16 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status};
 
 use super::{reply, shard_size};
 use crate::{
-    meta::{info_of, levels},
-    placement::{
-        leaders,
-        replica_reports::{self, Held},
-    },
+    member::{Held, info_of},
+    meta::levels,
+    placement::{leaders, replica_reports},
     shard::name_of,
     state::Node,
 };
 
 /// See the module.
 pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Result<wire::Status, Status> {
-    let meta = node.host.meta().ok_or_else(|| reply::not_leader(None))?;
+    let meta = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     if wanted.confirmed {
         meta.read_index().await.map_err(reply::reading)?;
     }
@@ -36,34 +34,34 @@ pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Resul
 
 /// The cluster as this node knows it, however long ago that was; none before it is part of one.
 pub(crate) fn known_status(node: &Arc<Node>) -> Option<wire::Status> {
-    let view = node.view().filter(|view| view.cluster.is_some())?;
+    let view = node.member.view().filter(|view| view.cluster.is_some())?;
     Some(known(node, &view))
 }
 
 fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
-    let clocks = node.clocks.all(node.local.id);
+    let clocks = node.member.clocks.all(node.member.local.id);
     // Of each start with an empty disk a node is left; once somebody has said that it is gone, nobody needs to see it.
     let is_shown =
-        |row: &&Known| !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.reachable(row.info.id);
+        |row: &&Known| !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id);
     let nodes = view.nodes.values().filter(is_shown).map(|row| wire::NodeStatus {
-        node: Some(node.lookup(row.info.id).unwrap_or_else(|| info_of(row)).into()),
+        node: Some(node.member.lookup(row.info.id).unwrap_or_else(|| info_of(row)).into()),
         state: row.state as u32,
-        reachable: node.reachable(row.info.id),
+        reachable: node.member.reachable(row.info.id),
         clock_ahead_us: clocks.get(&row.info.id).copied(),
-        disk_free: replica_reports::disk_free(node, row.info.id),
+        disk_free: replica_reports::disk_free(&node.member, row.info.id),
         ..serves(node, row.info.id)
     });
-    let leaders = leaders(node);
+    let leaders = leaders(&node.member, &node.routers.directory);
     let led = |place: &ShardPlace| leaders.get(&place.shard).copied().unwrap_or_default();
     wire::Status {
-        cluster: node.binding.to_wire(),
+        cluster: node.member.binding.to_wire(),
         nodes: nodes.collect(),
         shards: view.places().map(|place| shard(node, name_of(view, place.shard), place, led(place))).collect(),
         revision: view.revision,
         level: levels::number(view.level()),
         level_since_us: view.raised_us,
-        upgrade_waits_for: levels::waits_for(node, view),
-        doubted_time: node.clocks.disbelieved().map(|found| wire::DoubtedTime {
+        upgrade_waits_for: levels::waits_for(&node.member, view),
+        doubted_time: node.member.clocks.disbelieved().map(|found| wire::DoubtedTime {
             said_us: found.said_us,
             believed_us: found.believed_us,
             left_us: found.left_us,
@@ -73,8 +71,8 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
 
 /// A node's release and levels, as far as they are known.
 fn serves(node: &Node, id: NodeId) -> wire::NodeStatus {
-    let (release, newest) = match node.known.serves(id) {
-        _ if id == node.local.id => (levels::RELEASE.to_owned(), node.config.newest_level),
+    let (release, newest) = match node.member.known.serves(id) {
+        _ if id == node.member.local.id => (levels::RELEASE.to_owned(), node.member.config.newest_level),
         Some(serves) => (serves.release, serves.newest),
         None => Default::default(),
     };
@@ -95,8 +93,8 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         ordered_voters: place.orders.votes.iter().map(|shift| shift.to).collect(),
         ..wire::ShardStatus::default()
     };
-    let mut held = replica_reports::held(node, id);
-    if let Some(replica) = node.host.replica(id) {
+    let mut held = replica_reports::held(&node.member, id);
+    if let Some(replica) = node.member.host.replica(id) {
         let now = replica.status();
         status.hosted = true;
         if id == ShardId::META {
@@ -104,7 +102,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         }
         status.learners = now.learners.iter().map(|learner| learner.id).collect();
         status.term = now.leadership.term;
-        held.insert(node.local.id, replica_reports::held_here(&replica));
+        held.insert(node.member.local.id, replica_reports::held_here(&replica));
     }
     // Which may be none here, or one that is behind.
     if let Some(furthest) = held.values().max_by_key(|held| held.applied) {

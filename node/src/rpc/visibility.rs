@@ -29,9 +29,9 @@ pub(super) struct Sight {
 impl Sight {
     /// That of who asks. Operators see everybody, and so does whoever keeps the directory, and a router that asks for nobody.
     pub(super) fn of(node: &Node, who: Option<Principal>) -> Sight {
-        let rules = node.host.rules();
+        let rules = node.member.host.rules();
         let who = who.filter(|who| rules.version() > 0 && !who.operator && !who.provision);
-        Sight { by: who.map(|who| (rules.clone(), who.person)), now_us: node.seams.clock.now_us() }
+        Sight { by: who.map(|who| (rules.clone(), who.person)), now_us: node.member.seams.clock.now_us() }
     }
 
     /// Whether the rule book limits it.

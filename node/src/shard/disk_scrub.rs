@@ -20,10 +20,15 @@ const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
 /// How long followers get, at most, to take what the log had when it went on in a new segment: who lacks purged entries needs a snapshot.
 const FOLLOWERS: Duration = Duration::from_secs(10);
 
+/// The time between two checks, if erased data may stay on the disk for `within`.
+pub(crate) fn period(within: Duration) -> Duration {
+    LOOK.min(within / 10)
+}
+
 impl ShardHost {
     /// Has the disk forget what was erased, each time within so long. Runs until it is aborted.
     pub async fn forget(self: Arc<Self>, within: Duration) {
-        let look = LOOK.min(within / 10);
+        let look = period(within);
         // What a former life left has waited already.
         let mut patience = within / 10;
         let mut since = None;

@@ -32,7 +32,7 @@ use super::{
 };
 
 /// How often counted refusals are looked at; a count is recorded at most this long after its minute.
-const SWEEP: Duration = Duration::from_secs(5);
+pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
 /// How long the counts may take to be recorded before a leadership is handed over.
 const FAREWELL: Duration = Duration::from_secs(2);
 
@@ -61,6 +61,7 @@ impl Deref for ShardHandle {
 }
 
 impl ShardHandle {
+    #[expect(clippy::disallowed_methods, reason = "the jobs `shard-sweep` and `rule-enforcement`")]
     pub(super) fn start(
         replica: Replica,
         seams: Seams,
@@ -387,7 +388,7 @@ impl ShardHandle {
         let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
             tokio::select! {
-                () = tokio::time::sleep(SWEEP) => {}
+                () = tokio::time::sleep(SWEEP_PERIOD) => {}
                 changed = leadership.changed() => if changed.is_err() { return } else { continue },
             }
             if self.store.level() > brought && self.leads().serving {
@@ -471,7 +472,7 @@ pub(super) fn unreadable(error: StoreError) -> ProposeError {
 fn unconfirmed(error: ReadError) -> ProposeError {
     match error {
         ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },
-        ReadError::Overloaded => ProposeError::Overloaded { retry_after: SWEEP },
+        ReadError::Overloaded => ProposeError::Overloaded { retry_after: SWEEP_PERIOD },
         ReadError::NoQuorum | ReadError::Stopped | ReadError::Store(_) => ProposeError::NotLeader { leader: None },
     }
 }

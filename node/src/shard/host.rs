@@ -347,6 +347,7 @@ impl ShardHost {
     }
 
     /// Starts this node's part in the shard's group.
+    #[expect(clippy::disallowed_methods, reason = "the job `rule-book`")]
     async fn join(&self, shard: ShardId, store: ShardStore) -> Result<Hosted, HostError> {
         let HostSeams { local, peers, clocks, entropy, sink, tuning, .. } = &self.seams;
         let config = tuning.config(&shard.to_string()).map_err(|error| HostError::Tuning(error.to_string()))?;

@@ -11,14 +11,14 @@ use super::replica::Replica;
 
 /// Between two looks. A second: at full speed a fraction of a segment, so that segments are given up one by one and written
 /// over, not many at once and deleted.
-const LOOK: Duration = Duration::from_secs(1);
+pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 impl ShardHost {
     /// Has shards give up what keeps the log longer than [`Tuning::log_bytes`](crate::raft::Tuning::log_bytes). Runs until it
     /// is aborted.
     pub async fn bound_log(self: Arc<Self>) {
         loop {
-            sleep(LOOK).await;
+            sleep(PERIOD).await;
             for (shard, index) in self.log_beyond() {
                 if let Some(replica) = self.replica(shard) {
                     replica.give_up(index).await;

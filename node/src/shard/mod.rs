@@ -48,7 +48,7 @@
 
 mod batch;
 mod containment;
-mod disk_scrub;
+pub(crate) mod disk_scrub;
 mod enforcement;
 mod erasure;
 mod error;
@@ -58,7 +58,7 @@ mod handle;
 mod host;
 mod lag;
 mod leadership;
-mod log_bound;
+pub(crate) mod log_bound;
 mod members;
 mod message_effects;
 mod meta;
@@ -86,6 +86,7 @@ mod withheld;
 
 pub use erasure::Wanted;
 pub use error::{HostError, MembershipError, ProposeError, ReadError};
+pub(crate) use handle::SWEEP_PERIOD;
 pub use handle::ShardHandle;
 pub use host::{HostSeams, ShardHost};
 pub use leadership::Leadership;

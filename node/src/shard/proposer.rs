@@ -42,6 +42,7 @@ impl<T: Item> Clone for Proposals<T> {
 
 impl<T: Item> Proposals<T> {
     /// Starts the proposer of `replica`; it ends with its last handle.
+    #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
     pub(super) fn start(replica: &Replica, seams: Seams, pacer: Arc<Pacer>) -> Proposals<T> {
         let (handle, queue) = queue();
         let proposer = Proposer {
@@ -133,6 +134,7 @@ impl Proposer {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
     async fn propose<T: Item>(&self, batch: Gathered<T>, pass: Pass, under_way: UnderWay) {
         let Gathered { items, answers, spans } = batch;
         // The last look before the entry has its time for good.

@@ -41,6 +41,7 @@ impl From<Unconfirmed> for ReadError {
 }
 
 /// Confirms reads until all handles of the shard are gone; a quorum is waited for `within` that time.
+#[expect(clippy::disallowed_methods, reason = "ends with one round of reads")]
 pub(super) async fn confirm(
     consensus: Consensus,
     leadership: watch::Receiver<Leadership>,

@@ -76,6 +76,7 @@ pub struct ReplicaStatus {
 }
 
 impl Replica {
+    #[expect(clippy::disallowed_methods, reason = "they end with the replica")]
     pub(super) fn start(
         id: ShardId,
         consensus: Consensus,

@@ -19,9 +19,9 @@ use tokio::sync::Mutex as Turn;
 use tokio::time::Instant;
 
 use crate::{
+    member::ClusterMember,
     meta,
     shard::{MetaShard, ProposeError, ProposeRequest, ShardHandle},
-    state::Node,
     sync::Mutex,
 };
 
@@ -49,7 +49,8 @@ pub(crate) struct Brake {
 
 /// What somebody says that does not simply pass.
 pub(crate) struct Held {
-    node: Arc<Node>,
+    node: Arc<ClusterMember>,
+    brake: Arc<Brake>,
     person: PersonId,
     room: RoomId,
     look: Look,
@@ -71,7 +72,13 @@ impl Brake {
 }
 
 /// Looks at what somebody wants done. `None`: it passes, as nearly all does.
-pub(crate) fn look(node: &Arc<Node>, view: &MetaView, now_s: u32, request: &ProposeRequest) -> Option<Held> {
+pub(crate) fn look(
+    node: &Arc<ClusterMember>,
+    brake: &Arc<Brake>,
+    view: &MetaView,
+    now_s: u32,
+    request: &ProposeRequest,
+) -> Option<Held> {
     let (Action::SendMessage { room } | Action::Reply { room, .. } | Action::EditMessage { room, .. }) = request.action
     else {
         return None;
@@ -79,7 +86,7 @@ pub(crate) fn look(node: &Arc<Node>, view: &MetaView, now_s: u32, request: &Prop
     if view.level() < ACCOUNTS {
         return None;
     }
-    let (brake, person) = (&node.brake, request.actor);
+    let person = request.actor;
     let slowed = !view.stopped.is_empty() && view.is_stopped(person, node.seams.clock.now_us());
     let look = brake.watch.lock().look(person, room, &request.content, slowed, now_s);
     if look == Look::Pass && brake.waiting.load(Ordering::Acquire) == 0 {
@@ -91,13 +98,13 @@ pub(crate) fn look(node: &Arc<Node>, view: &MetaView, now_s: u32, request: &Prop
         _ => queues.entry((person, room)).or_default().clone(),
     };
     brake.waiting.store(queues.len(), Ordering::Release);
-    Some(Held { node: node.clone(), person, room, look, queue })
+    Some(Held { node: node.clone(), brake: brake.clone(), person, room, look, queue })
 }
 
 impl Drop for Held {
     /// Whoever is the last one in a queue takes it away.
     fn drop(&mut self) {
-        let brake = &self.node.brake;
+        let brake = &self.brake;
         let mut queues = brake.queues.lock();
         // One is in the list, and one is this.
         if Arc::strong_count(&self.queue) <= 2 {
@@ -132,7 +139,7 @@ impl Held {
 
     /// Why it goes no further, if it does not.
     async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
-        let Held { node, person, room, look, .. } = self;
+        let Held { node, brake, person, room, look, .. } = self;
         let mut asks = match look {
             Look::Pass => return Ok(None),
             Look::Refused(number) => return Ok(Refusal::from_number(*number)),
@@ -150,8 +157,8 @@ impl Held {
             return Ok(None);
         }
         let whats: Vec<u64> = asks.iter().map(|asks| asks.carried.what).collect();
-        let refusal = ask(node, *person, *room, asks).await?;
-        let brake = &node.brake;
+        let refusal = ask(node, brake, *person, *room, asks).await?;
+
         brake.watch.lock().learn(*person, *room, &whats, refusal.map(Refusal::number), brake.now_s());
         Ok(refusal)
     }
@@ -159,7 +166,8 @@ impl Held {
 
 /// Asks whoever leads meta.
 async fn ask(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    brake: &Brake,
     person: PersonId,
     room: RoomId,
     asks: Vec<Asks>,
@@ -179,7 +187,7 @@ async fn ask(
     let mut hint = None;
     loop {
         if let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) {
-            return count(node, &meta, &request).await.map_err(|()| later());
+            return count(node, brake, &meta, &request).await.map_err(|()| later());
         }
         for target in meta::leaders_of_meta(node, hint.take()) {
             let Ok(mut client) = node.calls.client(&target.address) else { continue };
@@ -214,13 +222,14 @@ fn later() -> ProposeError {
 /// # Errors
 /// The question makes no sense, or meta's rows cannot be read.
 pub(crate) async fn count(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    brake: &Brake,
     meta: &MetaShard,
     asked: &wire::CountSendingRequest,
 ) -> Result<Option<Refusal>, ()> {
     let (who, room) = (PersonId::from_slice(&asked.person), RoomId::from_slice(&asked.room));
     let (Ok(who), Ok(room), false) = (who, room, asked.carried.len() > MOST_CARRIED) else { return Err(()) };
-    let (view, now_us, brake) = (meta.view().borrow().clone(), node.seams.clock.now_us(), &node.brake);
+    let (view, now_us) = (meta.view().borrow().clone(), node.seams.clock.now_us());
     let rows = meta.rows();
     let known = brake::stop(&rows, who).and_then(|stop| Ok((stop, person(&rows, who)?)));
     let (stop, known) = known.map_err(|error| tracing::error!(%error, "meta's rows cannot be read"))?;
@@ -245,7 +254,7 @@ pub(crate) async fn count(
             Err(_) if what == Carried::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
             Err(Enough { talks, news }) => {
                 if news {
-                    tell(node, meta, who, carried, talks).await;
+                    tell(node, brake, meta, who, carried, talks).await;
                 }
                 return Ok(Some(Refusal::SendingStopped));
             }
@@ -255,7 +264,14 @@ pub(crate) async fn count(
 }
 
 /// Has it committed that something goes no further, so that operators see it and every node knows.
-async fn tell(node: &Arc<Node>, meta: &MetaShard, person: PersonId, carried: &wire::Carried, talks: usize) {
+async fn tell(
+    node: &ClusterMember,
+    brake: &Brake,
+    meta: &MetaShard,
+    person: PersonId,
+    carried: &wire::Carried,
+    talks: usize,
+) {
     let (what, host) = (carried.what, carried.host.clone());
     let stop = BrakeAction::Stop { person, what, host, talks: talks as u64 };
     match meta.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
@@ -265,7 +281,7 @@ async fn tell(node: &Arc<Node>, meta: &MetaShard, person: PersonId, carried: &wi
         Ok(_) => tracing::warn!(talks, "what one account sends to many is stopped: see `hansard operator stopped`"),
         Err(error) => {
             tracing::debug!(%error, "what goes to many is stopped, and operators are told with the next one");
-            node.brake.counts.lock().untold(person, what);
+            brake.counts.lock().untold(person, what);
         }
     }
 }

@@ -3,7 +3,7 @@
 //! operators see it and the next leader knows it.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::PersonId;
@@ -14,9 +14,9 @@ use hansard_storage::{ShardRows, StoreError};
 use tokio::time::Instant;
 
 use crate::{
+    member::ClusterMember,
     meta,
     shard::{MetaShard, ReadError},
-    state::Node,
 };
 
 /// For how long those who were locked out count.
@@ -55,7 +55,8 @@ impl Leavers {
 /// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most` within an hour are not, or half
 /// of a small company.
 pub(crate) async fn are_held(
-    node: &Arc<Node>,
+    node: &ClusterMember,
+    guard: &Leavers,
     replica: &MetaShard,
     directory: PersonId,
     people: &[PersonId],
@@ -69,13 +70,13 @@ pub(crate) async fn are_held(
     let now_us = node.seams.clock.now_us();
     let stop = stop.filter(|stop| stop.what == LEAVERS);
     if stop.as_ref().is_some_and(|stop| stop.is_released(now_us)) {
-        node.leavers.forget();
+        guard.forget();
         return Ok(false);
     }
     let half = usize::try_from(users / 2).unwrap_or(usize::MAX).max(FEW);
     let most = reach.and_then(|reach| usize::try_from(reach).ok()).unwrap_or(most.min(half));
     let stopped = stop.is_some_and(|stop| stop.holds(now_us));
-    let (count, held) = node.leavers.add(people, most, stopped, Instant::now());
+    let (count, held) = guard.add(people, most, stopped, Instant::now());
     if held && !stopped {
         tell(node, replica, directory, count).await;
     }
@@ -83,7 +84,7 @@ pub(crate) async fn are_held(
 }
 
 /// Has it committed, so that operators see it and the next leader knows.
-async fn tell(node: &Node, replica: &MetaShard, directory: PersonId, count: usize) {
+async fn tell(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
         Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "many would leave at once, and nobody is told"),

@@ -1,6 +1,19 @@
 //! Throttles.
 
 pub(crate) mod brake;
-pub(crate) mod directory_lockouts;
+mod directory_lockouts;
 pub(crate) mod mass_lockout;
-pub(crate) mod password_attempts;
+mod password_attempts;
+mod refused_looks;
+
+use std::sync::Arc;
+
+/// The throttles' counts. They are kept in memory only.
+#[derive(Default)]
+pub(crate) struct Throttles {
+    pub(crate) brake: Arc<brake::Brake>,
+    pub(crate) password_attempts: password_attempts::Guesses,
+    pub(crate) directory_lockouts: directory_lockouts::Lockouts,
+    pub(crate) mass_lockout: mass_lockout::Leavers,
+    pub(crate) refused_looks: refused_looks::RefusedLooks,
+}

@@ -7,24 +7,18 @@ use std::{
 };
 
 use bytes::Bytes;
-use hansard_proto::{cluster::v1 as wire, rpc::Status};
-
-use crate::{error::invalid, state::Node};
+use hansard_proto::cluster::v1 as wire;
 
 /// Places that keys are from: all routers of a company have the same, or those of each office.
 const ORIGINS: usize = 32;
-/// Bytes of a place's name.
-const ORIGIN_BYTES: usize = 2_048;
-/// Bytes of a key set, as routers take them.
-const KEYS_BYTES: usize = 256 << 10;
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Kept(Mutex<HashMap<String, wire::ProviderKeys>>);
+pub(crate) struct Kept(Mutex<HashMap<String, wire::ProviderKeys>>);
 
 impl Kept {
     /// Takes in what a router knows, and answers with the newest.
-    fn share(&self, told: &wire::ProviderKeys, now_us: i64) -> wire::ProviderKeys {
+    pub(crate) fn share(&self, told: &wire::ProviderKeys, now_us: i64) -> wire::ProviderKeys {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         // A router whose clock is ahead must not keep out what others hear later.
         let told_us = told.told_us.min(now_us);
@@ -40,14 +34,6 @@ impl Kept {
         }
         kept.get(&told.origin).cloned().unwrap_or_default()
     }
-}
-
-/// A router tells what it knows, and asks for what is newer.
-pub(super) fn share(node: &Node, told: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
-    if told.origin.len() > ORIGIN_BYTES || told.keys.len() > KEYS_BYTES {
-        return Err(invalid("no provider has so many keys"));
-    }
-    Ok(node.soft.provider_keys.share(told, node.seams.clock.now_us()))
 }
 
 #[cfg(test)]

@@ -1,0 +1,93 @@
+//! x
+
+use std::{error::Error, time::Duration};
+
+use hansard_domain::{ClusterId, ShardId, level::FIRST};
+use hansard_proto::cluster::v1 as wire;
+
+use super::{decision::Greeting, key_check};
+use crate::{
+    member::{ClusterMember, Serves, Told},
+    meta::levels,
+    raft::NodeInfo,
+};
+
+/// How long a seed may take to answer.
+const ANSWER: Duration = Duration::from_secs(2);
+
+/// The version of the messages between nodes that this program speaks, as `Greet` announces it.
+pub(crate) const PROTOCOL: u32 = 1;
+
+/// Asks the node at an address who it is, and what time; notes whom it knows.
+///
+/// # Errors
+/// Why it does not answer, behind the address.
+pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greeting, String> {
+    let silent = |why: String| format!("{address}: {why}");
+    let clock = &node.seams.clock;
+    let request = wire::GreetRequest {
+        node: Some(node.local.clone().into()),
+        cluster: node.greeted_cluster(),
+        protocol: PROTOCOL,
+        now_us: clock.now_us(),
+        release: levels::RELEASE.to_owned(),
+        levels: Some(levels::told(node)),
+    };
+    let mut client = node.calls.client(address).map_err(|error| silent(error.to_string()))?;
+    let asked_us = clock.uptime_us();
+    let answer = tokio::time::timeout(ANSWER, client.greet(request)).await;
+    let answer = answer.map_err(|_| silent("no answer in time".to_owned()))?;
+    let answer = answer.map_err(|status| silent(cause(&status)))?.into_inner();
+    let took = Duration::from_micros(u64::try_from(clock.uptime_us() - asked_us).unwrap_or_default());
+    let greeted = NodeInfo::from(answer.node.ok_or_else(|| silent("it does not say who it is".to_owned()))?);
+    if !node.is_foreign(&answer.cluster) {
+        if node.said(greeted.clone()) {
+            let leads = answer.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));
+            node.known.told(greeted.id, Told { full: answer.full, leads: leads.collect() });
+            levels::check(node, answer.levels.as_ref());
+            key_check::check(node, &greeted.to_string(), &answer.cluster_key);
+            node.known.can_serve(greeted.id, Serves::read(answer.release, answer.levels));
+            node.known.took(greeted.id, took);
+            if node.holds_shards(greeted.id) {
+                node.clocks.answered(greeted.id, answer.now_us, asked_us);
+            }
+        }
+        for known in answer.known {
+            node.known.hear_of(known.into());
+        }
+    }
+    Ok(Greeting {
+        node: greeted,
+        cluster: ClusterId::from_slice(&answer.cluster).ok(),
+        before: answer.before.iter().filter_map(|before| ClusterId::from_slice(before).ok()).collect(),
+        expect: answer.bootstrap_expect,
+    })
+}
+
+/// What lies below a failed call, such as a certificate that has expired.
+fn cause(status: &tonic::Status) -> String {
+    let mut lowest: &dyn Error = status;
+    while let Some(below) = lowest.source() {
+        lowest = below;
+    }
+    let text = match lowest.downcast_ref::<tonic::Status>() {
+        Some(status) => status.message().to_owned(),
+        None => lowest.to_string(),
+    };
+    // What is said of an expired certificate ends with the time, and would be another reason each second.
+    text.split(": verification time").next().unwrap_or_default().to_owned()
+}
+
+/// The level that a new cluster of these nodes begins at.
+pub(crate) async fn at_founding(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
+    let mut level = node.config.newest_level;
+    for other in nodes.iter().filter(|other| other.id != node.local.id) {
+        if node.known.serves(other.id).is_none() {
+            // What it said is noted; if it said nothing, that is judged below.
+            let _ = greet(node, &other.address).await;
+        }
+        // Whoever says nothing may be of any release.
+        level = level.min(node.known.serves(other.id).map_or(FIRST, |serves| serves.newest));
+    }
+    level
+}

@@ -1,0 +1,38 @@
+//! x
+
+use std::time::Duration;
+
+use hansard_domain::{ShardId, meta::MetaView};
+
+use super::bootstrap::unless_expired;
+use crate::{member::ClusterMember, shard::name_of};
+
+/// How often readiness is looked at.
+pub(crate) const PERIOD: Duration = Duration::from_millis(200);
+/// A replica so many entries behind the newest in its log has caught up.
+const BEHIND: u64 = 64;
+/// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
+/// aborted.
+pub(crate) async fn watch_readiness(node: &ClusterMember) {
+    loop {
+        // Until then the founding says what it waits for.
+        if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
+            node.lifecycle.health.set_ready(readiness(node, &view).map_err(|why| unless_expired(node, why)));
+        }
+        tokio::time::sleep(PERIOD).await;
+    }
+}
+
+/// Whether all replicas can do their work, or what the first lacks that cannot.
+fn readiness(node: &ClusterMember, view: &MetaView) -> Result<(), String> {
+    let placed = view.shards.iter().filter(|place| place.voters.contains(&node.local.id)).map(|place| place.shard);
+    placed.chain([ShardId::META]).try_for_each(|shard| {
+        let lacks = |what: &str| Err(format!("shard {} ({shard}) {what}", name_of(view, shard)));
+        match node.host.replica(shard) {
+            None => lacks("is placed here, and is not open yet"),
+            Some(replica) if replica.status().leadership.leader.is_none() => lacks("has no leader that is known here"),
+            Some(replica) if replica.is_behind(BEHIND) => lacks("lacks entries here that its leader has committed"),
+            Some(_) => Ok(()),
+        }
+    })
+}

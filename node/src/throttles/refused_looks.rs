@@ -1,0 +1,63 @@
+//! x
+
+use std::{
+    collections::HashMap,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use hansard_domain::PersonId;
+use tokio::time::Instant;
+
+const MINUTE: Duration = Duration::from_secs(60);
+/// Looks of an auditor that are refused in a minute and are entries of their own.
+const VAIN_LOOKS: u32 = 10;
+/// People whose refused looks are counted.
+const LOOKERS: usize = 10_000;
+
+/// For each auditor, when the current minute began and how many looks were refused in it.
+#[derive(Default)]
+pub(crate) struct RefusedLooks(Mutex<HashMap<PersonId, (Instant, u32)>>);
+
+impl RefusedLooks {
+    /// Whether somebody has looked in vain too often within a minute for each look to be an entry of its own.
+    pub(crate) fn looks_in_vain(&self, person: PersonId, now: Instant) -> bool {
+        let looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        looks.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= VAIN_LOOKS)
+    }
+
+    /// Somebody has looked in vain.
+    pub(crate) fn looked_in_vain(&self, person: PersonId, now: Instant) {
+        let mut looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if looks.len() >= LOOKERS && !looks.contains_key(&person) {
+            looks.retain(|_, (since, _)| now < *since + MINUTE);
+            if looks.len() >= LOOKERS {
+                looks.clear();
+            }
+        }
+        let (since, count) = looks.entry(person).or_insert((now, 0));
+        if now >= *since + MINUTE {
+            (*since, *count) = (now, 0);
+        }
+        *count += 1;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn looks_in_vain_are_entries_of_their_own_ten_times_a_minute() {
+        let (looks, start, ann) = (RefusedLooks::default(), Instant::now(), PersonId::from_bytes([1; 16]));
+        let mut vain = 0;
+        while !looks.looks_in_vain(ann, start) {
+            looks.looked_in_vain(ann, start);
+            vain += 1;
+        }
+        assert_eq!((vain, looks.looks_in_vain(PersonId::from_bytes([2; 16]), start)), (VAIN_LOOKS, false));
+        assert!(!looks.looks_in_vain(ann, start + MINUTE));
+        looks.looked_in_vain(ann, start + MINUTE);
+        assert!(!looks.looks_in_vain(ann, start + MINUTE), "it begins anew");
+    }
+}
