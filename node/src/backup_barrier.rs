@@ -22,43 +22,43 @@ const GO_ON: u32 = 3;
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Standstill(Mutex<State>);
+pub(crate) struct BackupBarrier(Mutex<State>);
 
 #[derive(Default)]
 struct State {
-    holding: Option<Holding>,
+    holding: Option<Pause>,
     /// Not to be asked for again before.
     not_before: Option<Instant>,
 }
 
-struct Holding {
+struct Pause {
     id: u64,
     since: Instant,
-    shards: Vec<Held>,
+    shards: Vec<PausedShard>,
 }
 
 /// A shard that stands still as long as this is there.
-struct Held {
+struct PausedShard {
     replica: Replica,
     term: u64,
     _gate: OwnedRwLockWriteGuard<()>,
 }
 
 /// Where a shard stands.
-pub(crate) struct Stand {
+pub(crate) struct ShardPosition {
     pub(crate) shard: ShardId,
     pub(crate) term: u64,
     pub(crate) index: u64,
     pub(crate) record: RecordHead,
 }
 
-impl Standstill {
+impl BackupBarrier {
     /// Holds all shards that this node leads, under a name by which they are released.
     ///
     /// # Errors
     /// Why they can't stand still; ask again.
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
-    pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<Stand>, String> {
+    pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
         let until = since + MOST;
         {
@@ -76,10 +76,10 @@ impl Standstill {
         let shards = held.inspect_err(|_| self.0.lock().go_on(since))?;
         let stands = shards.iter().map(|held| {
             let (term, index) = *held.replica.progress().applied().borrow();
-            Stand { shard: held.replica.id(), term, index, record: held.replica.progress().record() }
+            ShardPosition { shard: held.replica.id(), term, index, record: held.replica.progress().record() }
         });
         let stands = stands.collect();
-        self.0.lock().holding = Some(Holding { id, since, shards });
+        self.0.lock().holding = Some(Pause { id, since, shards });
         tokio::spawn(end(Arc::downgrade(self), id, until));
         Ok(stands)
     }
@@ -113,15 +113,15 @@ impl State {
     }
 }
 
-async fn hold(replica: Replica) -> Result<Held, String> {
+async fn hold(replica: Replica) -> Result<PausedShard, String> {
     let term = replica.leadership().borrow().term;
     let gate = replica.stand_still().await;
     // A quorum says that nobody else leads, and all that was committed is applied here.
     replica.read_index().await.map_err(|error| error.to_string())?;
-    Ok(Held { replica, term, _gate: gate })
+    Ok(PausedShard { replica, term, _gate: gate })
 }
 
-async fn end(barrier: Weak<Standstill>, id: u64, at: Instant) {
+async fn end(barrier: Weak<BackupBarrier>, id: u64, at: Instant) {
     sleep_until(at).await;
     if let Some(barrier) = barrier.upgrade()
         && barrier.let_go(id).is_some()

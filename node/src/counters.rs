@@ -13,14 +13,14 @@ pub(crate) struct Reason {
 
 /// Counters that the handlers increment.
 #[derive(Clone, Default)]
-pub(crate) struct NodeMetrics {
+pub(crate) struct Counters {
     pub(crate) proposals: Counter,
     pub(crate) refusals: Family<Reason, Counter>,
     pub(crate) calls: Counter,
     pub(crate) terms: Counter,
 }
 
-impl NodeMetrics {
+impl Counters {
     /// A router's call.
     pub(crate) fn called(&self) {
         self.calls.inc();

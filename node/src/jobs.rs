@@ -57,65 +57,63 @@ const TABLE: &[Row] = &[
         name: "incarnation-exchange",
         purpose: "tells the other nodes of this start, and admits replicas once a majority has noted it",
         period: |_| Some(exchange::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { exchange::tell(&node.member, &node.incarnations).await })),
+        start: Start::Spawn(|node| Box::pin(async move { exchange::run(&node.member, &node.incarnations).await })),
     },
     Row {
         name: "bootstrap",
         purpose: "founds a cluster or joins one; ends once the node is part of it",
         period: |_| Some(bootstrap::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { bootstrap::bootstrap(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { bootstrap::run(&node.member).await })),
     },
     Row {
         name: "cluster-check",
         purpose: "stops the node if its data is of another cluster than the seeds; ends once that is settled",
         period: |_| Some(cluster_check::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { cluster_check::check(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { cluster_check::run(&node.member).await })),
     },
     Row {
         name: "replica-hosting",
         purpose: "opens and removes replicas as the placement says",
         period: |_| Some(hosting::PERIOD),
         start: Start::Spawn(|node| {
-            Box::pin(async move {
-                hosting::host_shards(&node.member, &node.placement.hosting, &node.routers, &node.counters).await
-            })
+            Box::pin(
+                async move { hosting::run(&node.member, &node.placement.hosting, &node.routers, &node.counters).await },
+            )
         }),
     },
     Row {
         name: "peer-probe",
         purpose: "greets the other nodes, to learn their addresses, clocks and leaderships",
         period: |_| Some(peer_probe::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { peer_probe::greet_others(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { peer_probe::run(&node.member).await })),
     },
     Row {
         name: "readiness",
         purpose: "reports the node ready when all its replicas have a leader and have caught up",
         period: |_| Some(readiness::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { readiness::watch_readiness(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { readiness::run(&node.member).await })),
     },
     Row {
         name: "replica-reports",
         purpose: "asks the other nodes how far their replicas have applied",
         period: |_| Some(replica_reports::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { replica_reports::ask_others(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { replica_reports::run(&node.member).await })),
     },
     Row {
         name: "placement-controller",
         purpose: "moves replicas and retires nodes, while this node leads meta",
         period: |_| Some(controller::PERIOD),
         start: Start::Spawn(|node| {
-            Box::pin(async move {
-                controller::control(&node.member, &node.routers.directory, &node.placement.move_lock).await
-            })
+            Box::pin(
+                async move { controller::run(&node.member, &node.routers.directory, &node.placement.move_lock).await },
+            )
         }),
     },
     Row {
         name: "leader-balance",
         purpose: "hands leaderships over to the nodes that should have them",
         period: |_| Some(balance::PERIOD),
-        start: Start::Spawn(|node| {
-            Box::pin(async move { balance::balance(&node.member, &node.routers.directory).await })
-        }),
+        start: Start::Spawn(|node| Box::pin(async move { balance::run(&node.member, &node.routers.directory).await })),
     },
     Row {
         name: "feature-level",
@@ -127,13 +125,13 @@ const TABLE: &[Row] = &[
         name: "expiry",
         purpose: "confirms acts, ends contacts and locks accounts that are due, while this node leads meta",
         period: |_| Some(expiry::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { expiry::take_effect(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { expiry::run(&node.member).await })),
     },
     Row {
         name: "believed-time",
         purpose: "decides what time the cluster believes, and records it while this node leads meta",
         period: |_| Some(time::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { time::keep(&node.member).await })),
+        start: Start::Spawn(|node| Box::pin(async move { time::run(&node.member).await })),
     },
     Row {
         name: "signing-key",
@@ -145,7 +143,7 @@ const TABLE: &[Row] = &[
         name: "checkpoints",
         purpose: "gathers signatures for the records that this node leads",
         period: |_| Some(gather::PERIOD),
-        start: Start::Spawn(|node| Box::pin(async move { gather::gather(&node.member, &node.checkpoints).await })),
+        start: Start::Spawn(|node| Box::pin(async move { gather::run(&node.member, &node.checkpoints).await })),
     },
     Row {
         name: "leader-updates",

@@ -33,7 +33,7 @@ pub mod raft;
 pub mod rebuild;
 pub mod shard;
 
-pub use clocks::{Clocks, Disbelieved, WrongClock};
+pub use clocks::{Clocks, DoubtedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
 pub use inspect::{Look, Looker};

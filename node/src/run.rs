@@ -33,17 +33,17 @@ use crate::{
     config::{NodeConfig, Seams},
     error::RunError,
     fanout::Fanout,
-    incarnations::{self, Notes},
+    incarnations::{self, Ledger},
     inspect::Looker,
     jobs::RunningJobs,
     links::Routers,
-    member::{Binding, Calls, ClusterMember, Fullness, Known, Lifecycle},
+    member::{Binding, ClusterMember, DiskPressure, Lifecycle, NodeRegistry, PeerClients},
     meta, metrics,
     placement::{Hosting, Placement},
     raft::{Dial, NodeInfo, Peers, blocking::blocking, handshake::Handshake},
     rebuild,
     rpc::server::serve,
-    search_workers::Searchers,
+    search_workers::SearchWorkers,
     shard::{HostSeams, ShardHost},
     state::Node,
     throttles::Throttles,
@@ -163,7 +163,7 @@ impl NodeHandle {
     /// Waits until the node finds that it must not go on, such as with another cluster's data; says why. It should be shut
     /// down then.
     pub async fn misplaced(&self) -> String {
-        let mut misplaced = self.node.member.lifecycle.misplaced.subscribe();
+        let mut misplaced = self.node.member.lifecycle.fatal_error.subscribe();
         match misplaced.wait_for(Option::is_some).await {
             Ok(why) => why.as_ref().map(ToString::to_string).unwrap_or_default(),
             Err(_) => std::future::pending().await,
@@ -190,7 +190,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
     rebuild::refuse_a_half(&config.data)?;
     put_aside(&config)?;
-    let calls = Calls::new(seams.transport.clone(), tls.clone());
+    let calls = PeerClients::new(seams.transport.clone(), tls.clone());
     incarnations::ask_before_opening(&config, &calls).await?;
     let store = open(&config, &seams)?;
     let listener = listen(&seams, &config.listen).await?;
@@ -306,7 +306,7 @@ fn assemble(
     config: NodeConfig,
     seams: Seams,
     store: Store,
-    calls: Calls,
+    calls: PeerClients,
     tls: Option<Arc<Tls>>,
     addr: &str,
     metrics: &Metrics,
@@ -333,9 +333,9 @@ fn assemble(
         tuning,
     })
     .map_err(|error| RunError::Config(error.to_string()))?;
-    let incarnations = Notes::new(store.clone());
+    let incarnations = Ledger::new(store.clone());
     let binding = Binding::new(store.clone(), handshake);
-    let known = Known::new(config.election + OUT_OF_REACH);
+    let registry = NodeRegistry::new(config.election + OUT_OF_REACH);
     let checkpoints = Checkpoints::new(Keys::new(store.clone(), &*seams.entropy)?);
     let placement = Placement { hosting: Hosting::new(config.keep_moved), move_lock: tokio::sync::Mutex::default() };
     let counters = metrics::register_counters(metrics);
@@ -346,7 +346,7 @@ fn assemble(
         started: Instant::now(),
         has_served: has_served(&store)?,
         lacks_key: AtomicBool::default(),
-        misplaced: tokio::sync::watch::Sender::default(),
+        fatal_error: tokio::sync::watch::Sender::default(),
     };
     let member = ClusterMember {
         config,
@@ -355,10 +355,10 @@ fn assemble(
         store,
         host,
         peers,
-        calls,
+        peer_clients: calls,
         binding,
-        known,
-        fullness: Fullness::default(),
+        registry,
+        disk_pressure: DiskPressure::default(),
         clocks,
         lifecycle,
     };
@@ -369,7 +369,7 @@ fn assemble(
         checkpoints,
         placement,
         routers: Arc::new(Routers::new(fanout)),
-        search_workers: Searchers::default(),
+        search_workers: SearchWorkers::default(),
         throttles,
         counters,
     }))

@@ -12,7 +12,8 @@ use std::{
 use bytes::Bytes;
 use hansard_proto::{
     cluster::v1::{
-        AnswerSearchesRequest, AnswerSearchesResponse, Found, Looking, Search, answer_searches_request::Answer as Told,
+        AnswerSearchesRequest, AnswerSearchesResponse, Found, Looking, Search,
+        answer_searches_request::Answer as WorkerAnswer,
     },
     reason,
     rpc::Status,
@@ -35,41 +36,41 @@ const UNDER_WAY: usize = 64;
 /// Workers that are remembered when they are gone, so that what they lack still shows.
 const REMEMBERED: usize = 64;
 
-type Answer = Result<Found, Status>;
+type SearchResult = Result<Found, Status>;
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Searchers {
+pub(crate) struct SearchWorkers {
     last: AtomicU64,
     state: Mutex<State>,
 }
 
 #[derive(Default)]
 struct State {
-    present: BTreeMap<u64, Arc<Searcher>>,
+    present: BTreeMap<u64, Arc<SearchWorker>>,
     /// Up to when each worker has searched, by its name, microseconds UTC; those that are gone included.
     searched_us: BTreeMap<String, i64>,
 }
 
 /// A worker that offers to answer.
-pub(crate) struct Searcher {
+pub(crate) struct SearchWorker {
     id: u64,
     name: String,
     site: String,
     searched_us: AtomicI64,
     questions: mpsc::Sender<AnswerSearchesResponse>,
     asked: AtomicU64,
-    waiting: Mutex<HashMap<u64, oneshot::Sender<Answer>>>,
+    waiting: Mutex<HashMap<u64, oneshot::Sender<SearchResult>>>,
 }
 
-impl Searchers {
+impl SearchWorkers {
     /// Takes a worker in by its first message, and says what it is asked from now on. `None`: there are too many.
     pub(crate) fn open(
         &self,
         hello: &AnswerSearchesRequest,
-    ) -> Option<(Arc<Searcher>, mpsc::Receiver<AnswerSearchesResponse>)> {
+    ) -> Option<(Arc<SearchWorker>, mpsc::Receiver<AnswerSearchesResponse>)> {
         let (questions, asked) = mpsc::channel(UNDER_WAY);
-        let searcher = Arc::new(Searcher {
+        let searcher = Arc::new(SearchWorker {
             id: self.last.fetch_add(1, Ordering::Relaxed),
             name: hello.worker.clone(),
             site: hello.site.clone(),
@@ -89,13 +90,13 @@ impl Searchers {
     }
 
     /// It offers no more; whoever waits for it is told.
-    pub(crate) fn close(&self, searcher: &Searcher) {
+    pub(crate) fn close(&self, searcher: &SearchWorker) {
         self.state.lock().present.remove(&searcher.id);
         searcher.waiting.lock().clear();
     }
 
     /// A worker says how far it is, or answers.
-    pub(crate) fn told(&self, searcher: &Searcher, told: AnswerSearchesRequest) {
+    pub(crate) fn told(&self, searcher: &SearchWorker, told: AnswerSearchesRequest) {
         if told.searched_us > 0 {
             searcher.searched_us.store(told.searched_us, Ordering::Relaxed);
             let mut state = self.state.lock();
@@ -105,8 +106,8 @@ impl Searchers {
         }
         let Some(waiting) = searcher.waiting.lock().remove(&told.id) else { return };
         let answer = match told.answer {
-            Some(Told::Found(found)) => Ok(found),
-            Some(Told::Refused(why)) => Err(why),
+            Some(WorkerAnswer::Found(found)) => Ok(found),
+            Some(WorkerAnswer::Refused(why)) => Err(why),
             None => Err(unavailable()),
         };
         // Whoever asked may have gone.
@@ -126,7 +127,7 @@ impl Searchers {
         search: &Search,
         looking: Option<Looking>,
         within: Duration,
-    ) -> Answer {
+    ) -> SearchResult {
         let until = Instant::now() + within;
         let mut present: Vec<_> = self.state.lock().present.values().cloned().collect();
         present.sort_by_key(|one| (one.site != site, -one.searched_us.load(Ordering::Relaxed)));
@@ -144,9 +145,15 @@ impl Searchers {
     }
 }
 
-impl Searcher {
+impl SearchWorker {
     /// `None`: it is gone, has too much to do, or takes too long.
-    async fn ask(&self, person: &Bytes, search: &Search, looking: &Option<Looking>, until: Instant) -> Option<Answer> {
+    async fn ask(
+        &self,
+        person: &Bytes,
+        search: &Search,
+        looking: &Option<Looking>,
+        until: Instant,
+    ) -> Option<SearchResult> {
         let id = self.asked.fetch_add(1, Ordering::Relaxed) + 1;
         let left = until.saturating_duration_since(Instant::now());
         let question = AnswerSearchesResponse {
@@ -171,7 +178,7 @@ impl Searcher {
 }
 
 /// Forgets a question that nobody waits for any more.
-struct Forget<'a>(&'a Searcher, u64);
+struct Forget<'a>(&'a SearchWorker, u64);
 
 impl Drop for Forget<'_> {
     fn drop(&mut self) {
@@ -194,7 +201,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_worker_at_the_same_site_is_asked_and_then_another() {
-        let searchers = Searchers::default();
+        let searchers = SearchWorkers::default();
         let (person, search) = (Bytes::from_static(&[7; 16]), Search::default());
         let ask = || searchers.ask("denver", &person, &search, None, Duration::from_secs(60));
         assert!(status::has_reason(&ask().await.unwrap_err(), reason::SEARCH_UNAVAILABLE));
@@ -207,7 +214,7 @@ mod tests {
             searchers.close(&near);
             let id = of_far.recv().await.unwrap().id;
             let found = Found { searched_us: 9, ..Found::default() };
-            let told = AnswerSearchesRequest { id, answer: Some(Told::Found(found)), ..hello("", "") };
+            let told = AnswerSearchesRequest { id, answer: Some(WorkerAnswer::Found(found)), ..hello("", "") };
             searchers.told(&far, told);
         };
         let (found, ()) = tokio::join!(ask(), answer);

@@ -3,21 +3,21 @@
 use std::sync::Arc;
 
 use crate::{
-    backup_barrier::Standstill, checkpoints::Checkpoints, counters::NodeMetrics, incarnations::Notes, links::Routers,
-    member::ClusterMember, placement::Placement, search_workers::Searchers, throttles::Throttles,
+    backup_barrier::BackupBarrier, checkpoints::Checkpoints, counters::Counters, incarnations::Ledger, links::Routers,
+    member::ClusterMember, placement::Placement, search_workers::SearchWorkers, throttles::Throttles,
 };
 
 /// A running node. Modules below this one take the parts that they need, never the whole.
 pub(crate) struct Node {
     pub(crate) member: Arc<ClusterMember>,
-    pub(crate) incarnations: Notes,
-    pub(crate) backup_barrier: Arc<Standstill>,
+    pub(crate) incarnations: Ledger,
+    pub(crate) backup_barrier: Arc<BackupBarrier>,
     pub(crate) checkpoints: Checkpoints,
     pub(crate) placement: Placement,
     pub(crate) routers: Arc<Routers>,
-    pub(crate) search_workers: Searchers,
+    pub(crate) search_workers: SearchWorkers,
     pub(crate) throttles: Throttles,
-    pub(crate) counters: NodeMetrics,
+    pub(crate) counters: Counters,
 }
 
 impl Node {

@@ -114,7 +114,7 @@ impl Checkpoints {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn gather(node: &ClusterMember, checkpoints: &Checkpoints) {
+pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
     let mut ticks = interval(PERIOD);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     let mut rounds = FuturesUnordered::new();
@@ -209,7 +209,7 @@ fn take(checkpoints: &Checkpoints, gathered: &mut Gathered, by: NodeId, signatur
 
 async fn ask(node: &ClusterMember, other: NodeId, records: Vec<wire::RecordSize>) -> (NodeId, Vec<wire::SignedRecord>) {
     let asked = async {
-        let mut peer = node.calls.client(&node.lookup(other)?.address).ok()?;
+        let mut peer = node.peer_clients.client(&node.lookup(other)?.address).ok()?;
         let request = wire::SignRecordsRequest { cluster: node.binding.to_wire(), records };
         let answer = tokio::time::timeout(ANSWER, peer.sign_records(request)).await;
         // Who is away, or of a release that signs nothing, is asked again in the next round.

@@ -7,8 +7,8 @@
 
 mod time_belief;
 
-pub use time_belief::Disbelieved;
-pub(crate) use time_belief::Trusted;
+pub use time_belief::DoubtedTime;
+pub(crate) use time_belief::TimeBelief;
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -42,17 +42,17 @@ pub struct Clocks {
     clock: Arc<dyn Clock>,
     /// This machine's uptime when the process began, microseconds.
     begun_us: i64,
-    others: Mutex<BTreeMap<NodeId, Told>>,
+    others: Mutex<BTreeMap<NodeId, ClockReading>>,
     /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts as long as one of them
     /// says so, as the rest may be silent by now.
     last_agreed: Mutex<Option<i64>>,
     /// What time it is for what ends for good; none before that was judged for the first time.
-    trusted: Mutex<Option<Trusted>>,
+    trusted: Mutex<Option<TimeBelief>>,
 }
 
 /// What another node said of its time.
 #[derive(Clone, Copy)]
-struct Told {
+struct ClockReading {
     /// Its wall clock less this machine's uptime, microseconds.
     epoch_us: i64,
     /// This machine's uptime then.
@@ -129,10 +129,10 @@ impl Clocks {
 
     /// Judges by what time something may end for good. `nodes`: all that hold shards, this one included; `noted`: what the cluster noted
     /// last, or is to go on from. What it is to note now, if anything.
-    pub(crate) fn judge_trusted(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
+    pub(crate) fn update_belief(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
         let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
         let mut trusted = self.trusted.lock();
-        let now = Trusted::judge(*trusted, noted, said, uptime_us);
+        let now = TimeBelief::judge(*trusted, noted, said, uptime_us);
         *trusted = Some(now);
         now.to_note(uptime_us)
     }
@@ -166,7 +166,7 @@ impl Clocks {
     }
 
     /// What most clocks say, if that is not believed.
-    pub fn disbelieved(&self) -> Option<Disbelieved> {
+    pub fn disbelieved(&self) -> Option<DoubtedTime> {
         self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
     }
 
@@ -191,7 +191,7 @@ impl Clocks {
         // Who has been silent for long may never come back.
         others.retain(|_, told| told.counts(at_us));
         if now_us != 0 {
-            others.insert(node, Told { epoch_us: now_us.saturating_sub(at_us), at_us });
+            others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
         }
     }
 
@@ -216,7 +216,7 @@ impl Clocks {
     }
 }
 
-impl Told {
+impl ClockReading {
     fn counts(&self, uptime_us: i64) -> bool {
         uptime_us.saturating_sub(self.at_us) < COUNTS.as_micros() as i64
     }
@@ -355,15 +355,15 @@ mod tests {
     #[test]
     fn what_ends_for_good_goes_by_a_time_that_most_of_all_nodes_have_reached() {
         let (clock, clocks) = clocks();
-        let (all, noted) = (BTreeSet::from([1, 2, 3]), Trusted::since_entry(NOW));
+        let (all, noted) = (BTreeSet::from([1, 2, 3]), TimeBelief::since_entry(NOW));
         clock.set(NOW + 20 * 3_600 * SECOND);
-        clocks.judge_trusted(&all, noted);
+        clocks.update_belief(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW), "nobody else is heard");
         clocks.answered(3, NOW + 5 * SECOND, clock.uptime_us());
-        clocks.judge_trusted(&all, noted);
+        clocks.update_belief(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW + 5 * SECOND), "two of three have reached that");
         clocks.answered(2, NOW + 20 * 3_600 * SECOND, clock.uptime_us());
-        clocks.judge_trusted(&all, noted);
+        clocks.update_belief(&all, noted);
         assert_eq!(clocks.trusted_us(), Some(NOW + 20 * 3_600 * SECOND), "two of three say so");
     }
 

@@ -17,7 +17,7 @@ const NEAR_US: i64 = 3_600 * 1_000_000;
 
 /// What a node believes. Times are kept less the machine's uptime, microseconds: so they go on by themselves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Trusted {
+pub(crate) struct TimeBelief {
     /// What the cluster has noted last, as far as is known here.
     noted: BelievedTime,
     believed: i64,
@@ -38,7 +38,7 @@ struct Since {
 /// The clocks say a time that is not believed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("most clocks say that it is {}, which is not believed yet", timestamp(*.said_us))]
-pub struct Disbelieved {
+pub struct DoubtedTime {
     /// What most clocks say, microseconds UTC.
     pub said_us: i64,
     /// What is believed instead, microseconds UTC.
@@ -47,7 +47,7 @@ pub struct Disbelieved {
     pub left_us: i64,
 }
 
-impl Trusted {
+impl TimeBelief {
     /// The cluster has noted nothing yet, and its newest entry is of that time.
     pub(crate) fn since_entry(time_us: i64) -> BelievedTime {
         BelievedTime { revision: 0, believed_us: time_us, said_us: time_us, said_for_us: BELIEVED_AFTER_US }
@@ -108,10 +108,10 @@ impl Trusted {
     }
 
     /// What the clocks say and nobody believes.
-    pub(crate) fn disbelieved(&self, uptime_us: i64) -> Option<Disbelieved> {
+    pub(crate) fn disbelieved(&self, uptime_us: i64) -> Option<DoubtedTime> {
         let said = self.said.filter(|said| said - self.believed > LEAP_US)?;
         let left_us = (self.since.uptime_us + BELIEVED_AFTER_US - uptime_us).max(0);
-        Some(Disbelieved { said_us: said + uptime_us, believed_us: self.believed + uptime_us, left_us })
+        Some(DoubtedTime { said_us: said + uptime_us, believed_us: self.believed + uptime_us, left_us })
     }
 
     /// What the cluster is to note, so that no restart forgets it; none as long as it knows.
@@ -143,7 +143,7 @@ mod tests {
 
     /// A node that looks at the clocks each minute, and notes what it believes.
     struct Node {
-        trusted: Option<Trusted>,
+        trusted: Option<TimeBelief>,
         noted: BelievedTime,
         uptime_us: i64,
         /// What most clocks say, less the uptime.
@@ -152,7 +152,7 @@ mod tests {
 
     impl Node {
         fn new() -> Self {
-            let mut node = Self { trusted: None, noted: Trusted::since_entry(NOW), uptime_us: 0, said: NOW };
+            let mut node = Self { trusted: None, noted: TimeBelief::since_entry(NOW), uptime_us: 0, said: NOW };
             node.run(2 * DAY);
             assert_eq!((node.now_us(), node.disbelieved()), (NOW + 2 * DAY, None));
             node
@@ -162,7 +162,7 @@ mod tests {
             let until_us = self.uptime_us + for_us;
             while self.uptime_us < until_us {
                 self.uptime_us += HOUR / 60;
-                let trusted = Trusted::judge(self.trusted, self.noted, Some(self.said), self.uptime_us);
+                let trusted = TimeBelief::judge(self.trusted, self.noted, Some(self.said), self.uptime_us);
                 self.trusted = Some(trusted);
                 self.noted = trusted.to_note(self.uptime_us).unwrap_or(self.noted);
             }
@@ -183,7 +183,7 @@ mod tests {
             self.trusted.expect("it was judged").surely_us(self.uptime_us)
         }
 
-        fn disbelieved(&self) -> Option<Disbelieved> {
+        fn disbelieved(&self) -> Option<DoubtedTime> {
             self.trusted.expect("it was judged").disbelieved(self.uptime_us)
         }
     }
@@ -263,7 +263,7 @@ mod tests {
     #[test]
     fn without_a_majority_the_time_goes_on_by_the_uptime() {
         let mut node = Node::new();
-        let alone = Trusted::judge(node.trusted, node.noted, None, node.uptime_us + 30 * DAY);
+        let alone = TimeBelief::judge(node.trusted, node.noted, None, node.uptime_us + 30 * DAY);
         assert_eq!(alone.now_us(node.uptime_us + 30 * DAY), NOW + 32 * DAY);
         node.said -= YEARS;
         node.run(HOUR);

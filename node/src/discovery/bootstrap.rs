@@ -18,11 +18,11 @@ use crate::{member::ClusterMember, meta::register, raft::NodeInfo};
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// Runs until this node takes part in a cluster's meta group.
-pub(crate) async fn bootstrap(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     let mut said = String::new();
     while !node.is_founded() {
         let situation = situation(node).await;
-        if node.lifecycle.misplaced.borrow().is_some() {
+        if node.lifecycle.fatal_error.borrow().is_some() {
             // It ends, and joins nobody before.
             return;
         }
@@ -53,7 +53,7 @@ pub(crate) async fn bootstrap(node: &ClusterMember) {
 
 /// What a node waits for, or that its certificate has expired: who refuses that says so in one word or another, or says nothing.
 pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
-    match node.calls.has_expired(node.seams.clock.now_us() / 1_000_000) {
+    match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
         true => "this node's own certificate has expired, so the others refuse it: renew it".to_owned(),
         false => why,
     }
@@ -70,13 +70,13 @@ async fn situation(node: &ClusterMember) -> Situation {
 }
 
 async fn found(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String> {
-    let cluster = node.binding.cluster().unwrap_or_else(|| ClusterId::from_bytes(node.draw()));
+    let cluster = node.binding.cluster().unwrap_or_else(|| ClusterId::from_bytes(node.random_bytes()));
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
         let request = wire::HostShardRequest {
             shard: Bytes::copy_from_slice(ShardId::META.as_bytes()),
             cluster: Bytes::copy_from_slice(cluster.as_bytes()),
         };
-        node.calls.host_shard(other, request).await?;
+        node.peer_clients.host_shard(other, request).await?;
     }
     failpoint::pass(Point::FoundingAsked);
     // From here on this node insists on this cluster, also after a restart; the others follow its first word in meta.
@@ -93,7 +93,7 @@ async fn join(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) ->
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::JoinBound);
     for member in members {
-        node.said(member.clone());
+        node.note_identity(member.clone());
     }
     register(node).await.map_err(|error| error.to_string())
 }

@@ -12,7 +12,7 @@ use crate::{error::RunError, member::ClusterMember};
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until this node serves, or another seed turns out to be of its cluster; or of another: then the node must not go on.
-pub(crate) async fn check(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     loop {
         // Its cluster has a quorum, and this node is part of it. Who is of another one now is misplaced itself.
         if node.lifecycle.health.ready() {
@@ -28,7 +28,7 @@ pub(crate) async fn check(node: &ClusterMember) {
                 Some(Ok(())) => return,
                 Some(Err(error)) => {
                     tracing::error!(%error, "this node must not go on");
-                    node.lifecycle.misplaced.send_replace(Some(error));
+                    node.lifecycle.fatal_error.send_replace(Some(error));
                     return;
                 }
                 None => {}

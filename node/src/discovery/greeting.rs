@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1 as wire;
 
 use super::{decision::Greeting, key_check};
 use crate::{
-    member::{ClusterMember, Serves, Told},
+    member::{ClusterMember, LeadershipReport, LevelSupport},
     meta::levels,
     raft::NodeInfo,
 };
@@ -31,9 +31,9 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
         protocol: PROTOCOL,
         now_us: clock.now_us(),
         release: levels::RELEASE.to_owned(),
-        levels: Some(levels::told(node)),
+        levels: Some(levels::to_wire(node)),
     };
-    let mut client = node.calls.client(address).map_err(|error| silent(error.to_string()))?;
+    let mut client = node.peer_clients.client(address).map_err(|error| silent(error.to_string()))?;
     let asked_us = clock.uptime_us();
     let answer = tokio::time::timeout(ANSWER, client.greet(request)).await;
     let answer = answer.map_err(|_| silent("no answer in time".to_owned()))?;
@@ -41,19 +41,19 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
     let took = Duration::from_micros(u64::try_from(clock.uptime_us() - asked_us).unwrap_or_default());
     let greeted = NodeInfo::from(answer.node.ok_or_else(|| silent("it does not say who it is".to_owned()))?);
     if !node.is_foreign(&answer.cluster) {
-        if node.said(greeted.clone()) {
+        if node.note_identity(greeted.clone()) {
             let leads = answer.leads.iter().filter_map(|led| Some((ShardId::from_slice(&led.shard).ok()?, led.term)));
-            node.known.told(greeted.id, Told { full: answer.full, leads: leads.collect() });
+            node.registry.note_leadership(greeted.id, LeadershipReport { full: answer.full, leads: leads.collect() });
             levels::check(node, answer.levels.as_ref());
             key_check::check(node, &greeted.to_string(), &answer.cluster_key);
-            node.known.can_serve(greeted.id, Serves::read(answer.release, answer.levels));
-            node.known.took(greeted.id, took);
+            node.registry.note_levels(greeted.id, LevelSupport::read(answer.release, answer.levels));
+            node.registry.note_round_trip(greeted.id, took);
             if node.holds_shards(greeted.id) {
                 node.clocks.answered(greeted.id, answer.now_us, asked_us);
             }
         }
         for known in answer.known {
-            node.known.hear_of(known.into());
+            node.registry.hear_of(known.into());
         }
     }
     Ok(Greeting {
@@ -79,15 +79,15 @@ fn cause(status: &tonic::Status) -> String {
 }
 
 /// The level that a new cluster of these nodes begins at.
-pub(crate) async fn at_founding(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
+pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> u64 {
     let mut level = node.config.newest_level;
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
-        if node.known.serves(other.id).is_none() {
+        if node.registry.level_support(other.id).is_none() {
             // What it said is noted; if it said nothing, that is judged below.
             let _ = greet(node, &other.address).await;
         }
         // Whoever says nothing may be of any release.
-        level = level.min(node.known.serves(other.id).map_or(FIRST, |serves| serves.newest));
+        level = level.min(node.registry.level_support(other.id).map_or(FIRST, |serves| serves.newest));
     }
     level
 }

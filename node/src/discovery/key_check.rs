@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use crate::{error::RunError, member::ClusterMember};
 
 /// The key that this node seals with, as `Greet` tells it; empty if it has none.
-pub(crate) fn told(node: &ClusterMember) -> String {
+pub(crate) fn newest_key_id(node: &ClusterMember) -> String {
     node.config.keys.as_ref().map(|ring| ring.newest().id().to_string()).unwrap_or_default()
 }
 
@@ -19,7 +19,7 @@ pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
     }
     if !node.is_founded() {
         let error = RunError::OtherKey { key: key.to_owned(), witness: witness.to_owned() };
-        node.lifecycle.misplaced.send_replace(Some(error));
+        node.lifecycle.fatal_error.send_replace(Some(error));
     } else if !node.lifecycle.lacks_key.swap(true, Ordering::Relaxed) {
         tracing::warn!(
             key,

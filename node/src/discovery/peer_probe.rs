@@ -17,7 +17,7 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(700);
 
 /// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta when this node's
 /// address has changed. Runs until it is aborted.
-pub(crate) async fn greet_others(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     let mut wrong = None;
     loop {
         if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
@@ -25,7 +25,7 @@ pub(crate) async fn greet_others(node: &ClusterMember) {
                 .into_iter()
                 .map(|address| async move { tokio::time::timeout(PERIOD, greet(node, &address)).await });
             join_all(greetings).await;
-            tell_clock(node, &mut wrong);
+            log_clock_change(node, &mut wrong);
             if let Some(row) = view.nodes.get(&node.local.id) {
                 let listed = &row.info;
                 let moved = listed.address != node.local.address || listed.site != node.local.site;
@@ -46,7 +46,7 @@ fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
         addresses.insert(node.lookup(*id).unwrap_or_else(|| info_of(row)).address);
         if is_present(row) && !node.reachable(*id) {
             addresses.insert(row.info.address.clone());
-            addresses.extend(node.known.hearsay(*id));
+            addresses.extend(node.registry.other_addresses(*id));
             addresses.extend(node.config.seeds.iter().cloned());
         }
     }
@@ -55,7 +55,7 @@ fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
 }
 
 /// Says in the log when the clock turns out to be wrong, and when it is right again.
-fn tell_clock(node: &ClusterMember, told: &mut Option<WrongClock>) {
+fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
     let wrong = node.clocks.wrong();
     match (wrong, &told) {
         (Some(wrong), None) => {

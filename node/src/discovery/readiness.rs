@@ -13,7 +13,7 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(200);
 const BEHIND: u64 = 64;
 /// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
 /// aborted.
-pub(crate) async fn watch_readiness(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     loop {
         // Until then the founding says what it waits for.
         if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {

@@ -44,7 +44,7 @@ pub(super) async fn admitted_by_later_voters(
 /// majority of those that meta names.
 pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
-    let leads = |id: &u64| node.known.leads(*id).iter().any(|(led, _)| *led == shard);
+    let leads = |id: &u64| node.registry.leads(*id).iter().any(|(led, _)| *led == shard);
     let led = view.nodes.keys().any(|id| *id != node.local.id && has_noted(*id) && leads(id));
     let placed = view
         .place(shard)

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 use tonic::{Code, Status};
 
 use super::{
-    Notes, admission,
+    Ledger, admission,
     claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
     preflight::ANSWER,
 };
@@ -26,14 +26,14 @@ const HASTE: Duration = Duration::from_millis(100);
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// Runs until it is aborted, or somebody knows that this node must not go on.
-pub(crate) async fn tell(node: &ClusterMember, ledger: &Notes) {
+pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
     while !node.host.holds() && !node.is_founded() {
         tokio::time::sleep(HASTE).await;
     }
-    if let Err(error) = go_on(node, ledger).await {
+    if let Err(error) = announce_and_admit(node, ledger).await {
         tracing::error!(%error, "this node must not go on");
         node.host.hold();
-        node.lifecycle.misplaced.send_replace(Some(error));
+        node.lifecycle.fatal_error.send_replace(Some(error));
     }
 }
 
@@ -47,11 +47,11 @@ struct Witnesses {
 
 /// First all are asked, so that a node which is refused was noted by nobody. Then they note it, and as soon as a majority of a shard's
 /// voters has, and all have answered that are within reach, the replica is admitted.
-async fn go_on(node: &ClusterMember, ledger: &Notes) -> Result<(), RunError> {
+async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
     let mut asked = Witnesses::default();
     ask(node, ledger, others(node, ledger), true, &mut asked).await?;
     let mut within_reach = Some(asked.nodes);
-    let begun = ledger.begin(u64::from_be_bytes(node.draw())).await;
+    let begun = ledger.begin(u64::from_be_bytes(node.random_bytes())).await;
     // A failure to write has ended the process, or is about to.
     begun.map_err(|error| RunError::Host(error.to_string()))?;
     let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
@@ -78,7 +78,7 @@ async fn go_on(node: &ClusterMember, ledger: &Notes) -> Result<(), RunError> {
 }
 
 /// All nodes that this one may share a shard with.
-fn others(node: &ClusterMember, ledger: &Notes) -> Vec<NodeInfo> {
+fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
     let mut others: BTreeMap<u64, NodeInfo> = BTreeMap::new();
     for (id, address) in ledger.addresses() {
         others.insert(id, NodeInfo { id, address, ..NodeInfo::default() });
@@ -87,7 +87,7 @@ fn others(node: &ClusterMember, ledger: &Notes) -> Vec<NodeInfo> {
         let status = replica.status();
         others.extend(status.voters.into_iter().chain(status.learners).map(|member| (member.id, member)));
     }
-    others.extend(node.known.all().into_iter().map(|known| (known.id, known)));
+    others.extend(node.registry.all().into_iter().map(|known| (known.id, known)));
     if let Some(view) = node.view() {
         others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::member::info_of(row))));
     }
@@ -99,7 +99,7 @@ fn others(node: &ClusterMember, ledger: &Notes) -> Vec<NodeInfo> {
 /// Tells these nodes, or only asks them. Who has nothing against this one joins the witnesses.
 async fn ask(
     node: &ClusterMember,
-    ledger: &Notes,
+    ledger: &Ledger,
     others: Vec<NodeInfo>,
     only_ask: bool,
     witnesses: &mut Witnesses,
@@ -117,7 +117,7 @@ async fn ask(
     };
     let (claim, request) = (&claim, &request);
     let asked = others.into_iter().map(|other| async move {
-        let mut client = node.calls.client(&other.address).ok()?;
+        let mut client = node.peer_clients.client(&other.address).ok()?;
         match tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()? {
             Ok(answer) => {
                 let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
@@ -143,7 +143,7 @@ async fn ask(
 /// Answers a node that tells of its life.
 pub(crate) async fn answer(
     node: &ClusterMember,
-    ledger: &Notes,
+    ledger: &Ledger,
     request: wire::NoteLifeRequest,
 ) -> Result<wire::NoteLifeResponse, Status> {
     let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;

@@ -19,7 +19,7 @@ const NODES: usize = 1_024;
 const ADDRESS: usize = 256;
 
 /// See the module.
-pub(crate) struct Notes {
+pub(crate) struct Ledger {
     store: Store,
     state: Mutex<State>,
     /// How many changes are on the disk. Held while they are written, so that one write serves all that wait.
@@ -42,7 +42,7 @@ pub(crate) enum NoteError {
     Store(#[from] StoreError),
 }
 
-impl Notes {
+impl Ledger {
     /// What the directory holds.
     pub(crate) fn new(store: Store) -> Self {
         let state = State { lives: store.lives().clone(), changes: 0 };

@@ -11,5 +11,5 @@ mod preflight;
 
 pub(crate) use claim::Claim;
 pub(crate) use exchange::answer;
-pub(crate) use ledger::Notes;
+pub(crate) use ledger::Ledger;
 pub(crate) use preflight::ask_before_opening;

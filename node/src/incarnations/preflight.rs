@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_storage::{Preview, RealDisk};
 
 use super::claim::{Claim, from_life, to_objection};
-use crate::{config::NodeConfig, error::RunError, member::Calls, raft::blocking::blocking};
+use crate::{config::NodeConfig, error::RunError, member::PeerClients, raft::blocking::blocking};
 
 /// How long an answer may take: a connection over the farthest sites, and a moment. Who is away holds the start up no longer.
 pub(super) const ANSWER: Duration = Duration::from_secs(1);
@@ -17,7 +17,7 @@ pub(super) const ANSWER: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// Somebody knows that this node must not go on.
-pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &Calls) -> Result<(), RunError> {
+pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &PeerClients) -> Result<(), RunError> {
     // What can't be read is told when the directory is opened.
     let preview = blocking(|| Preview::of(&RealDisk::new(&config.data))).ok().flatten();
     let Some(Preview { identity, lives, found }) = preview else { return Ok(()) };

@@ -19,7 +19,7 @@ pub(crate) struct Routers {
     pub(crate) links: Arc<Links>,
     pub(crate) directory: DirectoryHub,
     pub(crate) turns: turns::Turns,
-    pub(crate) provider_keys: provider_keys::Kept,
+    pub(crate) provider_keys: provider_keys::ProviderKeyCache,
 }
 
 impl Routers {

@@ -14,7 +14,7 @@ const PRESENCES: usize = 131_072;
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
 /// What was last said of a person.
-struct Told {
+struct Presence {
     /// The link that told it.
     link: u64,
     /// Until when it holds if it is not told again; `None` from routers that tell it once.
@@ -22,7 +22,7 @@ struct Told {
     signal: Signal,
 }
 
-impl Told {
+impl Presence {
     fn holds(&self, now: Instant) -> bool {
         self.until.is_none_or(|until| now < until)
     }
@@ -30,7 +30,7 @@ impl Told {
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Presences(HashMap<Bytes, Told>);
+pub(super) struct Presences(HashMap<Bytes, Presence>);
 
 /// The room of typing or of a read mark, `Some(None)` for presence, `None` for a signal that is neither.
 pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
@@ -66,7 +66,7 @@ impl Presences {
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
         let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };
         let until = (holds_s > 0).then(|| now + Duration::from_secs(holds_s.into()));
-        self.0.insert(person, Told { link, until, signal: kept });
+        self.0.insert(person, Presence { link, until, signal: kept });
         true
     }
 

@@ -14,9 +14,9 @@ const ORIGINS: usize = 32;
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Kept(Mutex<HashMap<String, wire::ProviderKeys>>);
+pub(crate) struct ProviderKeyCache(Mutex<HashMap<String, wire::ProviderKeys>>);
 
-impl Kept {
+impl ProviderKeyCache {
     /// Takes in what a router knows, and answers with the newest.
     pub(crate) fn share(&self, told: &wire::ProviderKeys, now_us: i64) -> wire::ProviderKeys {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -42,7 +42,7 @@ mod tests {
 
     #[test]
     fn the_newest_keys_of_each_provider_are_remembered() {
-        let kept = Kept::default();
+        let kept = ProviderKeyCache::default();
         let told = |origin: &str, keys: &'static str, told_us| wire::ProviderKeys {
             origin: origin.to_owned(),
             keys: keys.into(),

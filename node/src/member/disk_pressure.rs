@@ -12,11 +12,11 @@ const RELIEF: Duration = Duration::from_secs(60);
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct Fullness(Mutex<Option<Instant>>);
+pub(crate) struct DiskPressure(Mutex<Option<Instant>>);
 
-impl Fullness {
+impl DiskPressure {
     /// Whether the node counts as full, given whether its store takes messages now. To be looked at every second or so.
-    pub(crate) fn look(&self, accepting: bool, now: Instant) -> bool {
+    pub(crate) fn is_full(&self, accepting: bool, now: Instant) -> bool {
         let mut last = self.0.lock();
         if !accepting {
             *last = Some(now);
@@ -31,11 +31,11 @@ mod tests {
 
     #[test]
     fn a_disk_is_full_until_it_has_had_room_for_a_minute() {
-        let (fullness, start) = (Fullness::default(), Instant::now());
+        let (pressure, start) = (DiskPressure::default(), Instant::now());
         let at = |s| start + Duration::from_secs(s);
-        assert!(!fullness.look(true, at(0)));
-        assert!(fullness.look(false, at(1)) && fullness.look(true, at(60)));
-        assert!(fullness.look(false, at(60)) && fullness.look(true, at(119)), "once more");
-        assert!(!fullness.look(true, at(120)) && !fullness.look(true, at(1_000)));
+        assert!(!pressure.is_full(true, at(0)));
+        assert!(pressure.is_full(false, at(1)) && pressure.is_full(true, at(60)));
+        assert!(pressure.is_full(false, at(60)) && pressure.is_full(true, at(119)), "once more");
+        assert!(!pressure.is_full(true, at(120)) && !pressure.is_full(true, at(1_000)));
     }
 }

@@ -7,10 +7,10 @@ mod registry;
 mod reports;
 
 pub(crate) use binding::Binding;
-pub(crate) use disk_pressure::Fullness;
-pub(crate) use peer_clients::Calls;
-pub(crate) use registry::Known;
-pub(crate) use reports::{Held, Serves, Told};
+pub(crate) use disk_pressure::DiskPressure;
+pub(crate) use peer_clients::PeerClients;
+pub(crate) use registry::NodeRegistry;
+pub(crate) use reports::{LeadershipReport, LevelSupport, ReplicaReport};
 
 use std::sync::{
     Arc,
@@ -41,10 +41,10 @@ pub(crate) struct ClusterMember {
     /// The consensus streams to the other nodes.
     pub(crate) peers: Arc<Peers>,
     /// Clients for all other calls to them.
-    pub(crate) calls: Calls,
+    pub(crate) peer_clients: PeerClients,
     pub(crate) binding: Binding,
-    pub(crate) known: Known,
-    pub(crate) fullness: Fullness,
+    pub(crate) registry: NodeRegistry,
+    pub(crate) disk_pressure: DiskPressure,
     pub(crate) clocks: Arc<Clocks>,
     pub(crate) lifecycle: Lifecycle,
 }
@@ -59,12 +59,12 @@ pub(crate) struct Lifecycle {
     /// Another node seals with a key that this one lacks, and the log has said so once.
     pub(crate) lacks_key: AtomicBool,
     /// Set when the node must stop, with the reason.
-    pub(crate) misplaced: watch::Sender<Option<RunError>>,
+    pub(crate) fatal_error: watch::Sender<Option<RunError>>,
 }
 
 impl ClusterMember {
     /// 16 random bytes, or fewer.
-    pub(crate) fn draw<const N: usize>(&self) -> [u8; N] {
+    pub(crate) fn random_bytes<const N: usize>(&self) -> [u8; N] {
         let mut bytes = [0; N];
         self.seams.entropy.fill(&mut bytes);
         bytes
@@ -93,7 +93,7 @@ impl ClusterMember {
     /// Where a node is reached: as it said itself, else as meta says, else as others do.
     pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
         let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::member::info_of));
-        self.known.own_word(id).or_else(placed).or_else(|| self.known.get(id))
+        self.registry.self_reported(id).or_else(placed).or_else(|| self.registry.get(id))
     }
 
     /// Whether a node was decommissioned, as far as is applied here. That is for good.
@@ -103,9 +103,10 @@ impl ClusterMember {
     }
 
     /// A node said itself who and where it is. False: it is this one, or a copy of another, and nothing that it says counts.
-    pub(crate) fn said(&self, info: NodeInfo) -> bool {
+    pub(crate) fn note_identity(&self, info: NodeInfo) -> bool {
         let id = info.id;
-        let counts = id != self.local.id && self.known.said(info.clone(), || self.peers.detector().lost(id));
+        let counts =
+            id != self.local.id && self.registry.note_identity(info.clone(), || self.peers.detector().lost(id));
         if counts {
             self.peers.moved(info);
         }
@@ -126,19 +127,19 @@ impl ClusterMember {
 
     /// Whether it hears from another node (or is it).
     pub(crate) fn reachable(&self, id: u64) -> bool {
-        id == self.local.id || self.known.is_heard(id)
+        id == self.local.id || self.registry.is_heard(id)
     }
 
     /// Whether this node's disk is nearly full, or was a moment ago.
     pub(crate) fn is_full(&self) -> bool {
-        self.fullness.look(self.store.accepting(), Instant::now())
+        self.disk_pressure.is_full(self.store.accepting(), Instant::now())
     }
 
     /// Whether a node may lead: not while its disk is nearly full, nor while its clock is wrong.
     pub(crate) fn may_lead(&self, id: u64) -> bool {
         match id == self.local.id {
             true => !self.is_full() && self.clocks.wrong().is_none(),
-            false => !self.known.is_full(id),
+            false => !self.registry.must_not_lead(id),
         }
     }
 

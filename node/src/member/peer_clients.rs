@@ -15,13 +15,13 @@ const CHANNELS: usize = 1_024;
 const HOST_SHARD: Duration = Duration::from_secs(5);
 
 /// See the module.
-pub(crate) struct Calls {
+pub(crate) struct PeerClients {
     transport: Arc<dyn Transport>,
     tls: Option<Arc<Tls>>,
     channels: Mutex<HashMap<String, Channel>>,
 }
 
-impl Calls {
+impl PeerClients {
     /// Over this network.
     pub(crate) fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>) -> Self {
         Self { transport, tls, channels: Mutex::default() }

@@ -8,24 +8,24 @@ use std::{collections::BTreeMap, time::Duration};
 use hansard_domain::ShardId;
 use tokio::time::Instant;
 
-use super::reports::{Held, Serves, Told};
+use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
 use crate::{raft::NodeInfo, sync::Mutex};
 
 /// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
-const KNOWN: usize = 1_024;
+const MAX_NODES: usize = 1_024;
 
 /// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to spare.
 const HEARSAY: usize = 4;
 
 /// See the module.
-pub(crate) struct Known {
-    nodes: Mutex<BTreeMap<u64, One>>,
+pub(crate) struct NodeRegistry {
+    nodes: Mutex<BTreeMap<u64, NodeEntry>>,
     /// A node that was silent for so long may be somewhere else.
     silence: Duration,
 }
 
 /// A node that was heard of.
-struct One {
+struct NodeEntry {
     info: NodeInfo,
     /// `info` is its own word, given since this process began.
     own: bool,
@@ -33,14 +33,14 @@ struct One {
     heard: Option<Instant>,
     /// Addresses that others have for it, the newest last.
     hearsay: Vec<String>,
-    told: Told,
-    held: Option<(Instant, BTreeMap<ShardId, Held>)>,
+    leadership: LeadershipReport,
+    replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
     disk_free: Option<u64>,
-    serves: Option<Serves>,
+    serves: Option<LevelSupport>,
     round_trip: Option<Duration>,
 }
 
-impl Known {
+impl NodeRegistry {
     /// Nobody is known; a node is out of reach when it was silent for so long.
     pub(crate) fn new(silence: Duration) -> Self {
         Self { nodes: Mutex::default(), silence }
@@ -48,7 +48,7 @@ impl Known {
 
     /// A node said itself who and where it is. False: another process that says to be this node was heard from a moment ago, somewhere
     /// else, and is not `lost`. One of them is a copy; the one that was there first is believed until it falls silent.
-    pub(crate) fn said(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
+    pub(crate) fn note_identity(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
         let mut nodes = self.nodes.lock();
         let Some(one) = entry(&mut nodes, &node) else { return false };
         let moved = one.info.address != node.address;
@@ -80,26 +80,26 @@ impl Known {
     }
 
     /// A node has answered.
-    pub(crate) fn told(&self, id: u64, told: Told) {
+    pub(crate) fn note_leadership(&self, id: u64, leadership: LeadershipReport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
-            one.told = told;
+            one.leadership = leadership;
         }
     }
 
     /// A node has said which feature levels it can serve.
-    pub(crate) fn can_serve(&self, id: u64, serves: Serves) {
+    pub(crate) fn note_levels(&self, id: u64, serves: LevelSupport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.serves = Some(serves);
         }
     }
 
     /// Which feature levels a node can serve, by its last answer.
-    pub(crate) fn serves(&self, id: u64) -> Option<Serves> {
+    pub(crate) fn level_support(&self, id: u64) -> Option<LevelSupport> {
         self.nodes.lock().get(&id).and_then(|one| one.serves.clone())
     }
 
     /// A node has answered a question within that time.
-    pub(crate) fn took(&self, id: u64, time: Duration) {
+    pub(crate) fn note_round_trip(&self, id: u64, time: Duration) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.round_trip = Some(time);
         }
@@ -111,9 +111,9 @@ impl Known {
     }
 
     /// A node has said what it has of its shards, and how many bytes its disk has free.
-    pub(crate) fn holds(&self, id: u64, held: BTreeMap<ShardId, Held>, disk_free: Option<u64>) {
+    pub(crate) fn note_replicas(&self, id: u64, held: BTreeMap<ShardId, ReplicaReport>, disk_free: Option<u64>) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
-            (one.held, one.disk_free) = (Some((Instant::now(), held)), disk_free);
+            (one.replicas, one.disk_free) = (Some((Instant::now(), held)), disk_free);
         }
     }
 
@@ -121,27 +121,27 @@ impl Known {
     pub(crate) fn disk_free(&self, id: u64, within: Duration) -> Option<u64> {
         let nodes = self.nodes.lock();
         let one = nodes.get(&id)?;
-        one.disk_free.filter(|_| one.held.as_ref().is_some_and(|(at, _)| at.elapsed() <= within))
+        one.disk_free.filter(|_| one.replicas.as_ref().is_some_and(|(at, _)| at.elapsed() <= within))
     }
 
     /// What other nodes have of a shard, if they said so within that time.
-    pub(crate) fn held(&self, shard: ShardId, within: Duration) -> BTreeMap<u64, Held> {
+    pub(crate) fn replica_reports(&self, shard: ShardId, within: Duration) -> BTreeMap<u64, ReplicaReport> {
         let nodes = self.nodes.lock();
-        let held = |(id, one): (&u64, &One)| {
-            let (at, held) = one.held.as_ref()?;
+        let held = |(id, one): (&u64, &NodeEntry)| {
+            let (at, held) = one.replicas.as_ref()?;
             (at.elapsed() <= within).then(|| held.get(&shard).cloned()).flatten().map(|held| (*id, held))
         };
         nodes.iter().filter_map(held).collect()
     }
 
     /// Whether a node should lead nothing, by its last answer.
-    pub(crate) fn is_full(&self, id: u64) -> bool {
-        self.nodes.lock().get(&id).is_some_and(|one| one.told.full)
+    pub(crate) fn must_not_lead(&self, id: u64) -> bool {
+        self.nodes.lock().get(&id).is_some_and(|one| one.leadership.full)
     }
 
     /// What a node leads, by its last answer.
     pub(crate) fn leads(&self, id: u64) -> Vec<(ShardId, u64)> {
-        self.nodes.lock().get(&id).map(|one| one.told.leads.clone()).unwrap_or_default()
+        self.nodes.lock().get(&id).map(|one| one.leadership.leads.clone()).unwrap_or_default()
     }
 
     /// Whether a node was heard from lately.
@@ -156,7 +156,7 @@ impl Known {
     }
 
     /// A node's identity, by its own word.
-    pub(crate) fn own_word(&self, id: u64) -> Option<NodeInfo> {
+    pub(crate) fn self_reported(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())
     }
 
@@ -166,7 +166,7 @@ impl Known {
     }
 
     /// Where a node may be besides.
-    pub(crate) fn hearsay(&self, id: u64) -> Vec<String> {
+    pub(crate) fn other_addresses(&self, id: u64) -> Vec<String> {
         self.nodes.lock().get(&id).map(|one| one.hearsay.clone()).unwrap_or_default()
     }
 
@@ -177,24 +177,24 @@ impl Known {
 }
 
 /// What is known of a node, from now on; `None` if it cannot be one, or there are too many.
-fn entry<'a>(nodes: &'a mut BTreeMap<u64, One>, node: &NodeInfo) -> Option<&'a mut One> {
-    if node.id == 0 || (nodes.len() >= KNOWN && !nodes.contains_key(&node.id)) {
+fn entry<'a>(nodes: &'a mut BTreeMap<u64, NodeEntry>, node: &NodeInfo) -> Option<&'a mut NodeEntry> {
+    if node.id == 0 || (nodes.len() >= MAX_NODES && !nodes.contains_key(&node.id)) {
         return None;
     }
-    Some(nodes.entry(node.id).or_insert_with(|| One {
+    Some(nodes.entry(node.id).or_insert_with(|| NodeEntry {
         info: node.clone(),
         own: false,
         heard: None,
         hearsay: Vec::new(),
-        told: Told::default(),
+        leadership: LeadershipReport::default(),
         serves: None,
-        held: None,
+        replicas: None,
         disk_free: None,
         round_trip: None,
     }))
 }
 
-impl One {
+impl NodeEntry {
     fn hear_of(&mut self, address: String) {
         self.hearsay.retain(|known| *known != address);
         self.hearsay.push(address);
@@ -216,38 +216,38 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_nodes_own_newest_word_counts_whatever_others_say() {
-        let known = Known::new(SILENCE);
-        known.hear_of(at("old:1"));
-        assert_eq!((known.own_word(7), known.get(7)), (None, Some(at("old:1"))));
-        assert!(known.said(at("new:1"), || false), "nobody has heard from it there");
-        known.hear_of(at("old:1"));
-        assert_eq!(known.own_word(7), Some(at("new:1")));
-        assert_eq!(known.hearsay(7), ["old:1"]);
-        assert!(known.said(at("newer:1"), || true), "it has ended where it was");
-        assert_eq!(known.get(7), Some(at("newer:1")));
+        let registry = NodeRegistry::new(SILENCE);
+        registry.hear_of(at("old:1"));
+        assert_eq!((registry.self_reported(7), registry.get(7)), (None, Some(at("old:1"))));
+        assert!(registry.note_identity(at("new:1"), || false), "nobody has heard from it there");
+        registry.hear_of(at("old:1"));
+        assert_eq!(registry.self_reported(7), Some(at("new:1")));
+        assert_eq!(registry.other_addresses(7), ["old:1"]);
+        assert!(registry.note_identity(at("newer:1"), || true), "it has ended where it was");
+        assert_eq!(registry.get(7), Some(at("newer:1")));
     }
 
     #[tokio::test(start_paused = true)]
     async fn of_two_that_say_to_be_one_node_the_first_is_believed_until_it_is_silent() {
-        let known = Known::new(SILENCE);
-        assert!(known.said(at("here:1"), || false) && !known.said(at("copy:1"), || false));
+        let registry = NodeRegistry::new(SILENCE);
+        assert!(registry.note_identity(at("here:1"), || false) && !registry.note_identity(at("copy:1"), || false));
         tokio::time::advance(SILENCE).await;
-        assert!(known.said(at("here:1"), || false) && !known.said(at("copy:1"), || false));
-        assert_eq!(known.own_word(7), Some(at("here:1")));
+        assert!(registry.note_identity(at("here:1"), || false) && !registry.note_identity(at("copy:1"), || false));
+        assert_eq!(registry.self_reported(7), Some(at("here:1")));
         tokio::time::advance(SILENCE + Duration::from_millis(1)).await;
-        assert!(!known.is_heard(7) && known.said(at("copy:1"), || false) && known.is_heard(7));
+        assert!(!registry.is_heard(7) && registry.note_identity(at("copy:1"), || false) && registry.is_heard(7));
     }
 
     #[test]
     fn what_is_remembered_is_bounded() {
-        let known = Known::new(SILENCE);
+        let registry = NodeRegistry::new(SILENCE);
         for port in 0..10 {
-            known.hear_of(at(&format!("n:{port}")));
+            registry.hear_of(at(&format!("n:{port}")));
         }
-        assert_eq!(known.hearsay(7), ["n:6", "n:7", "n:8", "n:9"]);
-        for id in 1..=2 * KNOWN as u64 {
-            known.hear_of(NodeInfo { id, ..at("n:1") });
+        assert_eq!(registry.other_addresses(7), ["n:6", "n:7", "n:8", "n:9"]);
+        for id in 1..=2 * MAX_NODES as u64 {
+            registry.hear_of(NodeInfo { id, ..at("n:1") });
         }
-        assert_eq!(known.all().len(), KNOWN);
+        assert_eq!(registry.all().len(), MAX_NODES);
     }
 }

@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1 as wire;
 
 /// What a node says of itself when it is greeted.
 #[derive(Default)]
-pub(crate) struct Told {
+pub(crate) struct LeadershipReport {
     /// It should lead nothing: its disk is nearly full, or its clock is wrong.
     pub(crate) full: bool,
     /// The shards that it leads, and in which terms.
@@ -17,7 +17,7 @@ pub(crate) struct Told {
 
 /// What a node says of itself.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Serves {
+pub(crate) struct LevelSupport {
     /// Its release; empty if it does not say, as those of the first level.
     pub(crate) release: String,
     /// The newest level that it can serve.
@@ -26,17 +26,17 @@ pub(crate) struct Serves {
     pub(crate) up: Duration,
 }
 
-impl Serves {
+impl LevelSupport {
     /// As `Greet` tells it.
-    pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> Serves {
+    pub(crate) fn read(release: String, levels: Option<wire::Levels>) -> LevelSupport {
         let wire::Levels { newest, up_s, .. } = levels.unwrap_or_default();
-        Serves { release, newest: u64::from(newest).max(FIRST), up: Duration::from_secs(up_s) }
+        LevelSupport { release, newest: u64::from(newest).max(FIRST), up: Duration::from_secs(up_s) }
     }
 }
 
 /// What a node has of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Held {
+pub(crate) struct ReplicaReport {
     /// The newest entry that it has applied.
     pub(crate) applied: u64,
     /// Entries of the record there.

@@ -15,7 +15,7 @@ pub(crate) fn listed(info: NodeInfo) -> Listed {
 
 /// The cluster's own command.
 pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand {
-    command(node, PersonId::SYSTEM, RequestId::from_bytes(node.draw()), action)
+    command(node, PersonId::SYSTEM, RequestId::from_bytes(node.random_bytes()), action)
 }
 
 /// Somebody's command, stamped and salted here.
@@ -26,7 +26,7 @@ pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId,
         stamp_us: node.seams.clock.now_us(),
         level: node.view().map_or(0, |view| view.raised_to),
         rule: 0,
-        salt: Salt(node.draw()),
+        salt: Salt(node.random_bytes()),
         action,
     }
 }

@@ -19,7 +19,7 @@ use crate::{member::ClusterMember, shard::MetaShard};
 pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted; idles while another node leads meta.
-pub(crate) async fn take_effect(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     loop {
         tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };

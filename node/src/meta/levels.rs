@@ -11,7 +11,7 @@ use hansard_proto::cluster::v1 as wire;
 use super::commands::{by_system, is_present};
 use crate::{
     error::RunError,
-    member::{ClusterMember, Serves},
+    member::{ClusterMember, LevelSupport},
     shard::{MetaShard, ProposeError},
 };
 
@@ -26,7 +26,7 @@ const SETTLED: Duration = Duration::from_secs(24 * 3_600);
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// What this node tells in `Greet`.
-pub(crate) fn told(node: &ClusterMember) -> wire::Levels {
+pub(crate) fn to_wire(node: &ClusterMember) -> wire::Levels {
     let in_force = node.store.level();
     wire::Levels {
         newest: number(node.config.newest_level),
@@ -45,7 +45,7 @@ pub(crate) fn number(level: u64) -> u32 {
 pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     if let Some(levels) = levels.filter(|levels| u64::from(levels.in_force) > node.config.newest_level) {
         let error = RunError::NewerLevel { level: levels.in_force.into(), release: levels.needs.clone() };
-        node.lifecycle.misplaced.send_replace(Some(error));
+        node.lifecycle.fatal_error.send_replace(Some(error));
     }
 }
 
@@ -133,13 +133,13 @@ fn next(node: &ClusterMember, view: &MetaView, settled: Duration) -> Next {
     let present = view.nodes.values().filter(|row| is_present(row)).map(|row| {
         let id = row.info.id;
         let serves = if id == node.local.id {
-            Some(Serves {
+            Some(LevelSupport {
                 release: RELEASE.to_owned(),
                 newest: node.config.newest_level,
                 up: node.lifecycle.started.elapsed(),
             })
         } else {
-            node.known.serves(id).filter(|_| node.reachable(id))
+            node.registry.level_support(id).filter(|_| node.reachable(id))
         };
         (row.info.name.as_str(), serves)
     });
@@ -147,14 +147,14 @@ fn next(node: &ClusterMember, view: &MetaView, settled: Duration) -> Next {
 }
 
 /// `nodes`: by name, and what they say if they are within reach.
-fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<Serves>)>, settled: Duration) -> Next {
+fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, settled: Duration) -> Next {
     if level >= newest {
         return Next::Newest;
     }
     let next = level + 1;
     let hindered = nodes.iter().filter_map(|(name, serves)| match serves {
         None => Some(format!("{name} is not heard from: start it, or decommission it")),
-        Some(Serves { newest, release, .. }) if *newest < next => {
+        Some(LevelSupport { newest, release, .. }) if *newest < next => {
             let release = if release.is_empty() { "one before it" } else { release };
             let wanted = release_of(next).unwrap_or_default();
             Some(format!("{name} must run release {wanted} or later, and runs {release}"))
@@ -183,8 +183,8 @@ mod tests {
 
     const DAY: Duration = Duration::from_secs(24 * 3_600);
 
-    fn serves(newest: u64, up: Duration) -> Option<Serves> {
-        Some(Serves { release: String::new(), newest, up })
+    fn serves(newest: u64, up: Duration) -> Option<LevelSupport> {
+        Some(LevelSupport { release: String::new(), newest, up })
     }
 
     fn waits(next: Next) -> String {
@@ -214,6 +214,6 @@ mod tests {
 
     #[test]
     fn who_says_nothing_is_of_the_first_level() {
-        assert_eq!(Serves::read(String::new(), None).newest, FIRST);
+        assert_eq!(LevelSupport::read(String::new(), None).newest, FIRST);
     }
 }

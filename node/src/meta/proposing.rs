@@ -60,7 +60,7 @@ async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Res
 pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let led = node.host.meta().and_then(|meta| meta.leadership().borrow().leader);
     let leader = hint.or(led).filter(|id| *id != node.local.id).and_then(|id| node.lookup(id));
-    let others = node.known.all().into_iter().filter(|other| other.id != node.local.id);
+    let others = node.registry.all().into_iter().filter(|other| other.id != node.local.id);
     leader.into_iter().chain(others).collect()
 }
 
@@ -72,7 +72,7 @@ async fn propose_at(
 ) -> Result<Result<MetaOutcome, Option<u64>>, String> {
     let newest_level = number(node.config.newest_level);
     let request = wire::ProposeMetaRequest { cluster: node.binding.to_wire(), command: command.encode(), newest_level };
-    let mut client = node.calls.client(&target.address).map_err(|error| error.to_string())?;
+    let mut client = node.peer_clients.client(&target.address).map_err(|error| error.to_string())?;
     let answer = tokio::time::timeout(ATTEMPT, client.propose_meta(request)).await;
     let answer = answer.map_err(|_| format!("{target} did not answer in time"))?;
     let answer = answer.map_err(|status| format!("{target}: {}", status.message()))?.into_inner();

@@ -14,13 +14,13 @@ use hansard_domain::{
 use hansard_storage::StoreError;
 
 use super::commands::by_system;
-use crate::{clocks::Trusted, member::ClusterMember, shard::MetaShard};
+use crate::{clocks::TimeBelief, member::ClusterMember, shard::MetaShard};
 
 /// Between two looks at the clocks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted.
-pub(crate) async fn keep(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     let mut believes = true;
     loop {
         if let Some(meta) = node.host.meta()
@@ -31,7 +31,7 @@ pub(crate) async fn keep(node: &ClusterMember) {
                 Ok(None) => {}
                 Err(error) => tracing::error!(%error, "it is not known what time the cluster believes that it is"),
             }
-            tell(node, &mut believes);
+            log_doubt(node, &mut believes);
         }
         tokio::time::sleep(PERIOD).await;
     }
@@ -47,13 +47,13 @@ async fn noted(node: &ClusterMember, meta: &MetaShard) -> Result<Option<Believed
     let newest_us = replicas
         .map(|replica| read::last_us(&replica.rows()))
         .try_fold(0, |newest_us, last_us| Ok::<_, StoreError>(last_us?.max(newest_us)))?;
-    Ok((newest_us > 0).then(|| Trusted::since_entry(newest_us)))
+    Ok((newest_us > 0).then(|| TimeBelief::since_entry(newest_us)))
 }
 
 async fn judge(node: &ClusterMember, meta: &MetaShard, noted: BelievedTime) {
     let view = meta.view().borrow().clone();
     let holders = view.nodes.keys().copied().filter(|id| node.holds_shards(*id)).chain([node.local.id]);
-    let Some(to_note) = node.clocks.judge_trusted(&holders.collect::<BTreeSet<NodeId>>(), noted) else { return };
+    let Some(to_note) = node.clocks.update_belief(&holders.collect::<BTreeSet<NodeId>>(), noted) else { return };
     if !meta.leadership().borrow().serving || view.level() < BELIEVED_TIME {
         return;
     }
@@ -65,7 +65,7 @@ async fn judge(node: &ClusterMember, meta: &MetaShard, noted: BelievedTime) {
 }
 
 /// Says in the log when the clocks are not believed, and when they are again.
-fn tell(node: &ClusterMember, believes: &mut bool) {
+fn log_doubt(node: &ClusterMember, believes: &mut bool) {
     let disbelieved = node.clocks.disbelieved();
     match disbelieved {
         Some(found) if *believes => tracing::error!(

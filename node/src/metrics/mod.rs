@@ -14,7 +14,7 @@ use prometheus_client::{
     registry::{Registry, Unit},
 };
 
-use crate::{counters::NodeMetrics, placement::leaders, raft::service::Stores, state::Node};
+use crate::{counters::Counters, placement::leaders, raft::service::Stores, state::Node};
 
 mod peers;
 mod shards;
@@ -23,8 +23,8 @@ pub(crate) mod workers;
 pub(crate) use shards::bytes as shard_bytes;
 
 /// Registers the counters.
-pub(crate) fn register_counters(metrics: &Metrics) -> NodeMetrics {
-    let made = NodeMetrics::default();
+pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
+    let made = Counters::default();
     metrics.register(|registry| {
         registry.register("node_proposals", "Commands of people that were committed", made.proposals.clone());
         registry.register("node_refusals", "Calls of routers that were refused, by reason", made.refusals.clone());

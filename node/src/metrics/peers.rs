@@ -37,7 +37,7 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
 
     let mut nearest: BTreeMap<&str, f64> = BTreeMap::new();
     for row in present().filter(|row| node.reachable(row.info.id)) {
-        let Some(took) = node.known.round_trip(row.info.id) else { continue };
+        let Some(took) = node.registry.round_trip(row.info.id) else { continue };
         let nearest = nearest.entry(&row.info.site).or_insert(f64::INFINITY);
         *nearest = nearest.min(took.as_secs_f64());
     }

@@ -21,7 +21,7 @@ use prost::Message;
 use tokio::sync::{Notify, OwnedSemaphorePermit};
 
 use crate::{
-    outbox::pending_directory::Untold,
+    outbox::pending_directory::PendingDirectory,
     sync::{Mutex, Share},
 };
 
@@ -90,7 +90,7 @@ struct State {
     replies: VecDeque<(NodeReply, Option<Permit>)>,
     feeds: VecDeque<(RoomId, Item)>,
     feed_bytes: usize,
-    directory: Untold,
+    directory: PendingDirectory,
     signals: VecDeque<Signal>,
     closed: bool,
 }

@@ -21,7 +21,7 @@ const FIELD_BYTES: usize = 3;
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Untold {
+pub(super) struct PendingDirectory {
     /// What was revoked before the link began, as far as it is not told yet.
     before: Option<Before>,
     /// What was revoked since.
@@ -30,7 +30,7 @@ pub(super) struct Untold {
     news: Option<Directory>,
 }
 
-impl Untold {
+impl PendingDirectory {
     /// The link begins: all that was revoked is to be told.
     pub(super) fn begin(&mut self, view: Arc<MetaView>) {
         self.before = Some(Before { view, token: None, person: None });
@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn news_are_merged() {
-        let mut untold = Untold::default();
+        let mut untold = PendingDirectory::default();
         let revoked = |token: &str| vec![directory_updates::revoked_token(token, 9)];
         untold.add(Directory { revision: 3, revoked: revoked("a"), ..Directory::default() });
         untold.add(Directory { revision: 2, fresh: true, revoked: revoked("b"), ..Directory::default() });
@@ -144,7 +144,7 @@ mod tests {
                 .collect(),
             ..MetaView::default()
         };
-        let mut untold = Untold::default();
+        let mut untold = PendingDirectory::default();
         untold.begin(Arc::new(view));
         untold.add(Directory { revision: 7, ..Directory::default() });
         untold.add(Directory {

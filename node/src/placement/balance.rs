@@ -26,7 +26,7 @@ const BREATH: Duration = Duration::from_millis(20);
 const CERTAIN: u32 = 2;
 
 /// Runs until it is aborted.
-pub(crate) async fn balance(node: &ClusterMember, directory: &DirectoryHub) {
+pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     let me = node.local.id;
     let mut before = BTreeMap::new();
     let (mut stable, mut tries, mut wrong, mut pause) = (0, 0, 0, PERIOD);
@@ -45,7 +45,7 @@ pub(crate) async fn balance(node: &ClusterMember, directory: &DirectoryHub) {
         }
         let may_lead = |id| node.reachable(id) && node.may_lead(id);
         let next = match leaves {
-            true => way_out(&view, &before, me, tries, may_lead),
+            true => next_evacuation(&view, &before, me, tries, may_lead),
             // Every node comes to the same answer; the one that leads the shard acts.
             false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
         };
@@ -62,7 +62,7 @@ pub(crate) async fn balance(node: &ClusterMember, directory: &DirectoryHub) {
 }
 
 /// What a node that should lead nothing hands over next, and to whom; another in each try, as one may fail again and again.
-fn way_out(
+fn next_evacuation(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,
     me: NodeId,

@@ -46,7 +46,7 @@ const SEARCH: Duration = Duration::from_secs(8);
 const AUDIT: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted; idles while another node leads meta.
-pub(crate) async fn control(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
+pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub, move_lock: &Mutex<()>) {
     let (mut turn, mut pause) = (0, PERIOD);
     loop {
         tokio::time::sleep(pause).await;
@@ -86,9 +86,9 @@ pub(crate) async fn control(node: &ClusterMember, directory: &DirectoryHub, move
 /// Puts the first state into meta: the cluster's id, its nodes, and shards spread over them.
 async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let cluster = node.binding.cluster().ok_or("this node leads meta without a cluster")?;
-    let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.draw())).collect();
+    let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
     let nodes = meta.status().voters;
-    let level = greeting::at_founding(node, &nodes).await;
+    let level = greeting::founding_level(node, &nodes).await;
     // Who makes a command of the first level says none: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
     let command = meta::by_system(node, steps::found(cluster, shards, nodes));
@@ -105,12 +105,12 @@ async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, 
         return;
     }
     // A shard without a leader has its turn again.
-    if let Err(why) = make_so(node, directory, view, place, AUDIT).await {
+    if let Err(why) = align_voters(node, directory, view, place, AUDIT).await {
         tracing::debug!(shard = %place.shard, why, "a shard's voters could not be compared with its placement");
     }
 }
 
-async fn make_so(
+async fn align_voters(
     node: &ClusterMember,
     directory: &DirectoryHub,
     view: &MetaView,
@@ -145,7 +145,7 @@ async fn step(
             // Placement knows it no more. Does any shard? Whoever votes must not be switched off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
-                    make_so(node, directory, view, place, SEARCH).await?;
+                    align_voters(node, directory, view, place, SEARCH).await?;
                 }
             }
             put(node, MetaAction::RetireNode(id)).await?;
@@ -170,7 +170,7 @@ async fn move_shard(
     for fresh in wanted.iter().filter(|info| !place.voters.contains(&info.id)) {
         let request = wire::HostShardRequest { shard: bytes(shard), cluster: cluster.clone() };
         tracing::info!(%shard, to = fresh.id, "moving a replica");
-        node.calls.host_shard(&NodeInfo::from(fresh.clone()), request).await?;
+        node.peer_clients.host_shard(&NodeInfo::from(fresh.clone()), request).await?;
     }
     let leader = directory.leader(shard).map(|(_, leader)| leader);
     if let Some(leader) = leader.filter(|leader| !voters.contains(leader)) {

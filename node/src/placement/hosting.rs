@@ -15,7 +15,7 @@ use tokio::{sync::watch, task::JoinHandle, time::Instant};
 
 use super::{leader_calls, steps::FIRST_EPOCH};
 use crate::{
-    counters::NodeMetrics,
+    counters::Counters,
     links::Routers,
     member::{ClusterMember, info_of},
     shard::{Replica, ShardHost},
@@ -56,12 +56,7 @@ impl Hosting {
 }
 
 /// Runs until it is aborted.
-pub(crate) async fn host_shards(
-    node: &ClusterMember,
-    hosting: &Hosting,
-    routers: &Arc<Routers>,
-    counters: &NodeMetrics,
-) {
+pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<Routers>, counters: &Counters) {
     let mut watchers: HashMap<ShardId, JoinHandle<()>> = HashMap::new();
     let mut hosted = node.host.changed();
     let mut views: Option<watch::Receiver<Arc<MetaView>>> = None;
@@ -156,7 +151,7 @@ async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view
 fn watch_leaders(
     host: &ShardHost,
     routers: &Arc<Routers>,
-    counters: &NodeMetrics,
+    counters: &Counters,
     watchers: &mut HashMap<ShardId, JoinHandle<()>>,
 ) {
     watchers.retain(|_, watcher| !watcher.is_finished());
@@ -168,7 +163,7 @@ fn watch_leaders(
 }
 
 /// Follows one replica's leader until the replica stops.
-async fn watch(routers: Arc<Routers>, counters: NodeMetrics, replica: Replica) {
+async fn watch(routers: Arc<Routers>, counters: Counters, replica: Replica) {
     let shard = replica.id();
     let mut leadership = replica.leadership();
     let mut term = leadership.borrow().term;

@@ -32,13 +32,13 @@ pub(super) fn infos(view: &MetaView, ids: &[NodeId]) -> Result<Vec<wire::NodeInf
 }
 
 /// What a leader is asked.
-enum Question {
+enum LeaderRequest {
     Change(Change),
     Members,
 }
 
 /// The leader's word: the members, if that was the question; or who else may lead (0: nobody known).
-type Answer = Result<BTreeSet<NodeId>, NodeId>;
+type LeaderReply = Result<BTreeSet<NodeId>, NodeId>;
 
 /// Changes a shard. The leader is looked for as long as `search`.
 pub(super) async fn adjust(
@@ -49,7 +49,7 @@ pub(super) async fn adjust(
     change: Change,
     search: Duration,
 ) -> Result<(), String> {
-    ask_leader(node, directory, view, shard, Question::Change(change), search).await.map(drop)
+    ask_leader(node, directory, view, shard, LeaderRequest::Change(change), search).await.map(drop)
 }
 
 /// Whether somebody is a member of a shard, as a quorum of it knows.
@@ -60,7 +60,7 @@ pub(super) async fn is_member(
     shard: ShardId,
     who: NodeId,
 ) -> Result<bool, String> {
-    let members = ask_leader(node, directory, view, shard, Question::Members, ANSWER).await?;
+    let members = ask_leader(node, directory, view, shard, LeaderRequest::Members, ANSWER).await?;
     Ok(members.contains(&who))
 }
 
@@ -70,7 +70,7 @@ async fn ask_leader(
     directory: &DirectoryHub,
     view: &MetaView,
     shard: ShardId,
-    question: Question,
+    question: LeaderRequest,
     search: Duration,
 ) -> Result<BTreeSet<NodeId>, String> {
     let until = Instant::now() + search;
@@ -100,27 +100,32 @@ async fn ask_leader(
     }
 }
 
-async fn ask_here(node: &ClusterMember, shard: ShardId, question: &Question) -> Result<Answer, String> {
+async fn ask_here(node: &ClusterMember, shard: ShardId, question: &LeaderRequest) -> Result<LeaderReply, String> {
     match question {
-        Question::Change(change) => {
+        LeaderRequest::Change(change) => {
             let done = in_time(CHANGE, membership::adjust(node, shard, change.clone())).await?;
             Ok(done.map_or(Ok(BTreeSet::new()), Err))
         }
-        Question::Members => in_time(ANSWER, membership::members(node, shard)).await,
+        LeaderRequest::Members => in_time(ANSWER, membership::members(node, shard)).await,
     }
 }
 
-async fn ask(node: &ClusterMember, target: NodeId, shard: ShardId, question: &Question) -> Result<Answer, String> {
+async fn ask(
+    node: &ClusterMember,
+    target: NodeId,
+    shard: ShardId,
+    question: &LeaderRequest,
+) -> Result<LeaderReply, String> {
     let info = node.lookup(target).ok_or_else(|| format!("node {target} is not known"))?;
-    let mut peer = node.calls.client(&info.address).map_err(|error| error.to_string())?;
+    let mut peer = node.peer_clients.client(&info.address).map_err(|error| error.to_string())?;
     let (shard, cluster) = (bytes(shard), node.binding.to_wire());
     let answer = match question {
-        Question::Change(change) => {
+        LeaderRequest::Change(change) => {
             let request = wire::AdjustShardRequest { shard, cluster, change: Some(change.clone()) };
             let answer = in_time(CHANGE, peer.adjust_shard(request)).await.map(Response::into_inner);
             answer.map(|answer| (answer.done, answer.leader, Vec::new()))
         }
-        Question::Members => {
+        LeaderRequest::Members => {
             let answer = in_time(ANSWER, peer.shard_members(wire::ShardMembersRequest { shard, cluster })).await;
             answer.map(Response::into_inner).map(|answer| (answer.done, answer.leader, answer.nodes))
         }

@@ -14,7 +14,7 @@ pub(crate) type Leaders = BTreeMap<ShardId, (u64, NodeId)>;
 pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders {
     let Some(view) = node.view() else { return Leaders::new() };
     let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
-    let told = others.flat_map(|id| node.known.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
+    let told = others.flat_map(|id| node.registry.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
     // A replica that has moved away stays for a while, and hears of nobody who leads.
     let votes = |shard| view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
     let mut leaders = all(directory.leaders(), told, |shard| votes(shard) && node.host.replica(shard).is_some());

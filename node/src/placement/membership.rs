@@ -80,7 +80,7 @@ fn is_leaving(node: &ClusterMember, fresh: &[NodeId]) -> bool {
 
 /// One of these was not heard from for so long, while somebody waited, that it need not be waited for.
 fn silent(node: &ClusterMember, fresh: &[NodeId], begun: Instant) -> Option<MembershipError> {
-    let silent = |id: &&NodeId| begun.elapsed() > PATIENCE && !node.known.heard_within(**id, PATIENCE);
+    let silent = |id: &&NodeId| begun.elapsed() > PATIENCE && !node.registry.heard_within(**id, PATIENCE);
     fresh.iter().find(silent).map(|id| MembershipError::Silent { node: *id, after: PATIENCE })
 }
 

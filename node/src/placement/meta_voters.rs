@@ -66,19 +66,19 @@ pub(super) fn next_voters(
         // It waits for a successor that is out of reach: with two voters the next disk that is lost would be one too many.
         let spare = active.iter().any(|node| !voters.contains(&node.id));
         let left = Some(without(gone)).filter(|_| voters.len() > seats || !spare);
-        return left.filter(|left| decides(left, answers));
+        return left.filter(|left| has_quorum(left, answers));
     }
     let crowd = |id: u64| nodes.get(&id).map_or(0, |node| at(&node.site));
     if voters.len() > seats {
         let gone = others().min_by_key(|id| (answers(*id), Reverse((crowd(*id), *id))));
-        return gone.map(without).filter(|left| decides(left, answers));
+        return gone.map(without).filter(|left| has_quorum(left, answers));
     }
     let most = others().map(crowd).max().unwrap_or(0);
     best.filter(|best| most > at(&best.site) + 1).map(|best| with(best.id))
 }
 
 /// Whether a majority of these voters answers.
-fn decides(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
+fn has_quorum(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
     voters.iter().filter(|id| answers(**id)).count() > voters.len() / 2
 }
 
@@ -101,7 +101,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
         if !voters.contains(&id) && !learners.contains(&id) && node.reachable(id) {
             let info = info_of(row);
             let request = wire::HostShardRequest { shard: bytes(ShardId::META), cluster: node.binding.to_wire() };
-            node.calls.host_shard(&info, request).await?;
+            node.peer_clients.host_shard(&info, request).await?;
             meta.add_observer(info).await.map_err(|error| error.to_string())?;
             return Ok(true);
         }
@@ -123,7 +123,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
         return Ok(true);
     }
     let Some(next) = next_voters(&active, &voters, node.local.id, answers) else {
-        return tell(node, view, &voters).await;
+        return record_voters(node, view, &voters).await;
     };
     tracing::info!(from = ?voters, to = ?next, "changing the voters of meta");
     meta.set_voters(next).await.map_err(|error| error.to_string())?;
@@ -131,7 +131,7 @@ pub(super) async fn step(node: &ClusterMember, meta: &MetaShard, view: &MetaView
 }
 
 /// Says in meta's own state who its voters are.
-async fn tell(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
+async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<u64>) -> Result<bool, String> {
     let Some(place) = &view.meta else { return Ok(false) };
     if place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters {
         return Ok(false);
@@ -164,11 +164,11 @@ pub(super) async fn move_meta(
     if let Some(behind) = voters.difference(&now).find(|id| !answers(**id)) {
         return Err(MembershipError::Behind { node: *behind }.to_string());
     }
-    if !decides(&voters, answers) {
+    if !has_quorum(&voters, answers) {
         return Err("too few of the voters that stay are within reach; start them, and ask again".to_owned());
     }
     meta.set_voters(voters.clone()).await.map_err(|error| error.to_string())?;
-    tell(node, view, &voters).await.map(|_| true)
+    record_voters(node, view, &voters).await.map(|_| true)
 }
 
 #[cfg(test)]

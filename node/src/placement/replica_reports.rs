@@ -13,7 +13,7 @@ use hansard_domain::{NodeId, ShardId};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
 use crate::{
-    member::{ClusterMember, Held},
+    member::{ClusterMember, ReplicaReport},
     shard::Replica,
 };
 
@@ -27,13 +27,13 @@ const ANSWER: Duration = Duration::from_secs(2);
 const COUNTS: Duration = Duration::from_secs(15);
 
 /// Asks all nodes. Runs until it is aborted.
-pub(crate) async fn ask_others(node: &ClusterMember) {
+pub(crate) async fn run(node: &ClusterMember) {
     loop {
         let due = applied(node);
         // News of what is committed reaches a follower that keeps up in a fraction of it.
         tokio::time::sleep(PERIOD).await;
-        let others = node.known.all().into_iter().map(|other| other.id);
-        let others = others.filter(|id| *id != node.local.id && node.known.is_heard(*id));
+        let others = node.registry.all().into_iter().map(|other| other.id);
+        let others = others.filter(|id| *id != node.local.id && node.registry.is_heard(*id));
         join_all(others.map(|id| ask(node, id, &due))).await;
     }
 }
@@ -45,7 +45,7 @@ fn applied(node: &ClusterMember) -> BTreeMap<ShardId, u64> {
 
 async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) {
     let Some(info) = node.lookup(other) else { return };
-    let Ok(mut client) = node.calls.client(&info.address) else { return };
+    let Ok(mut client) = node.peer_clients.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
     // Who does not answer is out of reach, or of a release that cannot say it.
     let Ok(Ok(answer)) = tokio::time::timeout(ANSWER, client.replicas(request)).await else { return };
@@ -54,36 +54,36 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
         let shard = ShardId::from_slice(&replica.shard).ok()?;
         let lacks = due.get(&shard).map_or(0, |due| due.saturating_sub(replica.applied_index));
         let (applied, size, root) = (replica.applied_index, replica.record_size, replica.record_root);
-        Some((shard, Held { applied, size, root, lacks }))
+        Some((shard, ReplicaReport { applied, size, root, lacks }))
     });
-    node.known.holds(other, held.collect(), answer.disk_free);
+    node.registry.note_replicas(other, held.collect(), answer.disk_free);
 }
 
 /// What this node has of a shard.
-pub(crate) fn held_here(replica: &Replica) -> Held {
+pub(crate) fn local_report(replica: &Replica) -> ReplicaReport {
     let now = replica.status();
     let root = Bytes::copy_from_slice(&now.record.root);
-    Held { applied: now.applied_index, size: now.record.size, root, lacks: replica.lag().apply }
+    ReplicaReport { applied: now.applied_index, size: now.record.size, root, lacks: replica.lag().apply }
 }
 
 /// Free bytes of a node's disk, if it is known.
 pub(crate) fn disk_free(node: &ClusterMember, id: NodeId) -> Option<u64> {
-    if id == node.local.id { Some(node.store.stats().view().free_bytes) } else { node.known.disk_free(id, COUNTS) }
+    if id == node.local.id { Some(node.store.stats().view().free_bytes) } else { node.registry.disk_free(id, COUNTS) }
 }
 
 /// What this node has, as it tells others.
 pub(crate) fn answer(node: &ClusterMember) -> wire::ReplicasResponse {
     let replicas = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard));
     let state = |replica: Replica| {
-        let Held { applied, size, root, .. } = held_here(&replica);
+        let ReplicaReport { applied, size, root, .. } = local_report(&replica);
         wire::ReplicaState { shard: bytes(replica.id()), applied_index: applied, record_size: size, record_root: root }
     };
     wire::ReplicasResponse { replicas: replicas.map(state).collect(), disk_free: disk_free(node, node.local.id) }
 }
 
 /// What each other node has of a shard, as far as it has said so lately.
-pub(crate) fn held(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId, Held> {
-    node.known.held(shard, COUNTS)
+pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId, ReplicaReport> {
+    node.registry.replica_reports(shard, COUNTS)
 }
 
 /// Entries that the slowest follower of this leader lacks: those that it never took, or those that it does not have, by its own word.
@@ -92,6 +92,7 @@ pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option
     let taken = replica.lag().replication?;
     let status = replica.status();
     let members: BTreeSet<NodeId> = status.voters.iter().chain(&status.learners).map(|member| member.id).collect();
-    let lacks = held(node, replica.id()).into_iter().filter(|(id, _)| members.contains(id)).map(|(_, held)| held.lacks);
+    let lacks =
+        of_peers(node, replica.id()).into_iter().filter(|(id, _)| members.contains(id)).map(|(_, held)| held.lacks);
     Some(lacks.fold(taken, u64::max))
 }

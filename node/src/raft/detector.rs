@@ -27,7 +27,7 @@ pub(crate) fn period(silence: Duration) -> Duration {
 
 /// What this node sees of all others.
 pub struct Detector {
-    nodes: Mutex<HashMap<u64, Arc<Signs>>>,
+    nodes: Mutex<HashMap<u64, Arc<Liveness>>>,
     changed: watch::Sender<()>,
 }
 
@@ -64,11 +64,11 @@ impl Detector {
     }
 
     /// A stream from the node stands, until this is dropped.
-    pub fn opened(self: &Arc<Self>, node: u64) -> Standing {
+    pub fn opened(self: &Arc<Self>, node: u64) -> InboundStream {
         let signs = self.signs(node);
         signs.seen(|seen| seen.streams += 1);
         signs.heard();
-        Standing { detector: self.clone(), signs }
+        InboundStream { detector: self.clone(), signs }
     }
 
     /// The node did not take a connection.
@@ -84,7 +84,7 @@ impl Detector {
         self.signs(node).seen(|seen| seen.refused = false);
     }
 
-    pub(super) fn signs(&self, node: u64) -> Arc<Signs> {
+    pub(super) fn signs(&self, node: u64) -> Arc<Liveness> {
         self.nodes.lock().expect("no holder panics").entry(node).or_default().clone()
     }
 
@@ -109,14 +109,14 @@ async fn tick(detector: Weak<Detector>, every: Duration) {
 
 /// What this node sees of another.
 #[derive(Default)]
-pub(super) struct Signs {
+pub(super) struct Liveness {
     /// Messages that came from it.
     heard: AtomicU64,
-    seen: Mutex<Seen>,
+    seen: Mutex<LivenessState>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct LivenessState {
     /// Streams from it that stand.
     streams: usize,
     /// Its address refused the last connection.
@@ -126,7 +126,7 @@ struct Seen {
     silent: u32,
 }
 
-impl Signs {
+impl Liveness {
     /// A message came from the node.
     pub(super) fn heard(&self) {
         self.heard.fetch_add(1, Ordering::Relaxed);
@@ -147,18 +147,18 @@ impl Signs {
         })
     }
 
-    fn seen<T>(&self, look: impl FnOnce(&mut Seen) -> T) -> T {
+    fn seen<T>(&self, look: impl FnOnce(&mut LivenessState) -> T) -> T {
         look(&mut self.seen.lock().expect("no holder panics"))
     }
 }
 
 /// A standing stream from another node.
-pub struct Standing {
+pub struct InboundStream {
     detector: Arc<Detector>,
-    signs: Arc<Signs>,
+    signs: Arc<Liveness>,
 }
 
-impl Standing {
+impl InboundStream {
     /// A message came over it.
     pub(super) fn heard(&self) {
         self.signs.heard();
@@ -169,7 +169,7 @@ impl Standing {
     }
 }
 
-impl Drop for Standing {
+impl Drop for InboundStream {
     fn drop(&mut self) {
         self.signs.seen(|seen| seen.streams -= 1);
         self.detector.changed.send_replace(());

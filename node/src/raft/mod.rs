@@ -58,7 +58,7 @@ pub mod types;
 mod wire;
 
 pub use admission::Admission;
-pub use detector::{Detector, Standing};
+pub use detector::{Detector, InboundStream};
 pub use log::LogStore;
 pub use machine::{Effects, Machine, MachineError, RecordHead};
 pub use membership::voters_of;
@@ -68,7 +68,7 @@ pub use node_info::{Member, NodeInfo};
 pub use peers::{Dial, MAX_MESSAGE_BYTES, PeerError, Peers};
 pub use progress::Progress;
 pub use proposal::{Decoded, Outcomes, Proposal};
-pub use read_acks::Heard;
+pub use read_acks::ReadAcks;
 pub use sink::{Applied, ApplySink, NoSink};
 pub use state::{StartError, StateMachine};
 pub use timings::Timings;

@@ -24,7 +24,7 @@ use super::{
     node_info::Member,
     peers::{Peer, PeerError, Peers, Pending},
     pipeline::Pipeline,
-    read_acks::{Heard, Round},
+    read_acks::{ReadAcks, Round},
     send_snapshot::Sending,
     snapshot::SnapshotHandle,
     snapshot_cache::Delivered,
@@ -45,7 +45,7 @@ pub struct Network {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<Heard>,
+    heard: Arc<ReadAcks>,
 }
 
 impl Network {
@@ -63,7 +63,7 @@ impl Network {
     }
 
     /// What the other nodes answer.
-    pub fn heard(&self) -> Arc<Heard> {
+    pub fn heard(&self) -> Arc<ReadAcks> {
         self.heard.clone()
     }
 }
@@ -94,7 +94,7 @@ pub struct Client {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<Heard>,
+    heard: Arc<ReadAcks>,
 }
 
 /// What is known of an append that is under way.

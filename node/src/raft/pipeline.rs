@@ -36,7 +36,7 @@ pub(super) struct Pipeline<'s, S> {
     /// No more requests will come.
     drained: bool,
     failed: bool,
-    riders: Riders<AppendEntriesRequest<Types>>,
+    notices: CommitNotices<AppendEntriesRequest<Types>>,
     /// After entries that were committed long ago, others wait until then.
     rests_until: Option<Instant>,
     commits: Commits,
@@ -47,13 +47,13 @@ pub(super) struct Pipeline<'s, S> {
 
 impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> {
     pub(super) fn new(client: &'s Client, requests: S) -> Self {
-        let riders = Riders::new(if client.shard == ShardId::META { META_RIDE } else { RIDE });
+        let notices = CommitNotices::new(if client.shard == ShardId::META { META_RIDE } else { RIDE });
         Pipeline {
             client,
             requests,
             drained: false,
             failed: false,
-            riders,
+            notices,
             rests_until: None,
             commits: Commits::default(),
             sending: None,
@@ -77,7 +77,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
             let may_send = self.sending.is_none();
             let may_take =
                 may_send && !self.drained && self.in_flight.len() < self.client.window && rests_until.is_none();
-            let leaves_at = self.riders.leaves_at().filter(|_| may_send);
+            let leaves_at = self.notices.leaves_at().filter(|_| may_send);
             tokio::select! {
                 biased;
                 (request, sent) = done(&mut self.sending) => {
@@ -87,8 +87,8 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
                 request = self.requests.next(), if may_take => {
                     self.drained = request.is_none();
                     let leaves = match request {
-                        None => self.riders.leave(),
-                        Some(request) => self.riders.take(request, Instant::now()),
+                        None => self.notices.leave(),
+                        Some(request) => self.notices.take(request, Instant::now()),
                     };
                     self.send(leaves);
                 }
@@ -97,7 +97,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
                     return self.client.appended(oldest).await.map(Some);
                 }
                 () = tokio::time::sleep_until(leaves_at.unwrap_or_else(Instant::now)), if leaves_at.is_some() => {
-                    let leaves = self.riders.leave();
+                    let leaves = self.notices.leave();
                     self.send(leaves);
                 }
                 () = tokio::time::sleep_until(rests_until.unwrap_or_else(Instant::now)), if rests_until.is_some() => {}
@@ -188,7 +188,7 @@ async fn answered(in_flight: &mut VecDeque<InFlight>) {
 /// leaves before may tell the same: a follower is sent, answers and is heard once for each entry instead of twice. What another
 /// append has told gets no answer of its own; openraft takes an answer for all that was asked before it. Entries that leave soon after a
 /// commit do not tell it yet. That needs no append of its own either: theirs is news to come, and a heartbeat tells all.
-struct Riders<R> {
+struct CommitNotices<R> {
     /// How long news waits at most.
     ride: Duration,
     /// Whether entries have gone out.
@@ -224,9 +224,9 @@ impl Append for AppendEntriesRequest<Types> {
     }
 }
 
-impl<R: Append> Riders<R> {
+impl<R: Append> CommitNotices<R> {
     fn new(ride: Duration) -> Self {
-        Riders { ride, streams: false, told: None, since: None, waits: None }
+        CommitNotices { ride, streams: false, told: None, since: None, waits: None }
     }
 
     /// Takes the next request; what is to leave now.
@@ -320,27 +320,27 @@ mod tests {
 
     #[test]
     fn news_of_commits_leaves_in_time() {
-        let (mut riders, now) = (Riders::new(RIDE), Instant::now());
-        assert_eq!(riders.take((0, 1), now), leaves((0, 1), 1), "before the first entries it asks where the log ends");
-        assert_eq!(riders.take((2, 1), now), leaves((2, 1), 1));
-        assert_eq!((riders.take((0, 2), now), riders.leaves_at()), (None, Some(now + RIDE)));
-        assert_eq!(riders.take((0, 3), now + RIDE / 2), None);
-        assert_eq!(riders.leaves_at(), Some(now + RIDE), "newer news leaves no later");
-        assert_eq!(riders.leave(), leaves((0, 3), 3), "and is the newest");
-        assert_eq!((riders.leave(), riders.leaves_at()), (None, None));
+        let (mut notices, now) = (CommitNotices::new(RIDE), Instant::now());
+        assert_eq!(notices.take((0, 1), now), leaves((0, 1), 1), "before the first entries it asks where the log ends");
+        assert_eq!(notices.take((2, 1), now), leaves((2, 1), 1));
+        assert_eq!((notices.take((0, 2), now), notices.leaves_at()), (None, Some(now + RIDE)));
+        assert_eq!(notices.take((0, 3), now + RIDE / 2), None);
+        assert_eq!(notices.leaves_at(), Some(now + RIDE), "newer news leaves no later");
+        assert_eq!(notices.leave(), leaves((0, 3), 3), "and is the newest");
+        assert_eq!((notices.leave(), notices.leaves_at()), (None, None));
     }
 
     #[test]
     fn entries_take_news_along_that_has_waited() {
-        let (mut riders, now) = (Riders::new(RIDE), Instant::now());
-        assert_eq!(riders.take((1, 5), now), leaves((1, 5), 5));
-        assert_eq!(riders.take((1, 6), now), leaves((1, 6), 5), "a follower applies several at once");
-        assert_eq!(riders.take((0, 7), now + RIDE / 4), None);
-        assert_eq!(riders.leaves_at(), Some(now + RIDE), "since there was something to tell");
+        let (mut notices, now) = (CommitNotices::new(RIDE), Instant::now());
+        assert_eq!(notices.take((1, 5), now), leaves((1, 5), 5));
+        assert_eq!(notices.take((1, 6), now), leaves((1, 6), 5), "a follower applies several at once");
+        assert_eq!(notices.take((0, 7), now + RIDE / 4), None);
+        assert_eq!(notices.leaves_at(), Some(now + RIDE), "since there was something to tell");
         let half = now + RIDE / 2;
-        assert_eq!(riders.take((1, 8), half), leaves((1, 8), 8));
-        assert_eq!((riders.leave(), riders.leaves_at()), (None, None), "it told what waited, too");
-        assert_eq!(riders.take((1, 8), half + RIDE), leaves((1, 8), 8));
-        assert_eq!(riders.take((1, 9), half + RIDE), leaves((1, 9), 8), "newer news has a time of its own");
+        assert_eq!(notices.take((1, 8), half), leaves((1, 8), 8));
+        assert_eq!((notices.leave(), notices.leaves_at()), (None, None), "it told what waited, too");
+        assert_eq!(notices.take((1, 8), half + RIDE), leaves((1, 8), 8));
+        assert_eq!(notices.take((1, 9), half + RIDE), leaves((1, 9), 8), "newer news has a time of its own");
     }
 }

@@ -14,13 +14,13 @@ pub(super) type Round = u64;
 
 /// One shard's answers.
 #[derive(Debug, Default)]
-pub struct Heard {
+pub struct ReadAcks {
     asked: AtomicU64,
     /// For each node the newest append that it has taken: the leader's term, and the round at which it left.
     taken: watch::Sender<BTreeMap<u64, (u64, Round)>>,
 }
 
-impl Heard {
+impl ReadAcks {
     /// A round of reads begins: only appends that leave from now on tell it that this node leads.
     pub fn ask(&self) -> Round {
         self.asked.fetch_add(1, Ordering::SeqCst) + 1
@@ -63,14 +63,14 @@ mod tests {
 
     use super::*;
 
-    fn confirmed(heard: &Heard, term: u64, since: Round, voters: &[&[u64]]) -> bool {
+    fn confirmed(heard: &ReadAcks, term: u64, since: Round, voters: &[&[u64]]) -> bool {
         let voters: Vec<BTreeSet<u64>> = voters.iter().map(|voters| voters.iter().copied().collect()).collect();
         heard.by_quorum(1, term, since, &voters).now_or_never().is_some()
     }
 
     #[test]
     fn a_read_is_confirmed_by_a_majority_that_takes_what_left_after_it() {
-        let (heard, voters) = (Heard::default(), &[&[1, 2, 3, 4, 5][..]]);
+        let (heard, voters) = (ReadAcks::default(), &[&[1, 2, 3, 4, 5][..]]);
         let before = heard.round();
         let asked = heard.ask();
         heard.taken(2, 7, before);
@@ -89,7 +89,7 @@ mod tests {
 
     #[test]
     fn while_voters_change_both_majorities_are_asked() {
-        let (heard, voters) = (Heard::default(), &[&[1, 2, 3][..], &[3, 4, 5][..]]);
+        let (heard, voters) = (ReadAcks::default(), &[&[1, 2, 3][..], &[3, 4, 5][..]]);
         let asked = heard.ask();
         heard.taken(2, 7, asked);
         heard.taken(4, 7, asked);

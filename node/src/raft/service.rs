@@ -20,7 +20,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 
-use super::detector::{Detector, Standing};
+use super::detector::{Detector, InboundStream};
 use super::entry::Entry;
 use super::lease;
 pub use super::take_snapshot::{Stores, install_snapshot, offer_snapshot};
@@ -48,21 +48,21 @@ pub trait Groups: Send + Sync + 'static {
 #[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
 pub fn consensus<G: Groups>(
     groups: Arc<G>,
-    standing: Standing,
+    standing: InboundStream,
     requests: impl Stream<Item = Result<wire::ConsensusRequest, Status>> + Send + Unpin + 'static,
 ) -> impl Stream<Item = Result<wire::ConsensusResponse, Status>> + Send + 'static {
     let (answers, outgoing) = mpsc::channel(ANSWERS);
     tokio::spawn(async move {
         let others = Arc::new(Semaphore::new(OTHERS));
-        let mut desk = Desk { groups, standing, answers, appends: HashMap::new(), others };
+        let mut dispatcher = Dispatcher { groups, standing, answers, appends: HashMap::new(), others };
         let mut requests = requests;
         while let Some(Ok(request)) = requests.next().await {
-            desk.standing.heard();
+            dispatcher.standing.heard();
             if request == wire::ConsensusRequest::default() {
                 // No more than a sign of life.
                 continue;
             }
-            if desk.take(request).await.is_err() {
+            if dispatcher.take(request).await.is_err() {
                 return;
             }
         }
@@ -71,22 +71,22 @@ pub fn consensus<G: Groups>(
 }
 
 /// The stream to the peer has ended.
-struct Gone;
+struct StreamClosed;
 
 type Answers = mpsc::Sender<wire::ConsensusResponse>;
 
 /// Sorts a peer's requests.
-struct Desk<G> {
+struct Dispatcher<G> {
     groups: Arc<G>,
-    standing: Standing,
+    standing: InboundStream,
     answers: Answers,
     appends: HashMap<ShardId, mpsc::Sender<(u64, wire::Append)>>,
     others: Arc<Semaphore>,
 }
 
-impl<G: Groups> Desk<G> {
+impl<G: Groups> Dispatcher<G> {
     #[expect(clippy::disallowed_methods, reason = "ends with the request")]
-    async fn take(&mut self, request: wire::ConsensusRequest) -> Result<(), Gone> {
+    async fn take(&mut self, request: wire::ConsensusRequest) -> Result<(), StreamClosed> {
         let id = request.id;
         let Some(shard) = shard_id(&request.shard) else { return self.refuse(id, "not a shard id").await };
         let Some(call) = request.call else { return self.refuse(id, "an empty request").await };
@@ -112,7 +112,13 @@ impl<G: Groups> Desk<G> {
         }
     }
 
-    async fn append(&mut self, shard: ShardId, group: Group, id: u64, append: wire::Append) -> Result<(), Gone> {
+    async fn append(
+        &mut self,
+        shard: ShardId,
+        group: Group,
+        id: u64,
+        append: wire::Append,
+    ) -> Result<(), StreamClosed> {
         let queue = self.appends.entry(shard).or_insert_with(|| start_appends(group.clone(), self.answers.clone()));
         let append = match queue.try_send((id, append)) {
             Ok(()) => return Ok(()),
@@ -126,9 +132,9 @@ impl<G: Groups> Desk<G> {
         if sent.is_err() { self.refuse(id, "the shard is stopping").await } else { Ok(()) }
     }
 
-    async fn refuse(&self, id: u64, reason: &str) -> Result<(), Gone> {
+    async fn refuse(&self, id: u64, reason: &str) -> Result<(), StreamClosed> {
         let answer = Some(Answer::Unavailable(reason.to_owned()));
-        self.answers.send(wire::ConsensusResponse { id, answer }).await.map_err(|_| Gone)
+        self.answers.send(wire::ConsensusResponse { id, answer }).await.map_err(|_| StreamClosed)
     }
 }
 

@@ -12,7 +12,7 @@ use super::{
     blocking::blocking,
     log::invalid,
     membership,
-    snapshot_cache::{self, Outgoing, Shelf},
+    snapshot_cache::{self, Outgoing, SnapshotCache},
     types::{Snapshot, SnapshotMeta, Types, log_id},
 };
 
@@ -55,15 +55,15 @@ pub(super) fn meta_of(mark: Option<&AppliedMark>) -> io::Result<SnapshotMeta> {
 pub struct SnapshotBuilder {
     store: ShardStore,
     mark: Option<AppliedMark>,
-    shelf: Weak<Shelf>,
+    cache: Weak<SnapshotCache>,
 }
 
 impl SnapshotBuilder {
     /// Of the state as it is applied now. Consensus hears of it when the log need not be kept for an older one any more that is sent: it
     /// would purge what follows that.
-    pub(super) fn new(store: ShardStore, shelf: &Arc<Shelf>) -> SnapshotBuilder {
+    pub(super) fn new(store: ShardStore, cache: &Arc<SnapshotCache>) -> SnapshotBuilder {
         let mark = store.rows().applied();
-        SnapshotBuilder { store, mark, shelf: Arc::downgrade(shelf) }
+        SnapshotBuilder { store, mark, cache: Arc::downgrade(cache) }
     }
 }
 
@@ -76,7 +76,7 @@ impl RaftSnapshotBuilder<Types> for SnapshotBuilder {
             blocking(|| rows.flush_to(mark.position())).map_err(io::Error::other)?;
             assert!(rows.durable() >= Some(mark.position()), "a flush covers what was applied before it");
         }
-        snapshot_cache::released(&self.shelf, &self.store).await;
+        snapshot_cache::released(&self.cache, &self.store).await;
         failpoint::pass(Point::SnapshotBuilt);
         Ok(Snapshot { meta: meta_of(self.mark.as_ref())?, snapshot: SnapshotHandle::Marked })
     }

@@ -17,10 +17,10 @@ use tokio::time::Instant;
 const LOOK: Duration = Duration::from_secs(1);
 
 /// One shard's snapshot, if there is one. It goes with the shard's state machine, whoever still waits for what.
-pub(super) struct Shelf {
+pub(super) struct SnapshotCache {
     /// The newest; somebody who sends it holds it, or `kept`.
     current: Mutex<Weak<Outgoing>>,
-    kept: Mutex<Kept>,
+    kept: Mutex<Interrupted>,
     held: watch::Sender<usize>,
     /// When somebody last got on with a snapshot, or with the log that follows it.
     moved: Mutex<Instant>,
@@ -31,7 +31,7 @@ pub(super) struct Shelf {
 
 /// One that was interrupted, and how many times one was: a timer clears only what it was set for.
 #[derive(Default)]
-struct Kept {
+struct Interrupted {
     outgoing: Option<Arc<Outgoing>>,
     interruptions: u64,
 }
@@ -41,25 +41,25 @@ pub struct Outgoing {
     pub(super) source: Arc<SnapshotSource>,
     /// The feature level of its rows.
     pub(super) level: u64,
-    shelf: Weak<Shelf>,
+    cache: Weak<SnapshotCache>,
     /// From the first node on that takes it.
     hold: OnceLock<Arc<Hold>>,
 }
 
 /// The log that follows a snapshot is kept as long as somebody has this.
-pub(super) struct Hold(Weak<Shelf>);
+pub(super) struct Hold(Weak<SnapshotCache>);
 
 impl Hold {
     /// For how long nobody has got on.
     fn stands_for(&self) -> Duration {
-        self.0.upgrade().map_or(Duration::MAX, |shelf| shelf.stands_for())
+        self.0.upgrade().map_or(Duration::MAX, |cache| cache.stands_for())
     }
 }
 
 impl Drop for Hold {
     fn drop(&mut self) {
-        if let Some(shelf) = self.0.upgrade() {
-            shelf.held.send_modify(|held| *held -= 1);
+        if let Some(cache) = self.0.upgrade() {
+            cache.held.send_modify(|held| *held -= 1);
         }
     }
 }
@@ -88,9 +88,9 @@ impl Delivered {
 
     /// A node that has taken one gets on with the log.
     pub(super) fn gets_on(&self, node: u64) {
-        let shelf = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
-        if let Some(shelf) = shelf {
-            shelf.gets_on();
+        let cache = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
+        if let Some(cache) = cache {
+            cache.gets_on();
         }
     }
 
@@ -111,11 +111,11 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-impl Shelf {
+impl SnapshotCache {
     /// The log waits so long for who does not get on; snapshots are cut into chunks of so many bytes.
-    pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<Shelf> {
+    pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<SnapshotCache> {
         let (held, moved) = (watch::Sender::new(0), Mutex::new(Instant::now()));
-        Arc::new(Shelf { current: Mutex::default(), kept: Mutex::default(), held, moved, keep, chunk_bytes })
+        Arc::new(SnapshotCache { current: Mutex::default(), kept: Mutex::default(), held, moved, keep, chunk_bytes })
     }
 
     /// The snapshot that is here, if the log still goes on from it; else one of the rows as they are now.
@@ -127,7 +127,7 @@ impl Shelf {
         }
         let source = store.snapshot_in(self.chunk_bytes)?;
         let outgoing =
-            Arc::new(Outgoing { source, level: store.level(), shelf: Arc::downgrade(self), hold: OnceLock::new() });
+            Arc::new(Outgoing { source, level: store.level(), cache: Arc::downgrade(self), hold: OnceLock::new() });
         *current = Arc::downgrade(&outgoing);
         Ok(outgoing)
     }
@@ -143,12 +143,12 @@ impl Shelf {
 
 /// Waits as long as the log has to be kept for a snapshot: until nobody needs one, or those who do have not got on for long, or the disk
 /// has no room for it. Who is cut off by that is told by later rows what has changed; see [`ShardStore::same_chunk`].
-pub(super) async fn released(shelf: &Weak<Shelf>, store: &ShardStore) {
+pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
     let begun = Instant::now();
     loop {
         // It goes with the shard's state machine.
         let Some((mut held, stands, keep)) =
-            shelf.upgrade().map(|shelf| (shelf.held.subscribe(), shelf.stands_for(), shelf.keep))
+            cache.upgrade().map(|cache| (cache.held.subscribe(), cache.stands_for(), cache.keep))
         else {
             return;
         };
@@ -170,26 +170,26 @@ impl Outgoing {
     /// Somebody takes it: the log that follows it is kept from now on. Not before: nodes that are away are tried again and again.
     pub(super) fn hold(&self) -> Arc<Hold> {
         let hold = || {
-            if let Some(shelf) = self.shelf.upgrade() {
-                shelf.gets_on();
-                shelf.held.send_modify(|held| *held += 1);
+            if let Some(cache) = self.cache.upgrade() {
+                cache.gets_on();
+                cache.held.send_modify(|held| *held += 1);
             }
-            Arc::new(Hold(self.shelf.clone()))
+            Arc::new(Hold(self.cache.clone()))
         };
         self.hold.get_or_init(hold).clone()
     }
 
     /// A chunk of it was taken.
     pub(super) fn gets_on(&self) {
-        if let Some(shelf) = self.shelf.upgrade() {
-            shelf.gets_on();
+        if let Some(cache) = self.cache.upgrade() {
+            cache.gets_on();
         }
     }
 
     /// It was sent: nobody needs it any more.
     pub(super) fn sent(self: &Arc<Self>) {
-        let Some(shelf) = self.shelf.upgrade() else { return };
-        let mut kept = lock(&shelf.kept);
+        let Some(cache) = self.cache.upgrade() else { return };
+        let mut kept = lock(&cache.kept);
         if kept.outgoing.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, self)) {
             let gone = kept.outgoing.take();
             drop(kept);
@@ -200,15 +200,15 @@ impl Outgoing {
     /// Its sending, which somebody had begun to take, was interrupted: it is kept for a while.
     #[expect(clippy::disallowed_methods, reason = "a timer")]
     pub(super) fn interrupted(self: Arc<Self>, keep: Duration) {
-        let Some(shelf) = self.shelf.upgrade() else { return };
+        let Some(cache) = self.cache.upgrade() else { return };
         let before = {
-            let mut kept = lock(&shelf.kept);
+            let mut kept = lock(&cache.kept);
             kept.interruptions += 1;
-            let (weak, interruption) = (Arc::downgrade(&shelf), kept.interruptions);
+            let (weak, interruption) = (Arc::downgrade(&cache), kept.interruptions);
             tokio::spawn(async move {
                 tokio::time::sleep(keep).await;
-                if let Some(shelf) = weak.upgrade() {
-                    let mut kept = lock(&shelf.kept);
+                if let Some(cache) = weak.upgrade() {
+                    let mut kept = lock(&cache.kept);
                     let gone = if kept.interruptions == interruption { kept.outgoing.take() } else { None };
                     drop(kept);
                     drop(gone);

@@ -22,7 +22,7 @@ use super::{
     proposal::{Decoded, Outcomes},
     sink::ApplySink,
     snapshot::{SnapshotBuilder, SnapshotHandle, meta_of},
-    snapshot_cache::Shelf,
+    snapshot_cache::SnapshotCache,
     tuning::Tuning,
     types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts},
 };
@@ -44,7 +44,7 @@ pub struct StateMachine {
     view: watch::Sender<Arc<MetaView>>,
     sink: Arc<dyn ApplySink>,
     progress: Arc<Progress>,
-    shelf: Arc<Shelf>,
+    cache: Arc<SnapshotCache>,
     cache_bytes: usize,
 }
 
@@ -91,7 +91,7 @@ impl StateMachine {
             view,
             sink,
             progress,
-            shelf: Shelf::new(tuning.snapshot_keep, tuning.snapshot_chunk_bytes),
+            cache: SnapshotCache::new(tuning.snapshot_keep, tuning.snapshot_chunk_bytes),
             cache_bytes,
         };
         state.adopt_mark()?;
@@ -221,7 +221,7 @@ impl RaftStateMachine<Types> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        SnapshotBuilder::new(self.store.clone(), &self.shelf)
+        SnapshotBuilder::new(self.store.clone(), &self.cache)
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: SnapshotHandle) -> Result<(), io::Error> {
@@ -241,7 +241,7 @@ impl RaftStateMachine<Types> for StateMachine {
         if self.applied.is_none() {
             return Ok(None);
         }
-        let outgoing = self.shelf.current(&self.store).map_err(io::Error::other)?;
+        let outgoing = self.cache.current(&self.store).map_err(io::Error::other)?;
         let meta = meta_of(Some(outgoing.source.mark()))?;
         Ok(Some(Snapshot { meta, snapshot: SnapshotHandle::Outgoing(outgoing) }))
     }

@@ -7,12 +7,12 @@ use bytes::Bytes;
 use hansard_domain::{Change, Rows, Table};
 
 /// See the module.
-pub(super) struct Ahead<R> {
+pub(super) struct RowOverlay<R> {
     below: R,
     changed: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,
 }
 
-impl<R> Ahead<R> {
+impl<R> RowOverlay<R> {
     pub(super) fn new(below: R) -> Self {
         Self { below, changed: BTreeMap::new() }
     }
@@ -22,7 +22,7 @@ impl<R> Ahead<R> {
     }
 }
 
-impl<R: Rows> Rows for Ahead<R> {
+impl<R: Rows> Rows for RowOverlay<R> {
     type Error = R::Error;
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, R::Error> {
@@ -86,7 +86,7 @@ mod tests {
         };
         let mut below = MemRows::default();
         below.commit(&[2, 4, 6, 8].map(|key| change(key, Some(b"old"))));
-        let mut ahead = Ahead::new(below.clone());
+        let mut ahead = RowOverlay::new(below.clone());
         let changes = vec![change(1, Some(b"new")), change(4, None), change(5, Some(b"new")), change(8, Some(b"new"))];
         below.commit(&changes);
         ahead.take(changes);

@@ -12,7 +12,7 @@ use hansard_storage::{
     Store,
 };
 
-use super::{Rebuild, RebuildError, overlay::Ahead, replay::stamp_of, space};
+use super::{Rebuild, RebuildError, overlay::RowOverlay, replay::stamp_of, space};
 use crate::{
     config::Memory,
     incarnations::Claim,
@@ -260,7 +260,7 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
 /// The cluster as the log says, which may not be applied. Nothing is written.
 fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
     let shard = store.id();
-    let mut rows = Ahead::new(store.rows());
+    let mut rows = RowOverlay::new(store.rows());
     let mut meta = Meta::load(&rows)?;
     each_entry(store, begins(store).unwrap_or(0), newest, &mut |entry| {
         let payload = decode_payload(entry.payload.clone()).map_err(|error| RebuildError::log(shard, &error))?;

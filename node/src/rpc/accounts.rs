@@ -28,7 +28,7 @@ use super::{
     calls::{Principal, limit, nobody},
     people::{replica, view},
     refusals, reply,
-    visibility::Sight,
+    visibility::Visibility,
 };
 use crate::{error::invalid, meta, state::Node};
 
@@ -117,7 +117,7 @@ pub(super) async fn find(
     who: Option<Principal>,
     wanted: &wire::FindAccounts,
 ) -> Result<wire::PersonPage, Status> {
-    let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Sight::of(node, who));
+    let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Visibility::of(node, who));
     let look = move |rows: &ShardRows| {
         if asked.user_name.is_empty() && asked.external_id.is_empty() {
             return search(rows, &asked, limit, &sight);
@@ -138,7 +138,7 @@ fn search(
     rows: &ShardRows,
     asked: &wire::FindAccounts,
     limit: usize,
-    sight: &Sight,
+    sight: &Visibility,
 ) -> Result<accounts::Found<domain::PersonView>, StoreError> {
     let (mut items, mut after) = (Vec::new(), asked.after.to_vec());
     for _ in 0..PARTS {
@@ -251,7 +251,7 @@ pub(super) async fn groups(
     if ids.len() > MAX_PAGE {
         return Err(invalid(format!("at most {MAX_PAGE} groups can be asked for at once")));
     }
-    let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Sight::of(node, Some(who)));
+    let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Visibility::of(node, Some(who)));
     if !asked.query.is_empty() {
         let look = move |rows: &ShardRows| match sight.is_from_outside()? {
             true => Ok(accounts::Found { items: Vec::new(), next: Vec::new() }),
@@ -296,7 +296,7 @@ pub(super) async fn memberships(
 ) -> Result<wire::MembershipPage, Status> {
     let of: PersonId = id_of_bytes("of", &wanted.of)?;
     let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (groups, limit, sight) = (wanted.groups, limit(wanted.limit), Sight::of(node, Some(who)));
+    let (groups, limit, sight) = (wanted.groups, limit(wanted.limit), Visibility::of(node, Some(who)));
     let look = move |rows: &ShardRows| {
         if sight.is_from_outside()? {
             return Ok(Listing { items: Vec::new(), more: false });
@@ -318,7 +318,7 @@ pub(super) async fn acts(
     principal: Principal,
     wanted: &wire::ScanActs,
 ) -> Result<wire::ActPage, Status> {
-    let (asked, limit, sight) = (*wanted, limit(wanted.limit), Sight::of(node, Some(principal)));
+    let (asked, limit, sight) = (*wanted, limit(wanted.limit), Visibility::of(node, Some(principal)));
     let look = move |rows: &ShardRows, before| match (asked.act, asked.only_open) {
         (0, true) => Ok(Listing { items: accounts::open_acts(rows)?, more: false }),
         (0, false) => accounts::acts(rows, before, limit),

@@ -38,7 +38,7 @@ use super::{
 use crate::{
     error::invalid,
     meta,
-    shard::{MetaShard, ReadError, ShardHandle, Wanted},
+    shard::{ErasureTarget, MetaShard, ReadError, ShardHandle},
     state::Node,
 };
 
@@ -190,7 +190,7 @@ fn said(wanted: &wire::LookAtShard) -> String {
 
 /// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these are counted.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
-    if !node.throttles.refused_looks.looks_in_vain(person, Instant::now()) {
+    if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
         return Ok(());
     }
     let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
@@ -304,7 +304,7 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
     match meta::propose(&node.member, command).await {
         Ok(MetaOutcome::Committed { time_us, .. }) => Ok(time_us),
         Ok(MetaOutcome::Refused(refusal)) => {
-            node.throttles.refused_looks.looked_in_vain(person, Instant::now());
+            node.throttles.refused_looks.note(person, Instant::now());
             Err(status::from_refusal(refusal))
         }
         Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("meta gave an answer of another kind")),
@@ -369,8 +369,8 @@ pub(super) async fn erase(
         return Err(status::from_refusal(Refusal::AboutYou));
     }
     let what = match of {
-        Some(person) => Wanted::Of(person, wanted.after_seq),
-        None => Wanted::Messages(wanted.seqs.clone()),
+        Some(person) => ErasureTarget::Of(person, wanted.after_seq),
+        None => ErasureTarget::Messages(wanted.seqs.clone()),
     };
     let done = shard.erase(who, request, room, what, wanted.ground.clone()).await.map_err(reply::proposing)?;
     let found = done.map_err(status::from_refusal)?;

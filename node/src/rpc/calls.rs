@@ -28,7 +28,7 @@ use super::{
 use crate::{
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
     state::Node,
-    throttles::brake::{self, Held},
+    throttles::brake::{self, HeldMessage},
 };
 
 /// Who asks, checked against meta's epochs.
@@ -49,7 +49,7 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
 }
 
 /// A proposal as a router asks for it.
-pub(super) struct Wanted {
+pub(super) struct RoutedProposal {
     shard: ShardId,
     /// Of the shard's placement, as the router knows it.
     epoch: u64,
@@ -58,9 +58,9 @@ pub(super) struct Wanted {
     pub(super) request: ProposeRequest,
 }
 
-impl Wanted {
+impl RoutedProposal {
     /// Of a message; its content is part of the bytes that it came in.
-    pub(super) fn message(call: &ProposeCall<'_>, from: &Bytes) -> Wanted {
+    pub(super) fn message(call: &ProposeCall<'_>, from: &Bytes) -> RoutedProposal {
         let request = ProposeRequest {
             request: call.request,
             actor: call.person,
@@ -68,11 +68,11 @@ impl Wanted {
             action: Action::SendMessage { room: call.room },
             content: from.slice_ref(call.content),
         };
-        Wanted { shard: call.shard, epoch: call.epoch, person_epoch: call.person_epoch, request }
+        RoutedProposal { shard: call.shard, epoch: call.epoch, person_epoch: call.person_epoch, request }
     }
 
     /// Of any action in a room.
-    pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<Wanted, Status> {
+    pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<RoutedProposal, Status> {
         let principal = call.principal.as_ref().ok_or_else(nobody)?;
         let request = ProposeRequest {
             request: id_of_bytes("request_id", &wanted.request_id)?,
@@ -82,12 +82,12 @@ impl Wanted {
             content: wanted.content.clone(),
         };
         let shard = id_of_bytes("shard", &call.shard)?;
-        Ok(Wanted { shard, epoch: call.epoch, person_epoch: principal.epoch, request })
+        Ok(RoutedProposal { shard, epoch: call.epoch, person_epoch: principal.epoch, request })
     }
 }
 
 /// What calls that came together are judged by: looked up once for all of them.
-pub(super) struct Desk {
+pub(super) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
     shards: Vec<ShardHandle>,
@@ -95,14 +95,19 @@ pub(super) struct Desk {
     now_s: u32,
 }
 
-impl Desk {
+impl BatchContext {
     /// By what is known now.
-    pub(super) fn new(node: &Arc<Node>) -> Desk {
-        Desk { node: node.clone(), view: node.member.view(), shards: Vec::new(), now_s: node.throttles.brake.now_s() }
+    pub(super) fn new(node: &Arc<Node>) -> BatchContext {
+        BatchContext {
+            node: node.clone(),
+            view: node.member.view(),
+            shards: Vec::new(),
+            now_s: node.throttles.brake.now_s(),
+        }
     }
 
     /// The shard that a proposal is for, checked as far as the shard does not do it; and whether the brake holds what is said.
-    pub(super) fn shard_for(&mut self, wanted: &Wanted) -> Result<(&ShardHandle, Option<Held>), Status> {
+    pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
         check_person(wanted.request.actor, wanted.person_epoch, view)?;
         check_epoch(view, wanted.shard, wanted.epoch)?;
@@ -119,7 +124,7 @@ impl Desk {
         };
         Ok((
             &self.shards[at],
-            brake::look(&self.node.member, &self.node.throttles.brake, view, self.now_s, &wanted.request),
+            brake::check(&self.node.member, &self.node.throttles.brake, view, self.now_s, &wanted.request),
         ))
     }
 }
@@ -314,7 +319,7 @@ async fn report_refusals(
     report: &wire::ReportRefusals,
 ) -> Result<Outcome, Status> {
     let request = optional_id_of_bytes("request_id", &report.request_id)?;
-    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.member.draw()));
+    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.member.random_bytes()));
     let counted = RefusalReport {
         person: principal.person,
         room: None,

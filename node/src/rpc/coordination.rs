@@ -72,7 +72,7 @@ pub(super) async fn count_leavers(
         return Err(invalid("say whether so many people may leave in parts"));
     }
     let people = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<Vec<PersonId>, _>>()?;
-    let held = mass_lockout::are_held(
+    let held = mass_lockout::is_suspect(
         &node.member,
         &node.throttles.mass_lockout,
         &replica(node)?,

@@ -15,21 +15,21 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tonic::transport::server::Connected;
 
 /// An accepted connection that breaks once the drain begins.
-pub(crate) struct Cut {
+pub(crate) struct DrainIo {
     io: PeerIo,
     drain: BoxFuture<'static, ()>,
     broken: bool,
 }
 
 /// Breaks every accepted connection once the drain begins.
-pub(crate) fn cut(incoming: Incoming, drain: Drain) -> impl Stream<Item = io::Result<Cut>> {
+pub(crate) fn break_on_drain(incoming: Incoming, drain: Drain) -> impl Stream<Item = io::Result<DrainIo>> {
     incoming.map(move |accepted| {
         let drain: BoxFuture<'static, ()> = Box::pin(drain.clone().started_owned());
-        accepted.map(|io| Cut { io, drain, broken: false })
+        accepted.map(|io| DrainIo { io, drain, broken: false })
     })
 }
 
-impl Cut {
+impl DrainIo {
     fn poll_broken(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         if !self.broken && self.drain.as_mut().poll(cx).is_ready() {
             self.broken = true;
@@ -41,7 +41,7 @@ impl Cut {
     }
 }
 
-impl Connected for Cut {
+impl Connected for DrainIo {
     type ConnectInfo = PeerInfo;
 
     fn connect_info(&self) -> PeerInfo {
@@ -49,14 +49,14 @@ impl Connected for Cut {
     }
 }
 
-impl AsyncRead for Cut {
+impl AsyncRead for DrainIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         self.poll_broken(cx)?;
         Pin::new(&mut self.io).poll_read(cx, buf)
     }
 }
 
-impl AsyncWrite for Cut {
+impl AsyncWrite for DrainIo {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         let written = ready!(Pin::new(&mut self.io).poll_write(cx, buf));
         Poll::Ready(if self.broken { Err(io::ErrorKind::ConnectionAborted.into()) } else { written })

@@ -72,7 +72,7 @@ pub(super) async fn index(replica: &Replica) -> Result<u64, ReadError> {
 }
 
 async fn ask(node: &Arc<Node>, shard: ShardId, leader: NodeId) -> Option<u64> {
-    let mut peer = node.member.calls.client(&node.member.lookup(leader)?.address).ok()?;
+    let mut peer = node.member.peer_clients.client(&node.member.lookup(leader)?.address).ok()?;
     let request = wire::ReadIndexRequest { shard: bytes(shard), cluster: node.member.binding.to_wire() };
     let answer = peer.read_index(request).await.ok()?.into_inner();
     answer.done.then_some(answer.index)

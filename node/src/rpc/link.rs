@@ -18,7 +18,7 @@ use tracing::Instrument;
 
 use super::{
     bounds::{Bounds, Page, kib},
-    calls::{self, Wanted},
+    calls::{self, RoutedProposal},
 };
 use crate::{
     fanout::{self, StoredRooms},
@@ -108,11 +108,11 @@ pub(super) async fn serve(
 impl Reader<'_> {
     /// Does what a `LinkRequest` asks for. Messages are nearly all there is, and come first.
     async fn take(&mut self, request: Bytes) -> Result<(), DecodeError> {
-        let (mut desk, mut rest) = (calls::Desk::new(self.node), &request[..]);
+        let (mut batch, mut rest) = (calls::BatchContext::new(self.node), &request[..]);
         while let Some(call) = hot::take_message(&mut rest) {
-            self.make_room(&mut desk).await;
+            self.make_room(&mut batch).await;
             if let Some((asked, _)) = self.enter(call.id, call.shard, call.person, 0, call.traceparent).await {
-                asked.propose(Ok(Wanted::message(&call, &request)), call.deadline_ms, &mut desk);
+                asked.propose(Ok(RoutedProposal::message(&call, &request)), call.deadline_ms, &mut batch);
             }
         }
         if rest.is_empty() {
@@ -120,8 +120,8 @@ impl Reader<'_> {
         }
         let request = wire::LinkRequest::decode(request.slice_ref(rest))?;
         for call in request.calls {
-            self.make_room(&mut desk).await;
-            self.call(call, &mut desk).await;
+            self.make_room(&mut batch).await;
+            self.call(call, &mut batch).await;
         }
         if !request.subscribe.is_empty() {
             self.link.feed.listens().await;
@@ -145,22 +145,22 @@ impl Reader<'_> {
     }
 
     /// Waits until the link has room for a call. Whoever waits for it must not go on by what was known before.
-    async fn make_room(&mut self, desk: &mut calls::Desk) {
+    async fn make_room(&mut self, batch: &mut calls::BatchContext) {
         if self.bounds.is_full() {
             self.bounds.room().await;
-            *desk = calls::Desk::new(self.node);
+            *batch = calls::BatchContext::new(self.node);
         }
     }
 
     /// Starts a call, as soon as the link's bounds allow it.
-    async fn call(&mut self, call: wire::NodeCall, desk: &mut calls::Desk) {
+    async fn call(&mut self, call: wire::NodeCall, batch: &mut calls::BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
         let person = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok());
         let person = person.unwrap_or(PersonId::SYSTEM);
         let entered = self.enter(call.id, shard, person, kib(&call), &call.traceparent).await;
         let Some((asked, page)) = entered else { return };
         match &call.call {
-            Some(Call::Propose(wanted)) => asked.propose(Wanted::read(&call, wanted), call.deadline_ms, desk),
+            Some(Call::Propose(wanted)) => asked.propose(RoutedProposal::read(&call, wanted), call.deadline_ms, batch),
             _ => begin(asked.span.clone(), asked.answer(call, page)),
         }
     }
@@ -173,13 +173,13 @@ impl Reader<'_> {
         person: PersonId,
         kib: u32,
         traceparent: &str,
-    ) -> Option<(Asked, Option<Page>)> {
+    ) -> Option<(PendingCall, Option<Page>)> {
         let outbox = self.link.outbox.clone();
         match self.bounds.enter(shard, person, kib).await {
             Ok((permit, page)) => {
                 self.node.counters.called();
                 let span = calls::span(id, traceparent);
-                Some((Asked { node: self.node.clone(), outbox, id, permit, span }, page))
+                Some((PendingCall { node: self.node.clone(), outbox, id, permit, span }, page))
             }
             Err(permit) => {
                 self.node.counters.refused(reason::OVERLOADED);
@@ -200,7 +200,7 @@ fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
 }
 
 /// A call that waits for its answer.
-struct Asked {
+struct PendingCall {
     node: Arc<Node>,
     outbox: Arc<Outbox>,
     id: u64,
@@ -209,12 +209,12 @@ struct Asked {
     span: tracing::Span,
 }
 
-impl Asked {
+impl PendingCall {
     /// Proposes what is wanted, if it could be read.
-    fn propose(self, wanted: Result<Wanted, Status>, deadline_ms: u32, desk: &mut calls::Desk) {
+    fn propose(self, wanted: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
         let span = self.span.clone();
         let entered = span.enter();
-        let ((shard, held), request) = match wanted.and_then(|wanted| Ok((desk.shard_for(&wanted)?, wanted.request))) {
+        let ((shard, held), request) = match wanted.and_then(|wanted| Ok((batch.shard_for(&wanted)?, wanted.request))) {
             Ok(proposal) => proposal,
             Err(status) => return self.reply(Err(status)),
         };
@@ -225,7 +225,7 @@ impl Asked {
         // If the shard must look at its rows first, it takes a while.
         let (request, answer) = match held {
             Some(_) => (request, answer),
-            None => match shard.submit_known(request, answer) {
+            None => match shard.submit_cached(request, answer) {
                 Err(not_known) => not_known,
                 Ok(()) => return,
             },

@@ -151,7 +151,7 @@ fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status
 async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -> Result<wire::Done, Status> {
     if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
         // Asked again it says the same, but for who led before: so it is another request each time.
-        let request = RequestId::from_bytes(node.member.draw());
+        let request = RequestId::from_bytes(node.member.random_bytes());
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
         match meta::propose(&node.member, command).await.map_err(|error| not_done(error.to_string()))? {
             MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),

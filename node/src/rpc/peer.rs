@@ -53,11 +53,11 @@ impl PeerService for Peer {
         let asked = request.into_inner();
         if let Some(asker) = asked.node.filter(|_| !node.member.is_foreign(&asked.cluster)) {
             let id = asker.id;
-            if node.member.said(asker.into()) && node.member.holds_shards(id) {
+            if node.member.note_identity(asker.into()) && node.member.holds_shards(id) {
                 node.member.clocks.asked(id, asked.now_us);
             }
         }
-        let mut known = node.member.known.all();
+        let mut known = node.member.registry.all();
         known.retain(|other| other.id != node.member.local.id);
         known.push(node.member.local.clone());
         let led =
@@ -68,13 +68,13 @@ impl PeerService for Peer {
             cluster: node.member.greeted_cluster(),
             protocol: greeting::PROTOCOL,
             release: levels::RELEASE.to_owned(),
-            levels: Some(levels::told(&node.member)),
+            levels: Some(levels::to_wire(&node.member)),
             bootstrap_expect: node.member.config.bootstrap_expect,
             known: known.into_iter().map(Into::into).collect(),
             full: !node.member.may_lead(node.member.local.id),
             leads: led.collect(),
             now_us: node.member.seams.clock.now_us(),
-            cluster_key: key_check::told(&node.member),
+            cluster_key: key_check::newest_key_id(&node.member),
             before: node.member.view().map(|view| view.before.iter().copied().map(bytes).collect()).unwrap_or_default(),
         }))
     }

@@ -25,7 +25,7 @@ use hansard_storage::ShardRows;
 use super::{
     calls::{Principal, limit},
     reply,
-    visibility::Sight,
+    visibility::Visibility,
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
 
@@ -37,7 +37,7 @@ pub(super) async fn resolve(
     wanted: &wire::ResolvePerson,
 ) -> Result<wire::PersonView, Status> {
     let replica = replica(node)?;
-    let sight = Sight::of(node, by);
+    let sight = Visibility::of(node, by);
     if sight.is_limited() {
         // Whom the rule book hides is answered for as one whom nobody knows: so nobody gets an id by being asked for.
         let found = known(&replica, wanted).await?;
@@ -78,11 +78,11 @@ pub(super) async fn resolve(
     if wanted.only_known {
         return known(&replica, wanted).await;
     }
-    let person = PersonId::from_bytes(node.member.draw());
+    let person = PersonId::from_bytes(node.member.random_bytes());
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
     let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
     let actor = by.filter(|_| bounded).unwrap_or(PersonId::SYSTEM);
-    let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.draw()), action);
+    let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
     let outcome = replica.propose(command).await.map_err(reply::proposing)?;
     match outcome {
         MetaOutcome::Enrolled { person, epoch, not_before_s, .. } => Ok(wire::PersonView {
@@ -129,7 +129,7 @@ pub(super) async fn read(
     }
     let ids: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let replica = replica(node)?;
-    let (sight, only_open) = (Sight::of(node, Some(who)), wanted.only_open);
+    let (sight, only_open) = (Visibility::of(node, Some(who)), wanted.only_open);
     let read = replica.read(move |rows| {
         let mut people = Vec::with_capacity(ids.len());
         for id in ids {
@@ -153,7 +153,7 @@ pub(super) async fn scan(
     let after = optional_id_of_bytes("after", &wanted.after)?;
     let limit = limit(wanted.limit);
     let replica = replica(node)?;
-    let (sight, users) = (Sight::of(node, Some(who)), wanted.users);
+    let (sight, users) = (Visibility::of(node, Some(who)), wanted.users);
     let read = replica.read(move |rows| {
         let mut listing = domain::list_people(rows, after, limit)?;
         let last = listing.items.last().filter(|_| listing.more).map(|person| bytes(person.person));

@@ -71,7 +71,7 @@ async fn note_there(
     reason: Refusal,
 ) -> Result<Option<NodeId>, String> {
     let Some(info) = node.member.lookup(target) else { return Ok(Some(0)) };
-    let mut client = node.member.calls.client(&info.address).map_err(|error| error.to_string())?;
+    let mut client = node.member.peer_clients.client(&info.address).map_err(|error| error.to_string())?;
     let request = wire::NoteRefusalRequest {
         shard: bytes(shard),
         cluster: node.member.binding.to_wire(),

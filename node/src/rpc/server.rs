@@ -13,7 +13,7 @@ use hansard_runtime::{
 use tokio::task::JoinHandle;
 use tonic::transport::Server;
 
-use super::{Backup, Edge, Peer, Record, drain_io::cut};
+use super::{Backup, Edge, Peer, Record, drain_io::break_on_drain};
 use crate::state::Node;
 
 /// Largest message either way, bytes: an append or a snapshot chunk of 1 MiB and what wraps them, or a batch of calls.
@@ -71,7 +71,7 @@ pub(crate) fn serve(
         .add_service(record)
         .add_service(backup)
         .add_service(edge);
-    let connections = cut(incoming(listener, tls), drain.clone());
+    let connections = break_on_drain(incoming(listener, tls), drain.clone());
     tokio::spawn(async move {
         let served = server.serve_with_incoming_shutdown(connections, drain.started_owned()).await;
         if let Err(error) = served {

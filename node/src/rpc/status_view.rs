@@ -5,13 +5,13 @@ use std::sync::Arc;
 use hansard_domain::{
     NodeId, ShardId,
     level::GONE_NODES_MAKE_ROOM,
-    meta::{MetaView, Node as Known, ShardPlace},
+    meta::{MetaView, Node as NodeRow, ShardPlace},
 };
 use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status};
 
 use super::{reply, shard_size};
 use crate::{
-    member::{Held, info_of},
+    member::{ReplicaReport, info_of},
     meta::levels,
     placement::{leaders, replica_reports},
     shard::name_of,
@@ -41,8 +41,9 @@ pub(crate) fn known_status(node: &Arc<Node>) -> Option<wire::Status> {
 fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
     let clocks = node.member.clocks.all(node.member.local.id);
     // Of each start with an empty disk a node is left; once somebody has said that it is gone, nobody needs to see it.
-    let is_shown =
-        |row: &&Known| !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id);
+    let is_shown = |row: &&NodeRow| {
+        !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id)
+    };
     let nodes = view.nodes.values().filter(is_shown).map(|row| wire::NodeStatus {
         node: Some(node.member.lookup(row.info.id).unwrap_or_else(|| info_of(row)).into()),
         state: row.state as u32,
@@ -71,7 +72,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
 
 /// A node's release and levels, as far as they are known.
 fn serves(node: &Node, id: NodeId) -> wire::NodeStatus {
-    let (release, newest) = match node.member.known.serves(id) {
+    let (release, newest) = match node.member.registry.level_support(id) {
         _ if id == node.member.local.id => (levels::RELEASE.to_owned(), node.member.config.newest_level),
         Some(serves) => (serves.release, serves.newest),
         None => Default::default(),
@@ -93,7 +94,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         ordered_voters: place.orders.votes.iter().map(|shift| shift.to).collect(),
         ..wire::ShardStatus::default()
     };
-    let mut held = replica_reports::held(&node.member, id);
+    let mut held = replica_reports::of_peers(&node.member, id);
     if let Some(replica) = node.member.host.replica(id) {
         let now = replica.status();
         status.hosted = true;
@@ -102,15 +103,18 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         }
         status.learners = now.learners.iter().map(|learner| learner.id).collect();
         status.term = now.leadership.term;
-        held.insert(node.member.local.id, replica_reports::held_here(&replica));
+        held.insert(node.member.local.id, replica_reports::local_report(&replica));
     }
     // Which may be none here, or one that is behind.
     if let Some(furthest) = held.values().max_by_key(|held| held.applied) {
         (status.applied_index, status.record_size) = (furthest.applied, furthest.size);
         status.record_root = furthest.root.clone();
     }
-    let progress =
-        |(node, held): (NodeId, Held)| wire::ReplicaProgress { node, applied_index: held.applied, lacks: held.lacks };
+    let progress = |(node, held): (NodeId, ReplicaReport)| wire::ReplicaProgress {
+        node,
+        applied_index: held.applied,
+        lacks: held.lacks,
+    };
     status.replicas = held.into_iter().map(progress).collect();
     status
 }

@@ -20,18 +20,18 @@ const KNOWN: &[Attribute] =
     &[Attribute::Name, Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
 /// See the module.
-pub(super) struct Sight {
+pub(super) struct Visibility {
     /// None: all are seen.
     by: Option<(Arc<Rules>, PersonId)>,
     now_us: i64,
 }
 
-impl Sight {
+impl Visibility {
     /// That of who asks. Operators see everybody, and so does whoever keeps the directory, and a router that asks for nobody.
-    pub(super) fn of(node: &Node, who: Option<Principal>) -> Sight {
+    pub(super) fn of(node: &Node, who: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
         let who = who.filter(|who| rules.version() > 0 && !who.operator && !who.provision);
-        Sight { by: who.map(|who| (rules.clone(), who.person)), now_us: node.member.seams.clock.now_us() }
+        Visibility { by: who.map(|who| (rules.clone(), who.person)), now_us: node.member.seams.clock.now_us() }
     }
 
     /// Whether the rule book limits it.

@@ -27,7 +27,7 @@ impl ShardHandle {
         self.ready()?;
         let rule = if refusal == Refusal::SendingSlowed { RuleId::BrakeSlows } else { RuleId::BrakeStops };
         let item = Permitted::new(request, self.level(), rule.number());
-        self.put(Permitted { book: self.era().book, ..item }).await
+        self.put(Permitted { book: self.epoch().book, ..item }).await
     }
 
     /// Redacts messages of a room for an operator, each by an entry; says which. Those that are redacted already are none of them.
@@ -48,7 +48,7 @@ impl ShardHandle {
             let (action, content) = (Action::RedactMessage { room, target }, content.clone());
             let wanted = ProposeRequest { actor: operator, operator: true, request: self.draw(), action, content };
             let rule = RuleId::OperatorsRedact.number();
-            let item = Permitted { book: self.era().book, ..Permitted::new(wanted, self.level(), rule) };
+            let item = Permitted { book: self.epoch().book, ..Permitted::new(wanted, self.level(), rule) };
             async move { self.put_own(item).await.map(|outcome| (target, outcome)) }
         });
         let mut done = Vec::new();

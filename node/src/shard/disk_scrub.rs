@@ -34,7 +34,7 @@ impl ShardHost {
         let mut since = None;
         loop {
             sleep(look).await;
-            if let Err(error) = blocking(|| self.mind_the_left()) {
+            if let Err(error) = blocking(|| self.expire_left_behind()) {
                 tracing::error!(%error, "it is not known what replicas have left behind here");
             }
             if !self.whole_store().has_to_forget() {
@@ -55,7 +55,7 @@ impl ShardHost {
     }
 
     /// Has what replicas left behind go once its time is over.
-    fn mind_the_left(&self) -> Result<(), StoreError> {
+    fn expire_left_behind(&self) -> Result<(), StoreError> {
         let (store, Some(now_us)) = (self.whole_store(), self.trusted_us()) else { return Ok(()) };
         match store.left()? {
             Some(0) => store.date_left(now_us),

@@ -19,7 +19,7 @@ use super::{
     error::ProposeError,
     handle::{ShardHandle, unreadable},
     request::ProposeRequest,
-    room_policy::{Era, SETTLED, leaving},
+    room_policy::{PolicyEpoch, SETTLED, leaving},
     rules::Concerned,
 };
 
@@ -32,20 +32,20 @@ const REASON: &str = "the company's rules";
 
 impl ShardHandle {
     /// The term, and the book's version, by which is judged now.
-    pub(super) fn era(&self) -> Era {
-        Era { term: self.leads().term, book: self.rules.version() }
+    pub(super) fn epoch(&self) -> PolicyEpoch {
+        PolicyEpoch { term: self.leads().term, book: self.rules.version() }
     }
 
     /// Looks at a room before anything is said in it, unless that was done.
-    pub(super) async fn make_whole(&self, era: Era, room: Option<RoomId>) -> Result<(), ProposeError> {
-        let Some(room) = room.filter(|room| !self.judge.is_whole(era, *room)) else { return Ok(()) };
-        self.part(era, vec![room]).await?;
-        self.judge.made_whole(era, room);
+    pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
+        let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
+        self.part(epoch, vec![room]).await?;
+        self.room_policy.mark_compliant(epoch, room);
         Ok(())
     }
 
     /// Removes from rooms whoever must not be in them.
-    async fn part(&self, era: Era, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
+    async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
         let Some(book) = self.rules.book() else { return Ok(()) };
         // Who is removed does not come back by themselves: a contact ends when that is sure.
         let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
@@ -63,19 +63,19 @@ impl ShardHandle {
             ProposeError::Unknown { reason: "rows cannot be read" }
         };
         let leave = self.read_applied(look).await.map_err(unread)?;
-        let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(era, room, person));
+        let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(epoch, room, person));
         stream::iter(removals).buffer_unordered(AT_ONCE).fold(Ok(()), async |all, one| all.and(one)).await
     }
 
-    async fn remove_by_book(&self, era: Era, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
+    async fn remove_by_book(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
         let content = Content { reason: Some(REASON.to_owned()), ..Content::default() }.encode();
         let action = Action::Remove { room, person };
         let request =
             ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
         // Nobody asks for this: the book in force does.
-        let item = Permitted { book: era.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
+        let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
         // Who has left by then is no member any more, which is all that was wanted.
-        self.propose_and_learn(era, item).await.map(drop)
+        self.propose_and_learn(epoch, item).await.map(drop)
     }
 
     /// Says more of a refusal where it is not between the two whom it names, but about somebody else in the room.
@@ -121,23 +121,23 @@ impl ShardHandle {
         if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
             return Ok(true);
         }
-        self.judge.is_open(&self.rules, rows, self.era(), (&book, room), person)
+        self.room_policy.is_open(&self.rules, rows, self.epoch(), (&book, room), person)
     }
 
     /// Whether somebody from outside the company is in a room.
     pub(crate) fn has_outsiders(&self, rows: &ShardRows, room: RoomId) -> Result<bool, StoreError> {
-        self.judge.has_outsiders(&self.rules, rows, (self.era(), self.leads().serving), room)
+        self.room_policy.has_outsiders(&self.rules, rows, (self.epoch(), self.leads().serving), room)
     }
 
     /// Does all that the book asks for while this replica leads, until the shard stops.
-    pub(super) async fn keep_book(self) {
-        let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), Era::default());
+    pub(super) async fn enforce_rule_book(self) {
+        let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), PolicyEpoch::default());
         let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
         loop {
-            let era = self.era();
-            if era.book > 0 && era != done && self.leads().serving {
-                match self.look_at_all(era).await {
-                    Ok(()) => done = era,
+            let epoch = self.epoch();
+            if epoch.book > 0 && epoch != done && self.leads().serving {
+                match self.look_at_all(epoch).await {
+                    Ok(()) => done = epoch,
                     Err(error) => {
                         tracing::debug!(%error, "the rule book is not in force in all rooms yet");
                         tokio::time::sleep(AGAIN).await;
@@ -150,20 +150,20 @@ impl ShardHandle {
                 changed = leadership.changed() => if changed.is_err() { return },
                 () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
                     let people = moved.pop_front().map(|(_, people)| people).unwrap_or_default();
-                    if era == done && self.look_at_rooms_of(era, &people).await.is_err() {
-                        done = Era::default();
+                    if epoch == done && self.look_at_rooms_of(epoch, &people).await.is_err() {
+                        done = PolicyEpoch::default();
                     }
                 }
                 told = news.recv() => match told {
-                    Ok(people) if era.book > 0 && self.leads().serving => {
-                        self.judge.forget_grounds();
-                        if let Err(error) = self.look_at_rooms_of(era, &people).await {
+                    Ok(people) if epoch.book > 0 && self.leads().serving => {
+                        self.room_policy.invalidate_occupancy();
+                        if let Err(error) = self.look_at_rooms_of(epoch, &people).await {
                             tracing::debug!(%error, "people who have moved are not parted from others yet");
-                            done = Era::default();
+                            done = PolicyEpoch::default();
                         }
                         moved.push_back((Instant::now() + SETTLED, people));
                     }
-                    Err(RecvError::Lagged(_)) => done = Era::default(),
+                    Err(RecvError::Lagged(_)) => done = PolicyEpoch::default(),
                     Ok(_) => {}
                     Err(RecvError::Closed) => return,
                 },
@@ -172,39 +172,39 @@ impl ShardHandle {
     }
 
     /// Puts the barrier in, and looks at every room.
-    async fn look_at_all(&self, era: Era) -> Result<(), ProposeError> {
+    async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
         let unread = |_| ProposeError::Unknown { reason: "rows cannot be read" };
-        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < era.book {
-            let (action, content) = (Action::TakeBook { version: era.book }, bytes::Bytes::new());
+        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
+            let (action, content) = (Action::TakeBook { version: epoch.book }, bytes::Bytes::new());
             let barrier =
                 ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
             let rule = RuleId::ClusterKeepsItself.number();
-            let barrier = Permitted { book: era.book, ..Permitted::new(barrier, self.level(), rule) };
-            self.propose_and_learn(era, barrier).await?;
+            let barrier = Permitted { book: epoch.book, ..Permitted::new(barrier, self.level(), rule) };
+            self.propose_and_learn(epoch, barrier).await?;
         }
-        self.look_at(era, None).await?;
-        self.judge.all_whole(era);
+        self.look_at(epoch, None).await?;
+        self.room_policy.mark_all_compliant(epoch);
         Ok(())
     }
 
-    async fn look_at_rooms_of(&self, era: Era, people: &[PersonId]) -> Result<(), ProposeError> {
+    async fn look_at_rooms_of(&self, epoch: PolicyEpoch, people: &[PersonId]) -> Result<(), ProposeError> {
         for person in people {
-            self.look_at(era, Some(*person)).await?;
+            self.look_at(epoch, Some(*person)).await?;
         }
         Ok(())
     }
 
     /// Looks at the rooms that a person is in, or at all.
-    async fn look_at(&self, era: Era, of: Option<PersonId>) -> Result<(), ProposeError> {
+    async fn look_at(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
         let mut after = None;
         loop {
             let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
             let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })?;
-            if self.era() != era {
+            if self.epoch() != epoch {
                 return Err(ProposeError::Unknown { reason: "another book or leader" });
             }
             after = rooms.items.last().copied();
-            self.part(era, rooms.items).await?;
+            self.part(epoch, rooms.items).await?;
             if !rooms.more {
                 return Ok(());
             }

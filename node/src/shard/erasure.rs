@@ -19,7 +19,7 @@ use super::{
     error::ProposeError,
     handle::{ShardHandle, unreadable},
     request::ProposeRequest,
-    retention::Keep,
+    retention::Retention,
 };
 
 /// Tries of an erasure while holds and edits come.
@@ -37,7 +37,7 @@ pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
 /// What is to be erased.
 #[derive(Clone, Debug)]
-pub enum Wanted {
+pub enum ErasureTarget {
     /// These messages.
     Messages(Vec<u64>),
     /// What a person has said above a seq, a part of it at a time.
@@ -69,7 +69,7 @@ pub(super) struct Expiry {
 impl ShardHandle {
     /// The holds that are in force as far as this node knows, once the shard heeds them. None: the shard has heard of newer ones.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
-        let found = self.company().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
+        let found = self.people().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
         let (revision, held) = found.map_err(unreadable)?;
         let heeded = keeping::heeded_holds(&self.rows()).map_err(unreadable)?;
         if heeded < revision {
@@ -96,19 +96,19 @@ impl ShardHandle {
         officer: PersonId,
         request: RequestId,
         room: RoomId,
-        wanted: Wanted,
+        wanted: ErasureTarget,
         ground: String,
     ) -> Result<Result<Erasable, Refusal>, ProposeError> {
-        let by_steps = matches!(wanted, Wanted::Of(..));
+        let by_steps = matches!(wanted, ErasureTarget::Of(..));
         let step = match wanted {
-            Wanted::Of(_, after) if after > 0 => {
+            ErasureTarget::Of(_, after) if after > 0 => {
                 RequestId::derive_answer(&[b"erasure by person", request.as_bytes(), &after.to_be_bytes()])
             }
             _ => request,
         };
         let mut request = step;
         let unsaid = match wanted {
-            Wanted::Of(person, 0) => self.erase_unsaid(officer, room, person, &ground).await?,
+            ErasureTarget::Of(person, 0) => self.erase_unsaid(officer, room, person, &ground).await?,
             _ => 0,
         };
         for _ in 0..TRIES {
@@ -122,8 +122,10 @@ impl ShardHandle {
             let look = move |rows: &ShardRows| {
                 let least = |person, time_us| early.judge(person, time_us);
                 let found = match wanted {
-                    Wanted::Messages(seqs) => keeping::erasable(rows, room, &held, least, &seqs),
-                    Wanted::Of(person, after) => keeping::erasable_of(rows, room, &held, least, (person, after), step),
+                    ErasureTarget::Messages(seqs) => keeping::erasable(rows, room, &held, least, &seqs),
+                    ErasureTarget::Of(person, after) => {
+                        keeping::erasable_of(rows, room, &held, least, (person, after), step)
+                    }
                 };
                 early.failed.map_or(found, Err)
             };
@@ -155,7 +157,7 @@ impl ShardHandle {
         if !self.leads().serving || self.level() < ACCOUNTS {
             return;
         }
-        let rules = self.company().meta().and_then(|meta| meta.map_or(Ok(Vec::new()), |meta| retention(&meta)));
+        let rules = self.people().meta().and_then(|meta| meta.map_or(Ok(Vec::new()), |meta| retention(&meta)));
         let Ok(rules) = rules else { return };
         if rules.iter().all(|(_, seconds)| *seconds == 0) {
             *expiry = Expiry::default();
@@ -200,7 +202,7 @@ impl ShardHandle {
     ) -> Option<Progress> {
         let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
         let from = before.at.unwrap_or(before.done);
-        let mut keep = Keep::new(&expiry.rules, self.company().meta().ok()?).ok()?;
+        let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?).ok()?;
         let shortest_us = keep.shortest_us(room);
         let look = move |rows: &ShardRows| {
             let keep_us = |person, time_us| keep.of(room, person, time_us);

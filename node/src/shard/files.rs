@@ -4,7 +4,9 @@ use hansard_domain::meta::book::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId, read};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{batch::Permitted, error::ProposeError, handle::ShardHandle, request::ProposeRequest, room_policy::Era};
+use super::{
+    batch::Permitted, error::ProposeError, handle::ShardHandle, request::ProposeRequest, room_policy::PolicyEpoch,
+};
 
 impl ShardHandle {
     /// Has it recorded what a scanner says of a file, or that a records officer releases it.
@@ -32,7 +34,7 @@ impl ShardHandle {
     /// What whoever sends a message is to be told, if the rule book keeps its files out of the room.
     pub(super) fn bars_files(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         (sender, action): (PersonId, &Action),
         content: &Content,
@@ -43,7 +45,7 @@ impl ShardHandle {
         let (files, own) = (content.attached(), self.rules.standings(&[sender])?[0]);
         let rules = book.chapters().files.iter().filter(|rule| rule.from.meets(own));
         for rule in rules.filter(|rule| files.iter().any(|file| rule.is_about(file))) {
-            if self.has_others(era, rows, room, sender, rule.to)? {
+            if self.has_others(epoch, rows, room, sender, rule.to)? {
                 return Ok(Some(rule.note.clone()));
             }
         }
@@ -53,14 +55,14 @@ impl ShardHandle {
     /// Whether anybody of these segments is in a room, besides who sends.
     fn has_others(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         room: RoomId,
         sender: PersonId,
         wanted: Segments,
     ) -> Result<bool, StoreError> {
         // Most rooms are known to have none.
-        if !self.judge.everybody(&self.rules, rows, era, room)?.meets(wanted) {
+        if !self.room_policy.everybody(&self.rules, rows, epoch, room)?.meets(wanted) {
             return Ok(false);
         }
         let people = read::present(rows, room)?.into_iter().map(|member| member.person);

@@ -20,14 +20,14 @@ use super::{
     erasure::Expiry,
     error::{MembershipError, ProposeError, ReadError},
     pacer::Pacer,
-    people::Company,
-    permit_cache::Known,
+    people::People,
+    permit_cache::PermitCache,
     proposer::Proposals,
     refusals::{Refusals, Verdict},
     replica::Replica,
     request::{ProposeRequest, RefusalReport},
-    responder::Answer,
-    room_policy::{Era, Judge, Now},
+    responder::Responder,
+    room_policy::{PolicyEpoch, PolicyTime, RoomPolicy},
     rules::Rules,
 };
 
@@ -44,10 +44,10 @@ pub struct ShardHandle {
     seams: Seams,
     store: Store,
     refusals: Arc<Mutex<Refusals>>,
-    known: Arc<Known>,
-    company: Company,
+    permits: Arc<PermitCache>,
+    people: People,
     pub(super) rules: Arc<Rules>,
-    pub(super) judge: Arc<Judge>,
+    pub(super) room_policy: Arc<RoomPolicy>,
     /// What is drawn for reviewers depends on it, and on the request: nobody can choose an id that is not.
     pub(super) dice: Arc<OnceLock<[u8; 16]>>,
 }
@@ -70,30 +70,31 @@ impl ShardHandle {
         rules: Arc<Rules>,
     ) -> ShardHandle {
         let proposals = Proposals::start(&replica, seams.clone(), pacer);
-        let company = Company::new(store.clone());
-        let (refusals, known, judge) = (Arc::default(), Arc::default(), Arc::default());
+        let people = People::new(store.clone());
+        let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let dice = Arc::default();
-        let handle = ShardHandle { replica, proposals, seams, store, refusals, known, company, rules, judge, dice };
+        let handle =
+            ShardHandle { replica, proposals, seams, store, refusals, permits, people, rules, room_policy, dice };
         tokio::spawn(handle.clone().sweep());
-        tokio::spawn(handle.clone().keep_book());
+        tokio::spawn(handle.clone().enforce_rule_book());
         handle
     }
 
     /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there is one. From all
     /// others it takes nothing: they are for [`ShardHandle::submit`].
-    pub fn submit_known<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
+    pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     {
-        let (era, actor, action) = (self.era(), request.actor, request.action);
-        let Some(permit) = self.ready().ok().and_then(|()| self.known_permit(era, &request)) else {
+        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
+        let Some(permit) = self.ready().ok().and_then(|()| self.known_permit(epoch, &request)) else {
             return Err((request, answer));
         };
-        let known = self.known.clone();
-        let answer = Answer::new(move |result| {
+        let permits = self.permits.clone();
+        let answer = Responder::new(move |result| {
             failpoint::pass(Point::RoomAnswer);
             if let Ok(outcome) = result {
-                known.learn(era, actor, &action, outcome);
+                permits.learn(epoch, actor, &action, outcome);
             }
             answer(result);
         });
@@ -112,31 +113,31 @@ impl ShardHandle {
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
-        let (era, actor, action) = (self.era(), request.actor, request.action);
-        if let Some(permit) = self.known_permit(era, &request) {
-            return self.propose_and_learn(era, permitted(&permit, request)).await;
+        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
+        if let Some(permit) = self.known_permit(epoch, &request) {
+            return self.propose_and_learn(epoch, permitted(&permit, request)).await;
         }
-        self.make_whole(era, action.place()).await?;
+        self.make_compliant(epoch, action.place()).await?;
         let rows = self.rows();
         let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
-        let meeting = self.judge.meeting(&self.rules, &rows, era, (actor, &action), &facts, self.present());
+        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, self.present());
         let meeting = meeting.map_err(unreadable)?;
-        match decide(actor, &action, &content, &Facts { meeting, ..self.now(era, &request, &facts) }) {
+        match decide(actor, &action, &content, &Facts { meeting, ..self.now(epoch, &request, &facts) }) {
             Ok(permit) => {
                 let mut item = permitted(&permit, request);
-                let barred = self.bars_files(era, &rows, (actor, &action), &content).map_err(unreadable)?;
+                let barred = self.bars_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
                 if let Some(note) = barred {
                     item.rule = RuleId::FilesAreBarred.number();
                     return self.stop(item, note).await;
                 }
-                if let Some(note) = self.screen(era, &rows, &mut item, &content).map_err(unreadable)? {
+                if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
                     return self.stop(item, note).await;
                 }
                 // What a program says is no reason to look whether somebody is absent, who may answer the next message.
-                if self.add_besides(era, &rows, &mut item, &content, &facts).map_err(unreadable)? {
-                    self.known.keep(era, actor, &action, facts);
+                if self.add_message_effects(epoch, &rows, &mut item, &content, &facts).map_err(unreadable)? {
+                    self.permits.keep(epoch, actor, &action, facts);
                 }
-                self.propose_and_learn(era, item).await
+                self.propose_and_learn(epoch, item).await
             }
             Err(refusal) => {
                 let seen = read::first_answer(&rows, &unstamped(&request)).map_err(unreadable)?;
@@ -149,7 +150,7 @@ impl ShardHandle {
                     // No rule permits it; one may say what the rule book has against it, which apply can't know.
                     None => {
                         let outcome =
-                            self.deny(era, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
+                            self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
                         self.explain(actor, &action, outcome)
                     }
                 }
@@ -158,8 +159,8 @@ impl ShardHandle {
     }
 
     /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the shard's.
-    pub(super) fn now<'a>(&self, era: Era, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
-        Facts { level: self.level(), operator: request.operator, book: era.book, ..facts.facts() }
+    pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
+        Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
     }
 
     /// The feature level in force, as this node knows it.
@@ -168,8 +169,8 @@ impl ShardHandle {
     }
 
     /// By when, and at which feature level, the rule book is asked.
-    fn present(&self) -> Now {
-        Now { us: self.now_us(), level: self.level() }
+    fn present(&self) -> PolicyTime {
+        PolicyTime { us: self.now_us(), level: self.level() }
     }
 
     /// The time of day.
@@ -188,8 +189,8 @@ impl ShardHandle {
     }
 
     /// By the facts that somebody's last send here was permitted by.
-    fn known_permit(&self, era: Era, request: &ProposeRequest) -> Option<Permit> {
-        let facts = self.known.get(era, request.actor, &request.action)?;
+    fn known_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
+        let facts = self.permits.get(epoch, request.actor, &request.action)?;
         // Whom a message mentions is looked up in the rows, and who gets its files.
         let content = Content::decode(&request.content)
             .ok()
@@ -197,13 +198,13 @@ impl ShardHandle {
         if content.is_released() || self.is_remarkable(request, &content) {
             return None;
         }
-        decide(request.actor, &request.action, &content, &self.now(era, request, &facts)).ok()
+        decide(request.actor, &request.action, &content, &self.now(epoch, request, &facts)).ok()
     }
 
-    pub(super) async fn propose_and_learn(&self, era: Era, item: Permitted) -> Result<Outcome, ProposeError> {
+    pub(super) async fn propose_and_learn(&self, epoch: PolicyEpoch, item: Permitted) -> Result<Outcome, ProposeError> {
         let (actor, action) = (item.actor, item.action);
         let outcome = self.put(item).await?;
-        self.known.learn(era, actor, &action, outcome);
+        self.permits.learn(epoch, actor, &action, outcome);
         Ok(outcome)
     }
 
@@ -364,7 +365,7 @@ impl ShardHandle {
     /// deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why, where the rule book forbids it.
     pub(super) async fn deny(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rule: u16,
         request: ProposeRequest,
         refusal: Refusal,
@@ -372,7 +373,7 @@ impl ShardHandle {
         let (person, room) = (request.actor, request.action.room());
         match self.count(person, room, refusal, self.seams.now_us()) {
             Verdict::Record => {
-                self.put(Permitted { book: era.book, ..Permitted::new(request, self.level(), rule) }).await
+                self.put(Permitted { book: epoch.book, ..Permitted::new(request, self.level(), rule) }).await
             }
             Verdict::Counted => {
                 self.read_index().await.map_err(unconfirmed)?;
@@ -416,8 +417,8 @@ impl ShardHandle {
         self.proposals.propose(item, self.patience()).await
     }
 
-    pub(super) fn company(&self) -> &Company {
-        &self.company
+    pub(super) fn people(&self) -> &People {
+        &self.people
     }
 
     /// Puts the barrier of the feature level in force into a shard where nobody has said anything since it rose. One

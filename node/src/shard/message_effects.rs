@@ -8,14 +8,14 @@ use super::{
     batch::Permitted,
     handle::{ShardHandle, permitted, unstamped},
     request::ProposeRequest,
-    room_policy::Era,
+    room_policy::PolicyEpoch,
 };
 
 impl ShardHandle {
     /// Adds what a message sets off besides: whom it tells, and what is answered to it; false if nobody has looked for an answer.
-    pub(super) fn add_besides(
+    pub(super) fn add_message_effects(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         item: &mut Permitted,
         content: &Content,
@@ -23,13 +23,13 @@ impl ShardHandle {
     ) -> Result<bool, StoreError> {
         let Some(room) = item.action.place() else { return Ok(true) };
         if content.mentions_somebody() {
-            item.mentioned = self.company().mentioned(rows, room, content)?;
+            item.mentioned = self.people().mentioned(rows, room, content)?;
         }
         let said = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });
         let other = facts.room.as_ref().and_then(|state| state.peer(item.actor));
         let Some(other) = other.filter(|_| said) else { return Ok(true) };
         if content.automatic.is_none() {
-            item.answer = self.answer_of(era, rows, room, other)?.map(Box::new);
+            item.answer = self.answer_of(epoch, rows, room, other)?.map(Box::new);
         }
         Ok(content.automatic.is_none())
     }
@@ -37,22 +37,22 @@ impl ShardHandle {
     /// What the other of a direct talk answers while they are absent, unless they have done so.
     fn answer_of(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         room: RoomId,
         absent: PersonId,
     ) -> Result<Option<Permitted>, StoreError> {
-        let Some((request, content)) = self.company().answer(absent, self.now_us())? else { return Ok(None) };
+        let Some((request, content)) = self.people().answer(absent, self.now_us())? else { return Ok(None) };
         let action = Action::SendMessage { room };
         let answer = ProposeRequest { actor: absent, operator: false, request, action, content: content.encode() };
         if read::first_answer(rows, &unstamped(&answer))?.is_some() {
             return Ok(None);
         }
         let facts = read::facts(rows, absent, &action)?;
-        let Ok(permit) = decide(absent, &action, &content, &self.now(era, &answer, &facts)) else { return Ok(None) };
+        let Ok(permit) = decide(absent, &action, &content, &self.now(epoch, &answer, &facts)) else { return Ok(None) };
         let mut item = permitted(&permit, answer);
         // Nobody is there who could be asked or told: what does not pass is not said.
-        let stopped = self.screen(era, rows, &mut item, &content)?.is_some();
+        let stopped = self.screen(epoch, rows, &mut item, &content)?.is_some();
         Ok((!stopped).then_some(item))
     }
 }

@@ -11,14 +11,14 @@ use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{
-    erasure::Wanted,
+    erasure::ErasureTarget,
     error::ProposeError,
     handle::{ShardHandle, unreadable},
 };
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct LeastTimes {
+pub(super) struct MinRetention {
     rooms: HashMap<RoomId, LeastTime>,
     groups: HashMap<GroupId, LeastTime>,
     known: HashMap<PersonId, Writer>,
@@ -32,7 +32,7 @@ struct Writer {
     left: Option<LeftGroup>,
 }
 
-impl LeastTimes {
+impl MinRetention {
     pub(super) fn new(meta: Option<ShardRows>) -> Result<Self, StoreError> {
         let mut all = Self { meta, ..Self::default() };
         for (of, least) in all.meta.as_ref().map_or(Ok(Vec::new()), least_times)? {
@@ -87,8 +87,8 @@ impl LeastTimes {
 }
 
 /// Judges least times for one erasure.
-pub(super) struct Early {
-    times: LeastTimes,
+pub(super) struct MinRetentionCheck {
+    times: MinRetention,
     room: RoomId,
     /// Two people let go what was written before, microseconds UTC.
     let_go_us: i64,
@@ -97,7 +97,7 @@ pub(super) struct Early {
     pub(super) failed: Option<StoreError>,
 }
 
-impl Early {
+impl MinRetentionCheck {
     /// Nothing has a least time.
     pub(super) fn has_no_rules(&self) -> bool {
         self.times.rooms.is_empty() && self.times.groups.is_empty()
@@ -117,15 +117,15 @@ impl Early {
 
 impl ShardHandle {
     /// What must still be kept of what somebody wants to erase in a room, but for what two people let go.
-    pub(super) fn early(&self, room: RoomId, wanted: &Wanted) -> Result<Early, ProposeError> {
-        let meta = self.company().meta().map_err(unreadable)?;
+    pub(super) fn early(&self, room: RoomId, wanted: &ErasureTarget) -> Result<MinRetentionCheck, ProposeError> {
+        let meta = self.people().meta().map_err(unreadable)?;
         let (person, what) = match wanted {
-            Wanted::Messages(seqs) => (None, seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",")),
-            Wanted::Of(person, _) => (Some(*person), String::new()),
+            ErasureTarget::Messages(seqs) => (None, seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",")),
+            ErasureTarget::Of(person, _) => (Some(*person), String::new()),
         };
         let let_go = meta.as_ref().map_or(Ok(0), |meta| erased_early(meta, room, person, &what));
-        Ok(Early {
-            times: LeastTimes::new(meta).map_err(unreadable)?,
+        Ok(MinRetentionCheck {
+            times: MinRetention::new(meta).map_err(unreadable)?,
             room,
             let_go_us: let_go.map_err(unreadable)?,
             // Nothing is over before it is sure what time it is.

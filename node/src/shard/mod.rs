@@ -84,7 +84,7 @@ mod screening;
 mod succession;
 mod withheld;
 
-pub use erasure::Wanted;
+pub use erasure::ErasureTarget;
 pub use error::{HostError, MembershipError, ProposeError, ReadError};
 pub(crate) use handle::SWEEP_PERIOD;
 pub use handle::ShardHandle;

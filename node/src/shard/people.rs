@@ -13,11 +13,11 @@ const LOOKED_AT: usize = 10_000;
 
 /// See the module.
 #[derive(Clone)]
-pub(super) struct Company(Store);
+pub(super) struct People(Store);
 
-impl Company {
-    pub(super) fn new(store: Store) -> Company {
-        Company(store)
+impl People {
+    pub(super) fn new(store: Store) -> People {
+        People(store)
     }
 
     /// The rows of meta, as far as they are applied here; none where a test has no such group.

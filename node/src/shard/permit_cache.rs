@@ -11,7 +11,7 @@ use std::time::Duration;
 use hansard_domain::{Action, LoadedFacts, Outcome, PersonId, RoomId};
 use tokio::time::Instant;
 
-use super::room_policy::Era;
+use super::room_policy::PolicyEpoch;
 
 /// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of each reads
 /// the rows once.
@@ -21,57 +21,57 @@ const LOOK_AGAIN: Duration = Duration::from_secs(5);
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Known(Mutex<Kept>);
+pub(super) struct PermitCache(Mutex<CacheState>);
 
 #[derive(Default)]
-struct Kept {
-    era: Era,
-    facts: HashMap<(PersonId, RoomId), Fact>,
+struct CacheState {
+    epoch: PolicyEpoch,
+    facts: HashMap<(PersonId, RoomId), CachedFacts>,
 }
 
 /// What is known, and until when, if not for good.
 #[derive(Clone)]
-struct Fact {
+struct CachedFacts {
     facts: Arc<LoadedFacts>,
     until: Option<Instant>,
 }
 
-impl Known {
+impl PermitCache {
     /// What was true when the person last spoke there.
-    pub(super) fn get(&self, era: Era, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
+    pub(super) fn get(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
         let room = said_in(action)?;
-        let known = self.with(era, |facts| facts.get(&(actor, room)).cloned())?;
+        let known = self.with(epoch, |facts| facts.get(&(actor, room)).cloned())?;
         let holds = known.until.is_none_or(|until| Instant::now() < until);
         holds.then_some(known.facts)
     }
 
     /// Keeps what permitted the action.
-    pub(super) fn keep(&self, era: Era, actor: PersonId, action: &Action, facts: LoadedFacts) {
+    pub(super) fn keep(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, facts: LoadedFacts) {
         let Some(room) = said_in(action) else { return };
-        self.with(era, |known| {
+        self.with(epoch, |known| {
             if known.len() >= KEPT {
                 known.clear();
             }
             let direct = facts.room.as_ref().is_some_and(|room| room.pair.is_some());
             let until = direct.then(|| Instant::now() + LOOK_AGAIN);
-            known.insert((actor, room), Fact { facts: Arc::new(facts), until });
+            known.insert((actor, room), CachedFacts { facts: Arc::new(facts), until });
         });
     }
 
     /// Forgets what an outcome shows to be old.
-    pub(super) fn learn(&self, era: Era, actor: PersonId, action: &Action, outcome: Outcome) {
+    pub(super) fn learn(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, outcome: Outcome) {
         let touched = match (*action, outcome) {
             (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),
             (Action::Remove { room, person } | Action::SetRole { room, person, .. }, _) => (person, room),
             _ => return,
         };
-        self.with(era, |facts| facts.remove(&touched));
+        self.with(epoch, |facts| facts.remove(&touched));
     }
 
-    fn with<T>(&self, era: Era, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), Fact>) -> T) -> T {
+    fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), CachedFacts>) -> T) -> T {
         let mut kept = self.0.lock().expect("no holder panics");
-        if kept.era != era {
-            *kept = Kept { era, facts: HashMap::new() };
+        if kept.epoch != epoch {
+            *kept = CacheState { epoch, facts: HashMap::new() };
         }
         work(&mut kept.facts)
     }
@@ -98,35 +98,35 @@ mod tests {
 
     #[test]
     fn is_forgotten_by_what_changes_it_by_a_refusal_and_by_the_next_term_or_book() {
-        let known = Known::default();
-        let kept = |era| known.get(era, BEN, &SEND).is_some();
-        let now = Era { term: 7, book: 2 };
-        let changes: [(Era, PersonId, Action, Outcome); 6] = [
+        let known = PermitCache::default();
+        let kept = |epoch| known.get(epoch, BEN, &SEND).is_some();
+        let now = PolicyEpoch { term: 7, book: 2 };
+        let changes: [(PolicyEpoch, PersonId, Action, Outcome); 6] = [
             (now, ANN, Action::Remove { room: ROOM, person: BEN }, DONE),
             (now, ANN, Action::SetRole { room: ROOM, person: BEN, role: Role::Guest }, DONE),
             (now, BEN, Action::Leave { room: ROOM }, DONE),
             (now, BEN, SEND, Outcome::Refused(Refusal::NotMember)),
-            (Era { term: 8, ..now }, ANN, SEND, DONE),
-            (Era { book: 3, ..now }, ANN, SEND, DONE),
+            (PolicyEpoch { term: 8, ..now }, ANN, SEND, DONE),
+            (PolicyEpoch { book: 3, ..now }, ANN, SEND, DONE),
         ];
-        for (era, actor, action, outcome) in changes {
+        for (epoch, actor, action, outcome) in changes {
             known.keep(now, BEN, &SEND, LoadedFacts::default());
             known.learn(now, BEN, &SEND, DONE);
             known.learn(now, ANN, &Action::Remove { room: ROOM, person: ANN }, DONE);
             assert!(kept(now));
-            known.learn(era, actor, &action, outcome);
-            assert!(!kept(era), "{action:?}");
+            known.learn(epoch, actor, &action, outcome);
+            assert!(!kept(epoch), "{action:?}");
         }
     }
 
     #[test]
     fn is_bounded() {
-        let known = Known::default();
+        let known = PermitCache::default();
         for n in 0..=KEPT as u64 {
             let mut room = [0; 16];
             room[..8].copy_from_slice(&n.to_be_bytes());
             let send = Action::SendMessage { room: RoomId::from_bytes(room) };
-            known.keep(Era::default(), BEN, &send, LoadedFacts::default());
+            known.keep(PolicyEpoch::default(), BEN, &send, LoadedFacts::default());
         }
         assert_eq!(known.0.lock().unwrap().facts.len(), 1);
     }

@@ -19,7 +19,7 @@ use super::{
     pacer::{Pacer, UnderWay},
     queue::{Handle, Queue, Waiting, queue},
     replica::Replica,
-    responder::Answer,
+    responder::Responder,
 };
 use crate::raft::{
     Proposal, Timings,
@@ -60,7 +60,7 @@ impl<T: Item> Proposals<T> {
     }
 
     /// Proposes. The answer is the outcome, or why there is none.
-    pub(super) fn put(&self, item: T, answer: Answer<T::Outcome>) {
+    pub(super) fn put(&self, item: T, answer: Responder<T::Outcome>) {
         let waiting = Waiting { item, answer, span: tracing::debug_span!("commit") };
         match self.0.put(waiting) {
             Ok(too_many) => too_many.into_iter().for_each(|waiting| waiting.answer.send(Err(OVERLOADED))),
@@ -72,7 +72,7 @@ impl<T: Item> Proposals<T> {
     pub(super) async fn propose(&self, item: T, within: Duration) -> Result<T::Outcome, ProposeError> {
         let (answer, outcome) = oneshot::channel();
         // Whoever asked may have given up.
-        self.put(item, Answer::new(|result| drop(answer.send(result))));
+        self.put(item, Responder::new(|result| drop(answer.send(result))));
         match tokio::time::timeout(within, outcome).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(_)) => Err(ProposeError::Unknown { reason: "the shard stopped" }),
@@ -162,7 +162,7 @@ impl Proposer {
 /// What goes into one entry, who waits for it, and the spans of those that are traced.
 struct Gathered<T: Item> {
     items: Vec<T>,
-    answers: Vec<Answer<T::Outcome>>,
+    answers: Vec<Responder<T::Outcome>>,
     spans: Vec<tracing::Span>,
 }
 
@@ -182,7 +182,7 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
 /// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done with.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
-    answers: Vec<Answer<T::Outcome>>,
+    answers: Vec<Responder<T::Outcome>>,
     patience: Duration,
 ) {
     let mut result = std::pin::pin!(result);
@@ -217,7 +217,7 @@ fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
     }
 }
 
-fn answer_all<T: Item>(answers: Vec<Answer<T::Outcome>>, error: &ProposeError) {
+fn answer_all<T: Item>(answers: Vec<Responder<T::Outcome>>, error: &ProposeError) {
     for answer in answers {
         answer.send(Err(error.clone()));
     }

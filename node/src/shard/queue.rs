@@ -7,7 +7,7 @@ use hansard_domain::limits::MAX_BATCH_BYTES;
 use hansard_runtime::FairQueue;
 use tokio::sync::Notify;
 
-use super::{batch::Item, responder::Answer};
+use super::{batch::Item, responder::Responder};
 use crate::sync::Mutex;
 
 /// Bytes of commands that may wait: eight full entries. Beyond it whoever has more than an equal part is told to come
@@ -17,7 +17,7 @@ const QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 /// A command and who waits for its outcome.
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
-    pub(super) answer: Answer<T::Outcome>,
+    pub(super) answer: Responder<T::Outcome>,
     /// From here until it is applied; disabled while nothing is traced.
     pub(super) span: tracing::Span,
 }

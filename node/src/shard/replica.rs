@@ -20,7 +20,7 @@ use super::readers::Readers;
 use super::reads::{self, Reader, Unconfirmed};
 use super::succession::Succession;
 use crate::raft::types::{Group, Types};
-use crate::raft::{Admission, CLOSE, Detector, Heard, NodeInfo, Progress, RecordHead, Tuning};
+use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, ReadAcks, RecordHead, Tuning};
 
 /// How long apply may take to come as far as the leader's, for a reader who puts up with some age: beyond it the leader answers sooner.
 const CATCHING_UP: Duration = Duration::from_millis(500);
@@ -30,7 +30,7 @@ const CATCHING_UP: Duration = Duration::from_millis(500);
 pub(super) struct Consensus {
     pub(super) group: Group,
     pub(super) progress: Arc<Progress>,
-    pub(super) heard: Arc<Heard>,
+    pub(super) heard: Arc<ReadAcks>,
     pub(super) admission: Admission,
     pub(super) names: Names,
 }

@@ -2,15 +2,15 @@
 
 use super::error::ProposeError;
 
-type Tell<T> = dyn FnOnce(Result<T, ProposeError>) + Send;
+type Callback<T> = dyn FnOnce(Result<T, ProposeError>) + Send;
 
 /// See the module.
-pub(super) struct Answer<T>(Option<Box<Tell<T>>>);
+pub(super) struct Responder<T>(Option<Box<Callback<T>>>);
 
-impl<T> Answer<T> {
+impl<T> Responder<T> {
     /// Calls `tell`, which must not block.
     pub(super) fn new(tell: impl FnOnce(Result<T, ProposeError>) + Send + 'static) -> Self {
-        Answer(Some(Box::new(tell)))
+        Responder(Some(Box::new(tell)))
     }
 
     /// Tells it.
@@ -21,7 +21,7 @@ impl<T> Answer<T> {
     }
 }
 
-impl<T> Drop for Answer<T> {
+impl<T> Drop for Responder<T> {
     fn drop(&mut self) {
         if let Some(tell) = self.0.take() {
             tell(Err(ProposeError::Unknown { reason: "the shard stopped" }));
@@ -40,7 +40,7 @@ mod tests {
         let (told, hears) = mpsc::channel();
         let answer = || {
             let told = told.clone();
-            Answer::new(move |result: Result<u8, _>| told.send(result).unwrap())
+            Responder::new(move |result: Result<u8, _>| told.send(result).unwrap())
         };
         answer().send(Ok(7));
         drop(answer());

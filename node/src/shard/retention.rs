@@ -10,26 +10,26 @@ use hansard_domain::meta::accounts::{Attribute, groups_of};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
-use super::min_retention::LeastTimes;
+use super::min_retention::MinRetention;
 
 /// See the module. All times are microseconds.
-pub(super) struct Keep {
+pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,
     groups: HashMap<GroupId, i64>,
     else_us: i64,
     /// By people's groups.
     known: HashMap<PersonId, i64>,
-    least: LeastTimes,
+    least: MinRetention,
     meta: Option<ShardRows>,
     /// Groups could not be read: nothing is to go by what was said since.
     pub(super) failed: Option<StoreError>,
 }
 
-impl Keep {
-    pub(super) fn new(rules: &[(Kept, u64)], meta: Option<ShardRows>) -> Result<Keep, StoreError> {
+impl Retention {
+    pub(super) fn new(rules: &[(Kept, u64)], meta: Option<ShardRows>) -> Result<Retention, StoreError> {
         let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
-        let least = LeastTimes::new(meta.clone())?;
-        let mut keep = Keep { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
+        let least = MinRetention::new(meta.clone())?;
+        let mut keep = Retention { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
         for (of, seconds) in rules {
             let us = match i64::try_from(*seconds) {
                 Ok(0) | Err(_) => i64::MAX,

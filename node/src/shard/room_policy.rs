@@ -20,30 +20,30 @@ pub(super) const SETTLED: Duration = Duration::from_secs(15);
 
 /// A leader's term, and the version of the rule book: what was judged in one holds in no other.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(super) struct Era {
+pub(super) struct PolicyEpoch {
     pub(super) term: u64,
     pub(super) book: u64,
 }
 
 /// By when, and at which feature level, is judged.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Now {
+pub(super) struct PolicyTime {
     pub(super) us: i64,
     pub(super) level: u64,
 }
 
 /// See the module.
 #[derive(Default)]
-pub(super) struct Judge(Mutex<Judged>);
+pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
 
 #[derive(Default)]
-struct Judged {
-    era: Era,
+struct RoomPolicyState {
+    epoch: PolicyEpoch,
     /// All rooms have been looked at, and nobody is in any who must not be.
     all: bool,
     /// Rooms of which that is so, until then.
     whole: HashSet<RoomId>,
-    grounds: HashMap<RoomId, Ground>,
+    occupancies: HashMap<RoomId, Occupancy>,
     /// Who was let in lately, and may be in no row yet.
     entrants: HashMap<RoomId, Vec<(PersonId, Instant)>>,
     /// How often people have moved.
@@ -52,7 +52,7 @@ struct Judged {
 
 /// Who is in a room, all together: perhaps some who have left, and none that is missing.
 #[derive(Clone, Copy)]
-struct Ground {
+struct Occupancy {
     segments: Segments,
     /// When somebody was last let in.
     grown: Instant,
@@ -60,15 +60,15 @@ struct Ground {
     old: bool,
 }
 
-impl Judge {
+impl RoomPolicy {
     /// Whether nobody is in the room who must not be.
-    pub(super) fn is_whole(&self, era: Era, room: RoomId) -> bool {
-        era.book == 0 || self.with(era, |judged| judged.all || judged.whole.contains(&room))
+    pub(super) fn is_compliant(&self, epoch: PolicyEpoch, room: RoomId) -> bool {
+        epoch.book == 0 || self.with(epoch, |judged| judged.all || judged.whole.contains(&room))
     }
 
     /// The room was looked at, and whoever had to has left.
-    pub(super) fn made_whole(&self, era: Era, room: RoomId) {
-        self.with(era, |judged| {
+    pub(super) fn mark_compliant(&self, epoch: PolicyEpoch, room: RoomId) {
+        self.with(epoch, |judged| {
             if judged.whole.len() >= KEPT {
                 judged.whole.clear();
             }
@@ -77,16 +77,16 @@ impl Judge {
     }
 
     /// All rooms were.
-    pub(super) fn all_whole(&self, era: Era) {
-        self.with(era, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
+    pub(super) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
+        self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
     }
 
     /// People belong elsewhere: what was known of rooms may be too little. Whoever was let in lately may be in no row yet, and still counts.
-    pub(super) fn forget_grounds(&self) {
+    pub(super) fn invalidate_occupancy(&self) {
         let mut judged = self.lock();
         judged.moves += 1;
-        judged.grounds.retain(|_, ground| ground.grown.elapsed() <= SETTLED);
-        judged.grounds.values_mut().for_each(|ground| ground.old = true);
+        judged.occupancies.retain(|_, occupancy| occupancy.grown.elapsed() <= SETTLED);
+        judged.occupancies.values_mut().for_each(|occupancy| occupancy.old = true);
     }
 
     /// What the book says of those whom an action would bring together.
@@ -94,10 +94,10 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         (actor, action): (PersonId, &Action),
         facts: &LoadedFacts,
-        now: Now,
+        now: PolicyTime,
     ) -> Result<Meeting, StoreError> {
         let Some(book) = rules.book() else { return Ok(Meeting::Free) };
         let is_in = facts.actor.as_ref().is_some_and(Member::is_current);
@@ -108,7 +108,7 @@ impl Judge {
                 if !meeting.bars() {
                     // A talk that the book had ended was empty until now.
                     for person in [actor, peer] {
-                        self.comes_in(rules, rows, era, room, person, Segments::NONE)?;
+                        self.comes_in(rules, rows, epoch, room, person, Segments::NONE)?;
                     }
                 }
                 Ok(meeting)
@@ -118,19 +118,19 @@ impl Judge {
                 if meeting.bars() && !rules.may_share(room, [actor, person], now.us)? {
                     return Ok(meeting);
                 }
-                let entering = self.enters(rules, rows, era, (&book, room, is_public), person, now)?;
+                let entering = self.enters(rules, rows, epoch, (&book, room, is_public), person, now)?;
                 Ok(if entering.bars() || meeting == Meeting::Free { entering } else { Meeting::Contact })
             }
             Action::Join { room } if !is_in && facts.actor.as_ref().is_some_and(|member| member.invited.is_some()) => {
-                self.enters(rules, rows, era, (&book, room, is_public), actor, now)
+                self.enters(rules, rows, epoch, (&book, room, is_public), actor, now)
             }
             Action::Join { room } if !is_in && is_public => match rules.standings(&[actor])?[0].has(Zone::Outside) {
                 true => Ok(Meeting::Never),
-                false => self.enters(rules, rows, era, (&book, room, true), actor, now),
+                false => self.enters(rules, rows, epoch, (&book, room, true), actor, now),
             },
             _ => match action.place().filter(|_| !is_in && is_public) {
                 Some(room) => {
-                    let open = self.is_open(rules, rows, era, (&book, room), actor)?;
+                    let open = self.is_open(rules, rows, epoch, (&book, room), actor)?;
                     Ok(if open { Meeting::Free } else { Meeting::Never })
                 }
                 _ => Ok(Meeting::Free),
@@ -144,28 +144,30 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         (book, room, is_public): (&Book, RoomId, bool),
         person: PersonId,
-        now: Now,
+        now: PolicyTime,
     ) -> Result<Meeting, StoreError> {
         let own = rules.standings(&[person])?[0];
         let walled = book.walled_from(own);
-        if !book.is_common(room) && walled.meets(self.ground_now(rules, rows, era, room, |all| walled.meets(all))?) {
+        if !book.is_common(room)
+            && walled.meets(self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?)
+        {
             return Ok(Meeting::Never);
         }
         // Mostly nobody is there whom it could be about.
-        let asks = book.asks_for(own).meets(self.everybody(rules, rows, era, room)?);
+        let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
         let present = if asks { read::present(rows, room)? } else { Vec::new() };
         let present = present.into_iter().map(|member| member.person);
-        if self.needs_approval(rules, era, (book, room), person, (present, now.us))? {
+        if self.needs_approval(rules, epoch, (book, room), person, (present, now.us))? {
             return Ok(Meeting::Ask);
         }
-        if !self.lets_in(rules, rows, era, (book, room), person)? {
+        if !self.lets_in(rules, rows, epoch, (book, room), person)? {
             return Ok(Meeting::Never);
         }
         // Two may have come at the same time.
-        if self.needs_approval(rules, era, (book, room), person, (std::iter::empty(), now.us))? {
+        if self.needs_approval(rules, epoch, (book, room), person, (std::iter::empty(), now.us))? {
             return Ok(Meeting::Ask);
         }
         let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, (book, room), person, now.us)?;
@@ -176,7 +178,7 @@ impl Judge {
     fn needs_approval(
         &self,
         rules: &Rules,
-        era: Era,
+        epoch: PolicyEpoch,
         (book, room): (&Book, RoomId),
         person: PersonId,
         (present, now_us): (impl Iterator<Item = PersonId>, i64),
@@ -185,7 +187,7 @@ impl Judge {
         if book.is_common(room) {
             return Ok(false);
         }
-        let coming = self.with(era, |judged| judged.entrants.get(&room).cloned().unwrap_or_default());
+        let coming = self.with(epoch, |judged| judged.entrants.get(&room).cloned().unwrap_or_default());
         let coming = coming.into_iter().filter(|(_, at)| at.elapsed() <= SETTLED).map(|(person, _)| person);
         let others: Vec<PersonId> = present.chain(coming).filter(|other| *other != person).collect();
         for (other, theirs) in others.iter().zip(rules.standings(&others)?) {
@@ -201,7 +203,7 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         (book, room): (&Book, RoomId),
         person: PersonId,
     ) -> Result<bool, StoreError> {
@@ -213,7 +215,7 @@ impl Judge {
             return Ok(true);
         }
         let hides = |all| !finds_public(book, segments, all);
-        Ok(!hides(self.ground_now(rules, rows, era, room, hides)?))
+        Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
     }
 
     /// Whether no wall is between a person and anybody in the room; from then on the person counts as in it, so that two who must not
@@ -222,7 +224,7 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         (book, room): (&Book, RoomId),
         person: PersonId,
     ) -> Result<bool, StoreError> {
@@ -230,7 +232,7 @@ impl Judge {
             true => Segments::NONE,
             false => book.walled_from(rules.standings(&[person])?[0]),
         };
-        self.comes_in(rules, rows, era, room, person, walled)
+        self.comes_in(rules, rows, epoch, room, person, walled)
     }
 
     /// The same, where it is known whom the person must not meet.
@@ -238,21 +240,21 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         room: RoomId,
         person: PersonId,
         walled: Segments,
     ) -> Result<bool, StoreError> {
         let segments = rules.standings(&[person])?[0];
         loop {
-            self.ground_now(rules, rows, era, room, |all| walled.meets(all))?;
-            let let_in = self.with(era, |judged| {
+            self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?;
+            let let_in = self.with(epoch, |judged| {
                 // What was forgotten meanwhile is looked at again.
-                let ground = judged.grounds.get_mut(&room).filter(|ground| !ground.old)?;
-                let free = !walled.meets(ground.segments);
+                let occupancy = judged.occupancies.get_mut(&room).filter(|occupancy| !occupancy.old)?;
+                let free = !walled.meets(occupancy.segments);
                 if free {
                     let now = Instant::now();
-                    *ground = Ground { segments: ground.segments.and(segments), grown: now, old: false };
+                    *occupancy = Occupancy { segments: occupancy.segments.and(segments), grown: now, old: false };
                     if judged.entrants.len() >= KEPT {
                         judged.entrants.clear();
                     }
@@ -269,25 +271,25 @@ impl Judge {
     }
 
     /// Everybody in a room, all together; looked at again if that `matters`, since somebody may have left.
-    pub(super) fn ground_now(
+    pub(super) fn current_occupancy(
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         room: RoomId,
         matters: impl Fn(Segments) -> bool,
     ) -> Result<Segments, StoreError> {
-        let known = self.ground(rules, rows, era, room)?;
+        let known = self.occupancy(rules, rows, epoch, room)?;
         if !matters(known.segments) || known.grown.elapsed() <= SETTLED {
             return Ok(known.segments);
         }
-        self.with(era, |judged| {
+        self.with(epoch, |judged| {
             // Unless somebody was let in meanwhile.
-            if judged.grounds.get(&room).is_some_and(|ground| ground.grown == known.grown) {
-                judged.grounds.remove(&room);
+            if judged.occupancies.get(&room).is_some_and(|occupancy| occupancy.grown == known.grown) {
+                judged.occupancies.remove(&room);
             }
         });
-        Ok(self.ground(rules, rows, era, room)?.segments)
+        Ok(self.occupancy(rules, rows, epoch, room)?.segments)
     }
 
     /// Where all who are in a room belong, and perhaps some who have left.
@@ -295,31 +297,37 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        era: Era,
+        epoch: PolicyEpoch,
         room: RoomId,
     ) -> Result<Segments, StoreError> {
-        self.ground(rules, rows, era, room).map(|ground| ground.segments)
+        self.occupancy(rules, rows, epoch, room).map(|occupancy| occupancy.segments)
     }
 
     /// Everybody in a room, all together, and perhaps some who have left.
-    fn ground(&self, rules: &Rules, rows: &ShardRows, era: Era, room: RoomId) -> Result<Ground, StoreError> {
-        let (known, moves) = self.with(era, |judged| (judged.grounds.get(&room).copied(), judged.moves));
+    fn occupancy(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        room: RoomId,
+    ) -> Result<Occupancy, StoreError> {
+        let (known, moves) = self.with(epoch, |judged| (judged.occupancies.get(&room).copied(), judged.moves));
         if let Some(known) = known.filter(|known| !known.old) {
             return Ok(known);
         }
         let people: Vec<PersonId> = read::present(rows, room)?.into_iter().map(|member| member.person).collect();
         let segments = rules.standings(&people)?.into_iter().fold(Segments::NONE, Segments::and);
-        let found = Ground { segments, grown: Instant::now(), old: false };
-        Ok(self.with(era, |judged| {
-            if judged.grounds.len() >= KEPT {
-                judged.grounds.clear();
+        let found = Occupancy { segments, grown: Instant::now(), old: false };
+        Ok(self.with(epoch, |judged| {
+            if judged.occupancies.len() >= KEPT {
+                judged.occupancies.clear();
             }
-            let ground = judged.grounds.entry(room).or_insert(found);
+            let occupancy = judged.occupancies.entry(room).or_insert(found);
             // Whoever was let in meanwhile stays in it.
-            ground.segments = ground.segments.and(segments);
+            occupancy.segments = occupancy.segments.and(segments);
             // Whoever has moved meanwhile may count for too little.
-            ground.old = judged.moves != moves;
-            *ground
+            occupancy.old = judged.moves != moves;
+            *occupancy
         }))
     }
 
@@ -329,25 +337,25 @@ impl Judge {
         &self,
         rules: &Rules,
         rows: &ShardRows,
-        (era, leads): (Era, bool),
+        (epoch, leads): (PolicyEpoch, bool),
         room: RoomId,
     ) -> Result<bool, StoreError> {
-        if era.book == 0 {
+        if epoch.book == 0 {
             return Ok(false);
         }
         let matters = |all: Segments| !leads || all.has(Zone::Outside);
-        Ok(self.ground_now(rules, rows, era, room, matters)?.has(Zone::Outside))
+        Ok(self.current_occupancy(rules, rows, epoch, room, matters)?.has(Zone::Outside))
     }
 
-    fn with<T>(&self, era: Era, work: impl FnOnce(&mut Judged) -> T) -> T {
+    fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut RoomPolicyState) -> T) -> T {
         let mut judged = self.lock();
-        if judged.era != era {
-            *judged = Judged { era, ..Judged::default() };
+        if judged.epoch != epoch {
+            *judged = RoomPolicyState { epoch, ..RoomPolicyState::default() };
         }
         work(&mut judged)
     }
 
-    fn lock(&self) -> MutexGuard<'_, Judged> {
+    fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -432,13 +440,13 @@ mod tests {
         let store = place.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
         let rules = Rules::of(store, book.clone(), [(one, sides[0]), (other, sides[1])]);
-        let (judge, room) = (Judge::default(), RoomId::from_bytes([9; 16]));
+        let (judge, room) = (RoomPolicy::default(), RoomId::from_bytes([9; 16]));
         let enters = |term, person| {
-            judge.lets_in(&rules, &rows, Era { term, book: 1 }, (&book, room), person).expect("rows are read")
+            judge.lets_in(&rules, &rows, PolicyEpoch { term, book: 1 }, (&book, room), person).expect("rows are read")
         };
         assert!(enters(1, one) && enters(1, one));
         assert!(!enters(1, other), "the first is on the way in, though in no row yet");
-        judge.forget_grounds();
+        judge.invalidate_occupancy();
         assert!(!enters(1, other), "also when people have moved");
         assert!(enters(2, other), "the next leader has the rows of whoever came in");
         assert!(!enters(2, one));
@@ -453,10 +461,10 @@ mod tests {
         let store = place.open();
         let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
         let rules = Rules::of(store, book.clone(), [(one, Segments::zone(Zone::Inside)), (guest, outside)]);
-        let (judge, era) = (Judge::default(), Era { term: 1, book: 1 });
-        let is_outside = || judge.everybody(&rules, &rows, era, room).expect("rows are read").meets(outside);
+        let (judge, epoch) = (RoomPolicy::default(), PolicyEpoch { term: 1, book: 1 });
+        let is_outside = || judge.everybody(&rules, &rows, epoch, room).expect("rows are read").meets(outside);
         assert!(!is_outside());
-        assert!(judge.lets_in(&rules, &rows, era, (&book, room), guest).expect("rows are read"));
+        assert!(judge.lets_in(&rules, &rows, epoch, (&book, room), guest).expect("rows are read"));
         assert!(is_outside(), "a rule about files or texts for people from outside holds at once");
     }
 }

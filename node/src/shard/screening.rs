@@ -18,7 +18,7 @@ use super::{
     error::ProposeError,
     handle::{ShardHandle, permitted, unreadable},
     request::ProposeRequest,
-    room_policy::Era,
+    room_policy::PolicyEpoch,
 };
 
 impl ShardHandle {
@@ -34,7 +34,7 @@ impl ShardHandle {
     /// must not pass.
     pub(super) fn screen(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         item: &mut Permitted,
         content: &Content,
@@ -47,7 +47,7 @@ impl ShardHandle {
             let matters = |readers| screen.judge(&found, writer, readers).is_some();
             let readers = match Screen::is_for_anybody(&item.action) {
                 true => Segments::ANYBODY,
-                false => self.judge.ground_now(&self.rules, rows, era, room, matters)?,
+                false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
             if let Some(found) = screen.judge(&found, writer, readers) {
                 item.review = Some(Box::new(Review::Found(found.rules)));
@@ -116,37 +116,37 @@ impl ShardHandle {
             let repeated = Outcome::Committed { seq: held.seq, time_us, repeated: true };
             return Ok(if first == request { repeated } else { Outcome::Refused(Refusal::ReviewDecided) });
         }
-        if self.company().has_gone(held.writer).map_err(unreadable)? {
+        if self.people().has_gone(held.writer).map_err(unreadable)? {
             // Nothing more is said in their name; the reviewer is told, and can reject it.
             return Ok(Outcome::Refused(Refusal::PersonInactive));
         }
         let Ok(content) = Content::decode(&held.held) else { return Ok(Outcome::Refused(Refusal::InvalidContent)) };
         let (written, reviewer) = (Some(held.written_us.to_string()), Some(by.to_string()));
         let content = Content { written, reviewer, ..content };
-        let (writer, action, era) = (held.writer, held.action, self.era());
-        self.make_whole(era, action.place()).await?;
+        let (writer, action, epoch) = (held.writer, held.action, self.epoch());
+        self.make_compliant(epoch, action.place()).await?;
         let facts = read::facts(&rows, writer, &action).map_err(unreadable)?;
-        let facts = Facts { level: self.level(), book: era.book, ..facts.facts() };
+        let facts = Facts { level: self.level(), book: epoch.book, ..facts.facts() };
         let permit = match decide(writer, &action, &content, &facts) {
             Ok(permit) => permit,
             // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays where it is.
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
         // Others may have come into the room since it was held, or another book.
-        if let Some(note) = self.bars_files(era, &rows, (writer, &action), &content).map_err(unreadable)? {
+        if let Some(note) = self.bars_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
             return Err(ProposeError::Told { refusal: Refusal::FileBarred, note });
         }
         let wanted = ProposeRequest { actor: writer, operator: false, request, action, content: content.encode() };
         let mut item = permitted(&permit, wanted);
         // A reviewer overrules what holds a text, and not what refuses it for those who would read it now.
-        let told = self.screen(era, &rows, &mut item, &content).map_err(unreadable)?;
+        let told = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)?;
         if let Some(note) = told.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
             return Err(ProposeError::Told { refusal: Refusal::ContentRefused, note });
         }
         item.rule = permit.rule().number();
         item.review = Some(Box::new(Review::Release { item: number, by, note }));
         if let Some(room) = action.place().filter(|_| content.mentions_somebody()) {
-            item.mentioned = self.company().mentioned(&rows, room, &content).map_err(unreadable)?;
+            item.mentioned = self.people().mentioned(&rows, room, &content).map_err(unreadable)?;
         }
         self.put(item).await
     }

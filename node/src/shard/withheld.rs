@@ -11,11 +11,11 @@ use hansard_storage::ShardRows;
 
 use super::{
     batch::Permitted,
-    erasure::{DAY_US, Expiry, LATE, PAUSE, TRIES, Wanted},
+    erasure::{DAY_US, ErasureTarget, Expiry, LATE, PAUSE, TRIES},
     error::ProposeError,
     handle::ShardHandle,
     request::ProposeRequest,
-    retention::Keep,
+    retention::Retention,
 };
 
 /// Where the look at the queue begins.
@@ -75,7 +75,7 @@ impl ShardHandle {
         person: PersonId,
         ground: &str,
     ) -> Result<u64, ProposeError> {
-        let early = Arc::new(Mutex::new(self.early(room, &Wanted::Of(person, 0))?));
+        let early = Arc::new(Mutex::new(self.early(room, &ErasureTarget::Of(person, 0))?));
         let (mut erased, mut place) = (0, Some(START));
         while let Some(at) = place {
             let early = early.clone();
@@ -94,7 +94,7 @@ impl ShardHandle {
     /// Erases some of what is older than its time; where to go on, and when. None: it could not be done now.
     pub(super) async fn expire_unsaid(&self, expiry: &Expiry, now_us: i64) -> Option<(QueuePlace, i64)> {
         let (at, _) = expiry.unsaid;
-        let keep = Keep::new(&expiry.rules, self.company().meta().ok()?).ok()?;
+        let keep = Retention::new(&expiry.rules, self.people().meta().ok()?).ok()?;
         let again_us = now_us.saturating_add((keep.least_us() / LATE).min(DAY_US));
         let keep = Arc::new(Mutex::new(keep));
         let is_old = move |item: &ReviewItem| {

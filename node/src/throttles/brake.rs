@@ -48,7 +48,7 @@ pub(crate) struct Brake {
 }
 
 /// What somebody says that does not simply pass.
-pub(crate) struct Held {
+pub(crate) struct HeldMessage {
     node: Arc<ClusterMember>,
     brake: Arc<Brake>,
     person: PersonId,
@@ -72,13 +72,13 @@ impl Brake {
 }
 
 /// Looks at what somebody wants done. `None`: it passes, as nearly all does.
-pub(crate) fn look(
+pub(crate) fn check(
     node: &Arc<ClusterMember>,
     brake: &Arc<Brake>,
     view: &MetaView,
     now_s: u32,
     request: &ProposeRequest,
-) -> Option<Held> {
+) -> Option<HeldMessage> {
     let (Action::SendMessage { room } | Action::Reply { room, .. } | Action::EditMessage { room, .. }) = request.action
     else {
         return None;
@@ -98,10 +98,10 @@ pub(crate) fn look(
         _ => queues.entry((person, room)).or_default().clone(),
     };
     brake.waiting.store(queues.len(), Ordering::Release);
-    Some(Held { node: node.clone(), brake: brake.clone(), person, room, look, queue })
+    Some(HeldMessage { node: node.clone(), brake: brake.clone(), person, room, look, queue })
 }
 
-impl Drop for Held {
+impl Drop for HeldMessage {
     /// Whoever is the last one in a queue takes it away.
     fn drop(&mut self) {
         let brake = &self.brake;
@@ -114,7 +114,7 @@ impl Drop for Held {
     }
 }
 
-impl Held {
+impl HeldMessage {
     /// Does what somebody wants, if it may go on; what they say next in the same talk waits until it has its place.
     ///
     /// # Errors
@@ -139,7 +139,7 @@ impl Held {
 
     /// Why it goes no further, if it does not.
     async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
-        let Held { node, brake, person, room, look, .. } = self;
+        let HeldMessage { node, brake, person, room, look, .. } = self;
         let mut asks = match look {
             Look::Pass => return Ok(None),
             Look::Refused(number) => return Ok(Refusal::from_number(*number)),
@@ -190,7 +190,7 @@ async fn ask(
             return count(node, brake, &meta, &request).await.map_err(|()| later());
         }
         for target in meta::leaders_of_meta(node, hint.take()) {
-            let Ok(mut client) = node.calls.client(&target.address) else { continue };
+            let Ok(mut client) = node.peer_clients.client(&target.address) else { continue };
             match tokio::time::timeout(ATTEMPT, client.count_sending(request.clone())).await {
                 Ok(Ok(answer)) => {
                     let wire::CountSendingResponse { done, leader, refusal } = answer.into_inner();
@@ -254,7 +254,7 @@ pub(crate) async fn count(
             Err(_) if what == Carried::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
             Err(Enough { talks, news }) => {
                 if news {
-                    tell(node, brake, meta, who, carried, talks).await;
+                    commit_stop(node, brake, meta, who, carried, talks).await;
                 }
                 return Ok(Some(Refusal::SendingStopped));
             }
@@ -264,7 +264,7 @@ pub(crate) async fn count(
 }
 
 /// Has it committed that something goes no further, so that operators see it and every node knows.
-async fn tell(
+async fn commit_stop(
     node: &ClusterMember,
     brake: &Brake,
     meta: &MetaShard,

@@ -15,10 +15,10 @@ const REMEMBERED: usize = 65_536;
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct Lockouts(Mutex<Known>);
+pub(crate) struct DirectoryLockouts(Mutex<Attempts>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct Attempts {
     accounts: HashMap<String, Tries>,
     /// From where an account's owner has come in.
     homes: HashSet<(String, String)>,
@@ -51,7 +51,7 @@ impl Count {
     }
 }
 
-impl Lockouts {
+impl DirectoryLockouts {
     /// Counts a try before the directory hears of it; an error says how long to wait. From elsewhere there are `most`, so that as many are left
     /// for the owner.
     pub(crate) fn begin(&self, account: &str, address: &str, most: u32, now: Instant) -> Result<(), Duration> {
@@ -91,7 +91,7 @@ mod tests {
 
     #[test]
     fn a_directory_never_hears_of_enough_wrong_passwords_to_lock_an_account() {
-        let (lockouts, start) = (Lockouts::default(), Instant::now());
+        let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
         lockouts.was_right("ann", "home");
         // Active Directory's own count, at the threshold that Microsoft's baseline and CIS have.
         let (mut counted, mut last) = (0, start);
@@ -109,7 +109,7 @@ mod tests {
 
     #[test]
     fn the_owner_still_comes_in_from_home_and_others_are_not_concerned() {
-        let (lockouts, start) = (Lockouts::default(), Instant::now());
+        let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());
         lockouts.was_right("ann", "home");
         let tried = (0..100).take_while(|_| lockouts.begin("ann", "elsewhere", 3, start).is_ok()).count();
         assert_eq!(tried, 3);

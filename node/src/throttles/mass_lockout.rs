@@ -30,9 +30,9 @@ const REMEMBERED: usize = 100_000;
 
 /// Who was to be locked out lately: when, and whether they were held.
 #[derive(Default)]
-pub(crate) struct Leavers(Mutex<HashMap<PersonId, (Instant, bool)>>);
+pub(crate) struct MassLockoutGuard(Mutex<HashMap<PersonId, (Instant, bool)>>);
 
-impl Leavers {
+impl MassLockoutGuard {
     /// Notes some, and whether there are too many now; how many there are.
     fn add(&self, people: &[PersonId], most: usize, stopped: bool, now: Instant) -> (usize, bool) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -54,9 +54,9 @@ impl Leavers {
 
 /// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most` within an hour are not, or half
 /// of a small company.
-pub(crate) async fn are_held(
+pub(crate) async fn is_suspect(
     node: &ClusterMember,
-    guard: &Leavers,
+    guard: &MassLockoutGuard,
     replica: &MetaShard,
     directory: PersonId,
     people: &[PersonId],
@@ -78,13 +78,13 @@ pub(crate) async fn are_held(
     let stopped = stop.is_some_and(|stop| stop.holds(now_us));
     let (count, held) = guard.add(people, most, stopped, Instant::now());
     if held && !stopped {
-        tell(node, replica, directory, count).await;
+        commit_stop(node, replica, directory, count).await;
     }
     Ok(held)
 }
 
 /// Has it committed, so that operators see it and the next leader knows.
-async fn tell(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
+async fn commit_stop(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {
         Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "many would leave at once, and nobody is told"),
@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn a_few_leave_at_once_and_many_are_held() {
-        let (leavers, start) = (Leavers::default(), Instant::now());
+        let (leavers, start) = (MassLockoutGuard::default(), Instant::now());
         for person in people(0..5) {
             assert!(!leavers.add(&[person], 5, false, start).1, "one after the other");
         }
@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn who_still_asks_for_many_when_the_stop_ends_is_held_on() {
-        let (leavers, start) = (Leavers::default(), Instant::now());
+        let (leavers, start) = (MassLockoutGuard::default(), Instant::now());
         let day = Duration::from_secs(24 * 3_600);
         for hour in 0..24 {
             let now = start + Duration::from_secs(3_600 * hour);

@@ -12,8 +12,8 @@ use std::sync::Arc;
 #[derive(Default)]
 pub(crate) struct Throttles {
     pub(crate) brake: Arc<brake::Brake>,
-    pub(crate) password_attempts: password_attempts::Guesses,
-    pub(crate) directory_lockouts: directory_lockouts::Lockouts,
-    pub(crate) mass_lockout: mass_lockout::Leavers,
+    pub(crate) password_attempts: password_attempts::PasswordAttempts,
+    pub(crate) directory_lockouts: directory_lockouts::DirectoryLockouts,
+    pub(crate) mass_lockout: mass_lockout::MassLockoutGuard,
     pub(crate) refused_looks: refused_looks::RefusedLooks,
 }

@@ -21,10 +21,10 @@ const REMEMBERED: usize = 65_536;
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(crate) struct Guesses(Mutex<Known>);
+pub(crate) struct PasswordAttempts(Mutex<Buckets>);
 
 #[derive(Debug, Default)]
-struct Known {
+struct Buckets {
     /// Those for an account from where it is not known.
     accounts: HashMap<String, Bucket>,
     addresses: HashMap<String, Bucket>,
@@ -32,7 +32,7 @@ struct Known {
     homes: HashMap<(String, String), Bucket>,
 }
 
-impl Guesses {
+impl PasswordAttempts {
     /// Counts a guess before it is looked at; an error says how long to wait.
     pub(crate) fn begin(&self, account: &str, address: &str, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn guesses_are_bounded_and_the_owner_still_comes_in_from_home() {
-        let (guesses, start) = (Guesses::default(), Instant::now());
+        let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         guesses.begin("alice", "home", start).unwrap();
         guesses.was_right("alice", "home", start);
         let tried = (0..100).take_while(|_| guesses.begin("alice", "elsewhere", start).is_ok()).count();
@@ -95,7 +95,7 @@ mod tests {
 
     #[test]
     fn an_address_tries_so_many_and_right_ones_do_not_count() {
-        let (guesses, start) = (Guesses::default(), Instant::now());
+        let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         for person in 0..10 * ADDRESS.0 {
             guesses.begin(&person.to_string(), "office", start).expect("an office comes to work");
             guesses.was_right(&person.to_string(), "office", start);
@@ -106,7 +106,7 @@ mod tests {
 
     #[test]
     fn what_is_remembered_is_bounded() {
-        let (guesses, start) = (Guesses::default(), Instant::now());
+        let (guesses, start) = (PasswordAttempts::default(), Instant::now());
         for number in 0..2 * REMEMBERED {
             let _ = guesses.begin(&number.to_string(), &number.to_string(), start);
         }

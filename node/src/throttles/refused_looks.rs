@@ -11,9 +11,9 @@ use tokio::time::Instant;
 
 const MINUTE: Duration = Duration::from_secs(60);
 /// Looks of an auditor that are refused in a minute and are entries of their own.
-const VAIN_LOOKS: u32 = 10;
+const RECORDED_A_MINUTE: u32 = 10;
 /// People whose refused looks are counted.
-const LOOKERS: usize = 10_000;
+const MAX_PEOPLE: usize = 10_000;
 
 /// For each auditor, when the current minute began and how many looks were refused in it.
 #[derive(Default)]
@@ -21,17 +21,17 @@ pub(crate) struct RefusedLooks(Mutex<HashMap<PersonId, (Instant, u32)>>);
 
 impl RefusedLooks {
     /// Whether somebody has looked in vain too often within a minute for each look to be an entry of its own.
-    pub(crate) fn looks_in_vain(&self, person: PersonId, now: Instant) -> bool {
+    pub(crate) fn is_over_limit(&self, person: PersonId, now: Instant) -> bool {
         let looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        looks.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= VAIN_LOOKS)
+        looks.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= RECORDED_A_MINUTE)
     }
 
     /// Somebody has looked in vain.
-    pub(crate) fn looked_in_vain(&self, person: PersonId, now: Instant) {
+    pub(crate) fn note(&self, person: PersonId, now: Instant) {
         let mut looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if looks.len() >= LOOKERS && !looks.contains_key(&person) {
+        if looks.len() >= MAX_PEOPLE && !looks.contains_key(&person) {
             looks.retain(|_, (since, _)| now < *since + MINUTE);
-            if looks.len() >= LOOKERS {
+            if looks.len() >= MAX_PEOPLE {
                 looks.clear();
             }
         }
@@ -51,13 +51,13 @@ mod tests {
     fn looks_in_vain_are_entries_of_their_own_ten_times_a_minute() {
         let (looks, start, ann) = (RefusedLooks::default(), Instant::now(), PersonId::from_bytes([1; 16]));
         let mut vain = 0;
-        while !looks.looks_in_vain(ann, start) {
-            looks.looked_in_vain(ann, start);
+        while !looks.is_over_limit(ann, start) {
+            looks.note(ann, start);
             vain += 1;
         }
-        assert_eq!((vain, looks.looks_in_vain(PersonId::from_bytes([2; 16]), start)), (VAIN_LOOKS, false));
-        assert!(!looks.looks_in_vain(ann, start + MINUTE));
-        looks.looked_in_vain(ann, start + MINUTE);
-        assert!(!looks.looks_in_vain(ann, start + MINUTE), "it begins anew");
+        assert_eq!((vain, looks.is_over_limit(PersonId::from_bytes([2; 16]), start)), (RECORDED_A_MINUTE, false));
+        assert!(!looks.is_over_limit(ann, start + MINUTE));
+        looks.note(ann, start + MINUTE);
+        assert!(!looks.is_over_limit(ann, start + MINUTE), "it begins anew");
     }
 }
