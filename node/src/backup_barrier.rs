@@ -1,4 +1,4 @@
-//! Shards that stand still for a moment, all at once, so that a backup of them is of one moment.
+//! Pauses all shards that this node leads at once, so that a backup captures them at a single moment.
 
 use std::sync::{Arc, Weak};
 use std::time::Duration;
@@ -14,13 +14,13 @@ use crate::{
     sync::Mutex,
 };
 
-/// Shards stand still for so long at most, whatever becomes of who asked for it. Two round trips between far offices, and a commit.
+/// The longest pause, even if its caller disappears: two round trips between distant offices, and a commit.
 const MOST: Duration = Duration::from_secs(1);
 
-/// Then they go on for so many times as long: nobody can stop a cluster with it.
+/// After a pause, shards run for this many times as long, so that pauses cannot stop a cluster.
 const GO_ON: u32 = 3;
 
-/// See the module.
+/// Holds at most one pause at a time, and enforces a rest between two.
 #[derive(Default)]
 pub(crate) struct BackupBarrier(Mutex<State>);
 
@@ -37,14 +37,14 @@ struct Pause {
     shards: Vec<PausedShard>,
 }
 
-/// A shard that stands still as long as this is there.
+/// A shard that is paused until this is dropped.
 struct PausedShard {
     replica: Replica,
     term: u64,
     _gate: OwnedRwLockWriteGuard<()>,
 }
 
-/// Where a shard stands.
+/// The position at which a shard is paused.
 pub(crate) struct ShardPosition {
     pub(crate) shard: ShardId,
     pub(crate) term: u64,
@@ -66,7 +66,7 @@ impl BackupBarrier {
             if state.not_before.is_some_and(|at| at > since) {
                 return Err("the shards have stood still a moment ago".to_owned());
             }
-            // Whoever waits for a shard holds it up already. This counts if the call is given up.
+            // Waiting for a shard already holds it up. This counts if the call is given up.
             state.not_before = Some(until + MOST * GO_ON);
         }
         let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
@@ -84,7 +84,7 @@ impl BackupBarrier {
         Ok(stands)
     }
 
-    /// Lets the shards go on. Whether they have stood still until now: nobody else has led them either.
+    /// Lets the shards go on. Whether they have stood still until now: no other node has led them either.
     pub(crate) async fn release(&self, id: u64) -> bool {
         let Some(shards) = self.let_go(id) else { return false };
         // A quorum that follows this term now has followed no later one.
@@ -116,7 +116,7 @@ impl State {
 async fn hold(replica: Replica) -> Result<PausedShard, String> {
     let term = replica.leadership().borrow().term;
     let gate = replica.stand_still().await;
-    // A quorum says that nobody else leads, and all that was committed is applied here.
+    // A quorum says that no other node leads, and all that was committed is applied here.
     replica.read_index().await.map_err(|error| error.to_string())?;
     Ok(PausedShard { replica, term, _gate: gate })
 }

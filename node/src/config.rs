@@ -1,4 +1,4 @@
-//! What a node must be told.
+//! A node's configuration, and the seams through which it reaches the outside world.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -12,14 +12,14 @@ use hansard_storage::{Keyring, OpenError, Options, Store};
 
 use crate::{error::RunError, raft::Tuning};
 
-/// Shards of a cluster that nobody sized: 4 led by each of 3 nodes, few enough to share entries, enough to use all cores.
+/// The default number of shards: 4 led by each of 3 nodes, few enough to share entries, enough to use all cores.
 pub const DEFAULT_SHARDS: usize = 12;
 
 /// Most shards that a founding takes: each costs heartbeats (see `docs/adr`), and ordinals are small numbers.
 pub const MAX_SHARDS: usize = 256;
 
-/// How long the disk of a node that nobody told otherwise may hold what was erased: an hour. Half of it is for what more is erased
-/// meanwhile, so that all of it costs once.
+/// How long, by default, the disk may hold what was erased: an hour. Half of it is for what more is erased meanwhile,
+/// so that all of it costs once.
 const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// The shortest such time: followers and the disk need a moment.
@@ -34,7 +34,8 @@ const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
 /// A node's configuration.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
-    /// The node's name, for people, unique in the cluster: one that is taken is registered with digits of the id behind it.
+    /// The node's name, for people, unique in the cluster: one that is taken is registered with digits of the id behind
+    /// it.
     pub name: String,
     /// The site where it stands; replicas are spread over sites.
     pub site: String,
@@ -58,18 +59,20 @@ pub struct NodeConfig {
     pub tls: Option<TlsPaths>,
     /// Plaintext is asked for, beyond loopback.
     pub allow_plaintext: bool,
-    /// Between two signs of life that the node gives each other one. A node that is silent for three of them is held to be lost.
+    /// Between two signs of life that the node gives each other one. A node that is silent for three of them is held to
+    /// be lost.
     pub heartbeat: Duration,
-    /// The shortest election timeout; the longest is half as much again. The net below the failure detector: where that sees
-    /// nothing, a follower waits for the leader's lease (the longest) and then for its own timeout.
+    /// The shortest election timeout; the longest is half as much again. The net below the failure detector: where that
+    /// sees nothing, a follower waits for the leader's lease (the longest) and then for its own timeout.
     pub election: Duration,
     /// A shard's state becomes durable, and the log before it may go, every so many entries; a follower that is further
     /// behind gets a snapshot.
     pub snapshot_entries: u64,
-    /// Bytes of the log that the node keeps, of all shards together; what is older is purged, and a follower that is further
-    /// behind gets a snapshot.
+    /// Bytes of the log that the node keeps, of all shards together; what is older is purged, and a follower that is
+    /// further behind gets a snapshot.
     pub log_bytes: u64,
-    /// Bytes of snapshots that the node sends in a second, as many that it takes in, and as many of old log entries that it sends.
+    /// Bytes of snapshots that the node sends in a second, as many that it takes in, and as many of old log entries
+    /// that it sends.
     pub snapshot_bytes_per_second: u64,
     /// Bytes of a snapshot's chunks.
     pub snapshot_chunk_bytes: usize,
@@ -77,7 +80,8 @@ pub struct NodeConfig {
     pub keys: Option<Arc<Keyring>>,
     /// How long the disk may hold what was erased.
     pub forget_within: Duration,
-    /// How long the node keeps a replica that placement does not know after it was asked for: its move may still be under way.
+    /// How long the node keeps a replica that placement does not know after it was asked for: its move may still be
+    /// under way.
     pub keep_moved: Duration,
     /// Memory that the node keeps of what is on its disk.
     pub memory: Memory,

@@ -1,4 +1,4 @@
-//! What can go wrong, and what to do about it.
+//! The errors of starting a node, of admitting a peer, and of proposing to meta.
 
 use std::{io, path::PathBuf};
 
@@ -56,7 +56,7 @@ pub enum RunError {
     OlderCopy {
         /// The node.
         node: u64,
-        /// Who says so.
+        /// The node that says so.
         witness: String,
         /// What is noted.
         found: String,
@@ -69,7 +69,7 @@ pub enum RunError {
     Retired {
         /// The node.
         node: u64,
-        /// Who says so.
+        /// The node that says so.
         witness: String,
     },
     /// The cluster has risen to a feature level that this release can't serve.
@@ -91,7 +91,7 @@ pub enum RunError {
     OtherKey {
         /// What the key is called.
         key: String,
-        /// Who seals with it.
+        /// The node that seals with it.
         witness: String,
     },
     /// A stored shard can't be served.
@@ -131,7 +131,7 @@ pub(crate) enum HandshakeError {
     /// It was decommissioned.
     #[error("node {node} was decommissioned, and its id is never used again: give it an empty data directory")]
     Retired {
-        /// Who speaks.
+        /// The calling node.
         node: u64,
     },
     /// It wants another node.
@@ -139,7 +139,7 @@ pub(crate) enum HandshakeError {
     WrongNode {
         /// This node.
         ours: u64,
-        /// Who was meant.
+        /// The node that was meant.
         wanted: u64,
     },
     /// Its certificate does not entitle it.
@@ -182,7 +182,7 @@ pub(crate) enum SourceError {
 /// Why a command for meta has no outcome.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum MetaError {
-    /// Nobody led in time, or the leader could not be reached. Maybe done, maybe not.
+    /// There was no leader in time, or the leader could not be reached. Maybe done, maybe not.
     #[error("meta did not answer in time: {0}")]
     Unknown(String),
     /// Meta said no.

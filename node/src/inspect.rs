@@ -1,4 +1,4 @@
-//! What a node says of itself to whoever is on its own machine, with or without a cluster around it.
+//! A running node's status for local tools, available with or without a cluster around it.
 
 use std::sync::{Arc, Weak};
 
@@ -57,7 +57,8 @@ impl Looker {
         })
     }
 
-    /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has ended.
+    /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has
+    /// ended.
     pub fn jobs(&self) -> Vec<Job> {
         self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
     }

@@ -76,9 +76,10 @@ const TABLE: &[Row] = &[
         purpose: "opens and removes replicas as the placement says",
         period: |_| Some(hosting::PERIOD),
         start: Start::Spawn(|node| {
-            Box::pin(
-                async move { hosting::run(&node.member, &node.placement.hosting, &node.routers, &node.counters).await },
-            )
+            Box::pin(async move {
+                let Node { member, placement, routers, counters, .. } = &*node;
+                hosting::run(member, &placement.hosting, routers, counters).await
+            })
         }),
     },
     Row {

@@ -1,7 +1,8 @@
-//! A node of the cluster: keeps shards, agrees on them with the other nodes, and serves the routers.
+//! A node of the cluster: it keeps shards, agrees on them with the other nodes, and serves routers and workers.
 //!
-//! `raft` adapts openraft's traits; `shard` drives one group with its proposals and reads; `meta` founds the cluster,
-//! places shards and moves them; `fanout` feeds rooms to routers; `links` are those routers; `rpc` converts and calls.
+//! A module imports only from those before it in `floors` (Cargo.toml). `raft` and `shard` replicate one group;
+//! `member` is this node's place in the cluster; the modules above it each do one job with the parts that they are
+//! given; `state` puts the parts together for `rpc`, `metrics` and `jobs`; `run` starts and stops it all.
 
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
 

@@ -76,8 +76,8 @@ pub struct NodeHandle {
 }
 
 impl NodeHandle {
-    /// Invites an operator by the secret with this SHA-256, for a week. Whoever runs the node can ask for it: where there is no operator
-    /// yet, nobody else could. It is an entry of the record like every other invitation.
+    /// Invites an operator by the secret with this SHA-256, for a week. Whoever runs the node can ask for it: where
+    /// there is no operator yet, nobody else could. It is an entry of the record like every other invitation.
     ///
     /// # Errors
     /// Why nobody is invited.
@@ -160,8 +160,8 @@ impl NodeHandle {
         }
     }
 
-    /// Waits until the node finds that it must not go on, such as with another cluster's data; says why. It should be shut
-    /// down then.
+    /// Waits until the node finds that it must not go on, such as with another cluster's data; says why. It should be
+    /// shut down then.
     pub async fn misplaced(&self) -> String {
         let mut misplaced = self.node.member.lifecycle.fatal_error.subscribe();
         match misplaced.wait_for(Option::is_some).await {
@@ -181,7 +181,8 @@ impl NodeHandle {
     }
 }
 
-/// Starts a node: opens its directory, listens, goes on with its shards, or founds or joins a cluster in the background.
+/// Starts a node: opens its directory, listens, goes on with its shards, or founds or joins a cluster in the
+/// background.
 ///
 /// # Errors
 /// [`RunError`] says what to do.
@@ -270,8 +271,8 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
         tail_cache_bytes: memory.log_cache,
         // Above what the log is kept to, so that little is written again that will soon be purged.
         log_target_bytes: config.log_bytes.saturating_mul(2),
-        // A little before RocksDB finds the first of its three buffers full, filter and index included: it would begin another, and
-        // the next flush write that one nearly empty.
+        // A little before RocksDB finds the first of its three buffers full, filter and index included: it would begin
+        // another, and the next flush write that one nearly empty.
         flush_after_bytes: memory.write_buffers as u64 / 4,
         ..Options::new(&config.data, fresh)
     };

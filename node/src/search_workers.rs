@@ -1,4 +1,4 @@
-//! Workers that keep an index of the record, and answer what routers search for.
+//! The search workers that are connected to this node, and the forwarding of routers' searches to them.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -38,7 +38,7 @@ const REMEMBERED: usize = 64;
 
 type SearchResult = Result<Found, Status>;
 
-/// See the module.
+/// The connected search workers, and how far each has indexed.
 #[derive(Default)]
 pub(crate) struct SearchWorkers {
     last: AtomicU64,
@@ -89,7 +89,7 @@ impl SearchWorkers {
         Some((searcher, asked))
     }
 
-    /// It offers no more; whoever waits for it is told.
+    /// Removes a worker; the searches that wait for it fail.
     pub(crate) fn close(&self, searcher: &SearchWorker) {
         self.state.lock().present.remove(&searcher.id);
         searcher.waiting.lock().clear();
@@ -110,7 +110,7 @@ impl SearchWorkers {
             Some(WorkerAnswer::Refused(why)) => Err(why),
             None => Err(unavailable()),
         };
-        // Whoever asked may have gone.
+        // The caller may have gone.
         let _ = waiting.send(answer);
     }
 
@@ -119,7 +119,8 @@ impl SearchWorkers {
         self.state.lock().searched_us.clone()
     }
 
-    /// Asks those at this site first, and of these the one that is furthest; then others. `looking`: an auditor, in scope.
+    /// Asks those at this site first, and of these the one that is furthest; then others. `looking`: an auditor, in
+    /// scope.
     pub(crate) async fn ask(
         &self,
         site: &str,
@@ -177,7 +178,7 @@ impl SearchWorker {
     }
 }
 
-/// Forgets a question that nobody waits for any more.
+/// Forgets a question whose caller has given up.
 struct Forget<'a>(&'a SearchWorker, u64);
 
 impl Drop for Forget<'_> {

@@ -14,7 +14,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::{Keys, origin};
 use crate::{member::ClusterMember, sync::Mutex};
 
-/// Between two looks at what has grown: with a round trip to the next site it stays below a second.
+/// The time between two checks at what has grown: with a round trip to the next site it stays below a second.
 pub(crate) const PERIOD: Duration = Duration::from_millis(400);
 
 /// How long an answer may take. More than half of them are enough; the others are added when they come.
@@ -47,7 +47,7 @@ struct Gathered {
     checkpoint: Checkpoint,
     /// When the record stood so, microseconds UTC.
     made_us: i64,
-    /// What the nodes sign with that vote on the shard; those whose key nobody knows yet count, too.
+    /// The keys of the shard's voters. A voter whose key is not known yet still counts towards the majority.
     voters: BTreeMap<NodeId, Option<Verifier>>,
     signatures: BTreeMap<NodeId, Signature>,
 }
@@ -132,7 +132,7 @@ pub(crate) async fn run(node: &ClusterMember, checkpoints: &Checkpoints) {
     }
 }
 
-/// What the nodes sign with that vote on a shard.
+/// The keys of a shard's voters.
 pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option<Verifier>> {
     let key = |id: &NodeId| Some(Verifier::of_node(view.cluster?, *id, view.nodes.get(id)?.key?));
     let voters = view.place(shard).map(|place| place.voters.as_slice()).unwrap_or_default();
@@ -212,7 +212,7 @@ async fn ask(node: &ClusterMember, other: NodeId, records: Vec<wire::RecordSize>
         let mut peer = node.peer_clients.client(&node.lookup(other)?.address).ok()?;
         let request = wire::SignRecordsRequest { cluster: node.binding.to_wire(), records };
         let answer = tokio::time::timeout(ANSWER, peer.sign_records(request)).await;
-        // Who is away, or of a release that signs nothing, is asked again in the next round.
+        // A node that is down, or of a release that signs nothing, is asked again in the next round.
         Some(answer.ok()?.ok()?.into_inner().records)
     };
     (other, asked.await.unwrap_or_default())

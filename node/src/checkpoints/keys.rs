@@ -1,4 +1,5 @@
-//! What this node signs with: made at its first start, and told to `meta`, whose record says to everybody whose key it is.
+//! This node's signing key. It is generated at the first start and registered in `meta`, whose record publishes which
+//! node it belongs to.
 
 use std::time::Duration;
 
@@ -13,10 +14,10 @@ use hansard_storage::{OpenError, Seeds, Store};
 
 use crate::{member::ClusterMember, meta, raft::blocking::blocking, sync::Mutex};
 
-/// Between two looks whether `meta` knows the key.
+/// The time between two checks whether `meta` knows the key.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// See the module.
+/// The seeds of the newest signing key and of the one before it.
 pub(crate) struct Keys {
     store: Store,
     seeds: Mutex<Seeds>,

@@ -1,5 +1,5 @@
-//! How this node's records stand, signed: each voter signs the root that it has computed from its own rows, and the leader gathers the
-//! signatures into a checkpoint. Only records that have grown are looked at.
+//! Signed checkpoints of the records. Each voter signs the root that it has computed from its own rows, and the leader
+//! gathers the signatures. Only records that have grown, or whose voters have changed, are signed anew.
 
 pub(crate) mod gather;
 pub(crate) mod keys;

@@ -1,4 +1,4 @@
-//! Signs how records stand, as this node has computed it.
+//! Answers a leader's request for signatures, with roots computed from this node's own rows.
 
 use std::time::Duration;
 

@@ -1,9 +1,11 @@
-//! How far this node's clock is from the others'.
+//! Detects whether this node's clock is far from those of the other nodes.
 //!
-//! What a leader stamps dates every later entry of its shard, so one whose clock is far from the majority's stamps nothing. Nodes
-//! tell each other their time when they greet. It is kept beside this machine's uptime, which nobody can set: so a clock that is
-//! set, here, is judged by what the others said before. Where no majority agrees, a clock is wrong that is far from what one agreed on last,
-//! as long as another node still says that. Else nobody can tell whose is, and all go on.
+//! A leader's timestamp dates every later entry of its shard, so a node whose clock is far from the majority's stamps
+//! nothing. Nodes exchange their times when they greet. Each reading is stored relative to this machine's uptime, which
+//! cannot be set, so a local clock that is changed is still compared with the earlier readings.
+//!
+//! Without a majority, the clock counts as wrong if it is far from the time last agreed on and another node still
+//! reports that time. Otherwise there is no telling which clock is wrong, and all nodes go on.
 
 mod time_belief;
 
@@ -23,34 +25,36 @@ use hansard_runtime::{Clock, SystemClock};
 
 use crate::sync::Mutex;
 
-/// A clock that is further from the majority's is wrong. Far above what NTP leaves, and what a greeting that was held up adds: both
-/// are below a second or two; and little beside the age of a message that somebody reads.
+/// A clock that is further from the majority's is wrong. Far above what NTP leaves, and what a greeting that was held
+/// up adds: both are below a second or two; and little beside the age of a message that somebody reads.
 const FAR: Duration = Duration::from_secs(10);
 
-/// No clock that anybody looks after is as far off as this: two that agree are enough to say so, where there is no majority.
+/// No clock that anybody looks after is as far off as this: two that agree are enough to say so, where there is no
+/// majority.
 const PLAINLY_FAR: Duration = Duration::from_secs(120);
 
 /// A node's word about its time counts for so long: it greets far more often.
 const COUNTS: Duration = Duration::from_secs(10);
 
-/// For so long after its start a node stamps nothing that another one contradicts, until a majority has said what time it is: those
-/// that are missing may come back meanwhile, as after a power cut. A clock that is wrong is so from the start, more often than not.
+/// For so long after its start a node stamps nothing that another one contradicts, until a majority has said what time
+/// it is: those that are missing may come back meanwhile, as after a power cut. A clock that is wrong is so from the
+/// start, more often than not.
 const HESITATES: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// This node's clock, the latest readings of the others', and the time that the cluster believes.
 pub struct Clocks {
     clock: Arc<dyn Clock>,
     /// This machine's uptime when the process began, microseconds.
     begun_us: i64,
     others: Mutex<BTreeMap<NodeId, ClockReading>>,
-    /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts as long as one of them
-    /// says so, as the rest may be silent by now.
+    /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts
+    /// as long as one of them says so, as the rest may be silent by now.
     last_agreed: Mutex<Option<i64>>,
     /// What time it is for what ends for good; none before that was judged for the first time.
     trusted: Mutex<Option<TimeBelief>>,
 }
 
-/// What another node said of its time.
+/// A reading of another node's clock.
 #[derive(Clone, Copy)]
 struct ClockReading {
     /// Its wall clock less this machine's uptime, microseconds.
@@ -78,7 +82,7 @@ impl Default for Clocks {
 }
 
 impl Clocks {
-    /// Nobody has said what time it is yet.
+    /// Starts without readings of other clocks.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         let begun_us = clock.uptime_us();
         Self { clock, begun_us, others: Mutex::default(), last_agreed: Mutex::default(), trusted: Mutex::default() }
@@ -127,8 +131,8 @@ impl Clocks {
         self.stamp().err()
     }
 
-    /// Judges by what time something may end for good. `nodes`: all that hold shards, this one included; `noted`: what the cluster noted
-    /// last, or is to go on from. What it is to note now, if anything.
+    /// Judges by what time something may end for good. `nodes`: all that hold shards, this one included; `noted`: what
+    /// the cluster noted last, or is to go on from. What it is to note now, if anything.
     pub(crate) fn update_belief(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
         let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
         let mut trusted = self.trusted.lock();
@@ -142,7 +146,8 @@ impl Clocks {
         self.trusted.lock().map(|trusted| trusted.noted())
     }
 
-    /// The newest time that more than half of these nodes have reached, less this machine's uptime; none while too few say theirs.
+    /// The newest time that more than half of these nodes have reached, less this machine's uptime; none while too few
+    /// say theirs.
     fn reached_by_most(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
         let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
         let others = self.ahead(now_us, uptime_us).into_iter().filter(|(node, _)| nodes.contains(node));
@@ -170,15 +175,16 @@ impl Clocks {
         self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
     }
 
-    /// Another node answered a question that had been asked at that uptime, and said what time it is (0: it does not say).
+    /// Another node answered a question that had been asked at that uptime, and said what time it is (0: it does not
+    /// say).
     pub(crate) fn answered(&self, node: NodeId, now_us: i64, asked_us: i64) {
         let at_us = self.clock.uptime_us();
         // It looked at its clock somewhere on the way there and back.
         self.told(node, now_us, asked_us + (at_us - asked_us) / 2);
     }
 
-    /// Another node asked something, and said what time it is. How long that was on its way is not known, so an answer of its own
-    /// counts more.
+    /// Another node asked something, and said what time it is. How long that was on its way is not known, so an answer
+    /// of its own counts more.
     pub(crate) fn asked(&self, node: NodeId, now_us: i64) {
         let at_us = self.clock.uptime_us();
         if !self.others.lock().get(&node).is_some_and(|told| told.counts(at_us)) {
@@ -188,7 +194,7 @@ impl Clocks {
 
     fn told(&self, node: NodeId, now_us: i64, at_us: i64) {
         let mut others = self.others.lock();
-        // Who has been silent for long may never come back.
+        // A node that has been silent for long may never come back.
         others.retain(|_, told| told.counts(at_us));
         if now_us != 0 {
             others.insert(node, ClockReading { epoch_us: now_us.saturating_sub(at_us), at_us });
@@ -202,8 +208,8 @@ impl Clocks {
         known.map(|(node, told)| (*node, now_us.saturating_sub(told.epoch_us.saturating_add(uptime_us)))).collect()
     }
 
-    /// By how much the clock of each node is ahead of the middle of all, microseconds; `me` is this one. Nothing as long as no other
-    /// has said what time it is.
+    /// By how much the clock of each node is ahead of the middle of all, microseconds; `me` is this one. Nothing as
+    /// long as no other has said what time it is.
     pub(crate) fn all(&self, me: NodeId) -> BTreeMap<NodeId, i64> {
         let mut ahead = self.ahead(self.clock.now_us(), self.clock.uptime_us());
         if ahead.is_empty() {
@@ -235,8 +241,8 @@ fn agree(one_us: i64, other_us: i64) -> bool {
     one_us.abs_diff(other_us) <= FAR.as_micros() as u64
 }
 
-/// Whether this clock is wrong, given by how much it is ahead of the others: more than half of all agree on another time, or, where
-/// that is plainly far, more of them than agree with this one.
+/// Whether this clock is wrong, given by how much it is ahead of the others: more than half of all agree on another
+/// time, or, where that is plainly far, more of them than agree with this one.
 fn judge(others: &[i64]) -> Option<WrongClock> {
     let mut all = others.to_vec();
     let middle_us = middle(&mut all);

@@ -1,9 +1,11 @@
-//! What time it is for what ends for good: contents whose time is over, acts that take effect by themselves.
+//! The time used for irreversible decisions: erasing expired contents, and confirming acts that take effect by
+//! themselves.
 //!
-//! An entry that a wrong clock has dated is an annoyance; a text that it has erased is gone. So none of this goes by the clock of one
-//! node, but by a time that more than half of all nodes have reached. Their clocks may be wrong together, by a wrong time server, or as
-//! there is one node only. So a time that has leapt since the cluster last believed one is believed when nodes have run with it for a
-//! day, or when two operators say so. Until then the time of before goes on by the machines' uptime, which nobody can set.
+//! An entry dated by a wrong clock is an annoyance; a text erased by one is gone. So these decisions use a time that
+//! more than half of all nodes have reached. Their clocks may still be wrong together, through a wrong time server or
+//! because there is only one node. A time that has leapt is therefore believed only after nodes have run with it for a
+//! day, or when two operators confirm it. Until then the earlier time advances by the machines' uptime, which cannot be
+//! set.
 
 use hansard_domain::limits::BELIEVED_AFTER_US;
 use hansard_domain::meta::accounts::audit::BelievedTime;
@@ -31,11 +33,12 @@ pub(crate) struct TimeBelief {
 struct Since {
     said: i64,
     uptime_us: i64,
-    /// It is what the cluster has noted, maybe before this node started: time has passed since that its uptime knows nothing of.
+    /// It is what the cluster has noted, maybe before this node started: time has passed since that its uptime knows
+    /// nothing of.
     noted: bool,
 }
 
-/// The clocks say a time that is not believed.
+/// Most clocks report a time that the cluster does not believe yet.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("most clocks say that it is {}, which is not believed yet", timestamp(*.said_us))]
 pub struct DoubtedTime {
@@ -76,7 +79,7 @@ impl TimeBelief {
         now.said = said;
         let Some(said) = said else { return now };
         if noted.revision == 0 {
-            // Nobody has believed that entry's time yet, and the clock that dated it may have been ahead.
+            // That entry's time has not been believed yet, and the clock that dated it may have been ahead.
             now.believed = now.believed.min(said);
         }
         let passed_us = said - now.since.said;
@@ -102,12 +105,13 @@ impl TimeBelief {
         uptime_us + said.unwrap_or(self.believed)
     }
 
-    /// The least that the time can be, microseconds UTC: for what waits for a day or so, which a leap that is believed at once would end.
+    /// The least that the time can be, microseconds UTC: for what waits for a day or so, which a leap that is believed
+    /// at once would end.
     pub(crate) fn surely_us(&self, uptime_us: i64) -> i64 {
         uptime_us + self.said.map_or(self.believed, |said| said.min(self.believed))
     }
 
-    /// What the clocks say and nobody believes.
+    /// What the clocks say, if that is not believed.
     pub(crate) fn disbelieved(&self, uptime_us: i64) -> Option<DoubtedTime> {
         let said = self.said.filter(|said| said - self.believed > LEAP_US)?;
         let left_us = (self.since.uptime_us + BELIEVED_AFTER_US - uptime_us).max(0);

@@ -1,4 +1,4 @@
-//! From an empty disk into a cluster: founds one with the other seeds, or registers with the one there is.
+//! Takes a node from an empty disk into a cluster: founds one with the other seeds, or registers with the existing one.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{member::ClusterMember, meta::register, raft::NodeInfo};
 
-/// Between two rounds of greetings.
+/// The time between two rounds of greetings.
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// Runs until this node takes part in a cluster's meta group.
@@ -23,7 +23,7 @@ pub(crate) async fn run(node: &ClusterMember) {
     while !node.is_founded() {
         let situation = situation(node).await;
         if node.lifecycle.fatal_error.borrow().is_some() {
-            // It ends, and joins nobody before.
+            // The node is about to end, and must not join first.
             return;
         }
         match decide(&situation) {
@@ -51,7 +51,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     tracing::info!(node = node.local.id, "part of the cluster");
 }
 
-/// What a node waits for, or that its certificate has expired: who refuses that says so in one word or another, or says nothing.
+/// What a node waits for, or that its certificate has expired: who refuses that says so in one word or another, or says
+/// nothing.
 pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
     match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
         true => "this node's own certificate has expired, so the others refuse it: renew it".to_owned(),

@@ -1,4 +1,4 @@
-//! Whether the data directory is of the cluster that the seeds are of.
+//! Stops a node whose data directory belongs to another cluster than its seeds do.
 
 use std::time::Duration;
 
@@ -8,20 +8,23 @@ use hansard_domain::ClusterId;
 use super::{decision::Greeting, greeting::greet};
 use crate::{error::RunError, member::ClusterMember};
 
-/// Between two rounds of greetings, until a seed has answered.
+/// The time between two rounds of greetings, until a seed has answered.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// Runs until this node serves, or another seed turns out to be of its cluster; or of another: then the node must not go on.
+/// Runs until this node serves, or another seed turns out to be of its cluster; or of another: then the node must not
+/// go on.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
-        // Its cluster has a quorum, and this node is part of it. Who is of another one now is misplaced itself.
+        // Its cluster has a quorum, and this node is part of it. A seed of another cluster is now the one that is
+        // misplaced.
         if node.lifecycle.health.ready() {
             return;
         }
         if let Some(ours) = node.binding.cluster() {
             let seeds = join_all(node.config.seeds.iter().map(|seed| greet(node, seed))).await;
             let answers: Vec<Greeting> = seeds.into_iter().flatten().collect();
-            // The first start after a restore is refused where the old cluster runs: people would talk in both. Later it is for the old one to go.
+            // The first start after a restore is refused where the old cluster runs: people would talk in both. Later
+            // it is for the old one to go.
             let before =
                 node.view().filter(|_| node.lifecycle.has_served).map(|view| view.before.clone()).unwrap_or_default();
             match judge(ours, &before, node.local.id, &answers) {
@@ -38,8 +41,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// What the seeds' answers say; `None`: nothing yet. One seed of our cluster outweighs a wrong one in the list. Those of the clusters `before`,
-/// from which ours was restored, say nothing.
+/// What the seeds' answers say; `None`: nothing yet. One seed of our cluster outweighs a wrong one in the list. Those
+/// of the clusters `before`, from which ours was restored, say nothing.
 fn judge(ours: ClusterId, before: &[ClusterId], id: u64, seeds: &[Greeting]) -> Option<Result<(), RunError>> {
     let others = || seeds.iter().filter(|seed| seed.node.id != id);
     if others().any(|seed| seed.cluster == Some(ours)) {

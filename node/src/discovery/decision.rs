@@ -1,4 +1,4 @@
-//! Whether to found a cluster, to join one, or to wait: decided from what the seeds say.
+//! Decides from the seeds' answers whether to found a cluster, to join one, or to wait.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::raft::NodeInfo;
 /// What one seed said.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Greeting {
-    /// Who answered.
+    /// The node that answered.
     pub(crate) node: NodeInfo,
     /// Its cluster, if it was founded.
     pub(crate) cluster: Option<ClusterId>,
@@ -43,7 +43,7 @@ pub(crate) enum Decision {
     Wait(String),
 }
 
-/// See the module.
+/// Joins if the seeds name exactly one fitting cluster, and considers founding if they name none.
 pub(crate) fn decide(situation: &Situation) -> Decision {
     let answers: Vec<&Greeting> = situation.seeds.iter().flatten().collect();
     let mut clusters: Vec<ClusterId> = answers.iter().filter_map(|answer| answer.cluster).collect();

@@ -1,4 +1,4 @@
-//! x
+//! The `Greet` call, by which a node learns another's identity, clock, leaderships and feature levels.
 
 use std::{error::Error, time::Duration};
 
@@ -86,7 +86,7 @@ pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> 
             // What it said is noted; if it said nothing, that is judged below.
             let _ = greet(node, &other.address).await;
         }
-        // Whoever says nothing may be of any release.
+        // A node that does not answer may be of any release.
         level = level.min(node.registry.level_support(other.id).map_or(FIRST, |serves| serves.newest));
     }
     level

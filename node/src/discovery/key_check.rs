@@ -1,5 +1,5 @@
-//! All nodes seal with the same keys: else a copy in escrow would open what some of them have, and a node without any would keep in the
-//! clear what the others seal.
+//! Checks that all nodes seal with the same cluster keys. Otherwise a copy in escrow would open only some nodes' data,
+//! and a node without a key would store in the clear what the others seal.
 
 use std::sync::atomic::Ordering;
 
@@ -10,8 +10,8 @@ pub(crate) fn newest_key_id(node: &ClusterMember) -> String {
     node.config.keys.as_ref().map(|ring| ring.newest().id().to_string()).unwrap_or_default()
 }
 
-/// Another node has told the key that it seals with. Who lacks that joins nobody. Who is part of the cluster goes on: the nodes are getting a
-/// new key one by one, and its turn comes.
+/// Another node has told the key that it seals with. A node that lacks it does not join. One that is already a member
+/// goes on: the nodes are getting a new key one by one, and its turn comes.
 pub(super) fn check(node: &ClusterMember, witness: &str, key: &str) {
     let has_it = key.is_empty() || node.config.keys.as_ref().is_some_and(|ring| ring.has(key));
     if has_it {

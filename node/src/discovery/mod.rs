@@ -1,4 +1,4 @@
-//! Discovery.
+//! How a node finds its cluster, checks that it belongs there, and keeps track of the other nodes.
 
 pub(crate) mod bootstrap;
 pub(crate) mod cluster_check;

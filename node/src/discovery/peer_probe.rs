@@ -1,4 +1,4 @@
-//! Who is there, what time it is, and whether this node can do its work.
+//! Greets the other nodes periodically, to learn which are reachable, at what address, and what their clocks say.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -12,11 +12,12 @@ use crate::{
     meta::{is_present, register},
 };
 
-/// Between two greetings of a node, and how long an answer may take: a dead node must not delay the news of others.
+/// The time between two greetings of a node, and how long an answer may take: a dead node must not delay the news of
+/// others.
 pub(crate) const PERIOD: Duration = Duration::from_millis(700);
 
-/// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta when this node's
-/// address has changed. Runs until it is aborted.
+/// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta
+/// when this node's address has changed. Runs until it is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     let mut wrong = None;
     loop {
@@ -38,8 +39,9 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Where the other nodes are. While one of them does not answer there, it and all that could know of it are asked wherever anybody
-/// ever said that they are, and wherever the configuration says: whoever answers says who it is.
+/// Where the other nodes are. While one of them does not answer there, it and all that could know of it are asked at
+/// every address that was reported for them, and wherever the configuration says: the node that answers identifies
+/// itself.
 fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
     let mut addresses = BTreeSet::new();
     for (id, row) in view.nodes.iter().filter(|(id, _)| **id != node.local.id) {

@@ -1,4 +1,4 @@
-//! x
+//! Keeps the node's readiness probe up to date.
 
 use std::time::Duration;
 

@@ -2,8 +2,8 @@
 //!
 //! Live entries go from apply straight into each link's outbox. A subscription whose link can't keep up, or that starts
 //! below the head, *lags*: the link's pump feeds it from storage until it is caught up, and then it is live again. Both
-//! ways go by seq: what has been sent is skipped, what would leave a hole makes the subscription lag. So there is no window,
-//! no hole and no double, whoever comes first.
+//! ways go by seq: what has been sent is skipped, what would leave a hole makes the subscription lag. So there is no
+//! window, no hole and no double, whichever comes first.
 //!
 //! Only a serving leader feeds; when it ceases to be one, its subscriptions end.
 
@@ -78,7 +78,8 @@ impl LinkFeed {
         }
     }
 
-    /// A subscription is in the queue once at most, and stays there when it ends before its turn: [`listens`](Self::listens) bounds these.
+    /// A subscription is in the queue once at most, and stays there when it ends before its turn:
+    /// [`listens`](Self::listens) bounds these.
     fn lag(&self, lag: Lag) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();

@@ -1,4 +1,4 @@
-//! One per link: feeds the subscriptions that lag from storage, a page each in turn.
+//! One task for each link, which feeds lagging subscriptions from storage, a page each in turn.
 
 use std::{sync::Arc, time::Duration};
 

@@ -9,7 +9,7 @@ use tonic::Code;
 use super::{Gauges, Lag, LinkFeed, Page};
 use crate::sync::Mutex;
 
-/// See the module.
+/// The subscriptions to one shard's rooms.
 pub(crate) struct ShardFeed {
     id: ShardId,
     state: Mutex<State>,
@@ -26,7 +26,7 @@ struct State {
 
 #[derive(Default)]
 struct Room {
-    /// The newest seq that apply handed out since somebody subscribed. What is older can be read from storage.
+    /// The newest seq that apply handed out since the first subscription. What is older can be read from storage.
     head: u64,
     subscriptions: Vec<Subscription>,
 }
@@ -137,7 +137,7 @@ impl ShardFeed {
         self.state.lock().rooms.is_empty()
     }
 
-    /// Whether anybody subscribes to this room.
+    /// Whether any link subscribes to this room.
     pub(crate) fn feeds(&self, room: &RoomId) -> bool {
         self.state.lock().rooms.contains_key(room)
     }

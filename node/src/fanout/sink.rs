@@ -1,4 +1,4 @@
-//! Where apply hands over what it has done.
+//! Receives applied entries from the state machine, and passes them to the rooms' feeds.
 
 use hansard_domain::{RoomEvent, ShardId};
 use hansard_proto::cluster::v1::Entry;

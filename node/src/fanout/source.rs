@@ -1,4 +1,4 @@
-//! Where the pump reads entries that are no longer, or not yet, live.
+//! Reads from storage the entries that a lagging subscription has missed.
 
 use std::sync::Arc;
 
@@ -23,7 +23,7 @@ pub(crate) struct Page {
     pub(crate) entries: Vec<Entry>,
 }
 
-/// See the module.
+/// Reads pages of a room's entries for the pump.
 pub(crate) trait RoomSource: Send + Sync + 'static {
     /// Entries above `after`; with `None` the head alone. `Ok(None)`: the room is not in the shard.
     fn page(

@@ -1,7 +1,7 @@
 //! Admits a replica that was away while its shard's voters changed.
 //!
-//! Its log names the voters of before, of whom a majority may be gone for good. It learns those of now only from a leader, and a
-//! leader may need its vote. So what other nodes know of the voters counts as well.
+//! Its log names the voters of before, of whom a majority may be gone for good. It learns those of now only from a
+//! leader, and a leader may need its vote. So what other nodes know of the voters counts as well.
 
 use bytes::Bytes;
 use hansard_domain::ShardId;
@@ -21,8 +21,8 @@ pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     waiting
 }
 
-/// Of another node's waiting replicas, the shards whose voters have changed since, as far as this node's log tells, and of whose new
-/// voters a majority has noted that node's life.
+/// Of another node's waiting replicas, the shards whose voters have changed since, as far as this node's log tells, and
+/// of whose new voters a majority has noted that node's life.
 pub(super) async fn admitted_by_later_voters(
     node: &ClusterMember,
     waiting: Vec<wire::WaitingReplica>,
@@ -40,8 +40,8 @@ pub(super) async fn admitted_by_later_voters(
     admitted
 }
 
-/// Whether a shard's voters of now have noted this node's life: whoever leads it, elected by a majority without this node, or a
-/// majority of those that meta names.
+/// Whether a shard's voters of now have noted this node's life: its leader, elected by a majority without this node, or
+/// a majority of those that meta names.
 pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
     let leads = |id: &u64| node.registry.leads(*id).iter().any(|(led, _)| *led == shard);

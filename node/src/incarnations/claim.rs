@@ -1,4 +1,4 @@
-//! What a node says of itself, and what speaks against it.
+//! What a node claims about its incarnations and its log, and the objections that another node's record can raise.
 
 use hansard_domain::bug::{self, Bug};
 use hansard_proto::cluster::v1::{self as wire, note_life_response as answer};
@@ -42,7 +42,7 @@ impl Claim {
         if self.lives.contains(&noted.life) {
             return had_synced(self.found);
         }
-        // A majority has noted the first one: what somebody else noted before that has no successor.
+        // A majority has noted the first one: what another node noted before that has no successor.
         let first = self.lives.first().map_or(0, |life| life.number);
         (noted.life.number >= first).then_some(Objection::OtherLife(noted.life))
     }

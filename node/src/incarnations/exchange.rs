@@ -1,4 +1,4 @@
-//! Tells the others of this node's life, and hears of theirs.
+//! Announces this node's incarnation to the other nodes, and answers their announcements.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,14 +18,14 @@ use super::{
 };
 use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
 
-/// Between two rounds while a replica waits to be admitted.
+/// The time between two rounds while a replica waits to be admitted.
 const HASTE: Duration = Duration::from_millis(100);
 
-/// Between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was synced in the last of them,
-/// where nobody finds it out.
+/// The time between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was
+/// synced in the last of them, which goes undetected.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
-/// Runs until it is aborted, or somebody knows that this node must not go on.
+/// Runs until it is aborted, or another node objects to this one.
 pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
     while !node.host.holds() && !node.is_founded() {
         tokio::time::sleep(HASTE).await;
@@ -37,7 +37,7 @@ pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
     }
 }
 
-/// Who has had nothing against this node's life.
+/// The nodes that had no objection to this incarnation.
 #[derive(Default)]
 struct Witnesses {
     nodes: BTreeSet<u64>,
@@ -45,8 +45,8 @@ struct Witnesses {
     admitted_shards: BTreeSet<ShardId>,
 }
 
-/// First all are asked, so that a node which is refused was noted by nobody. Then they note it, and as soon as a majority of a shard's
-/// voters has, and all have answered that are within reach, the replica is admitted.
+/// First all are asked, so that a node which is refused was recorded by none. Then they note it, and as soon as a
+/// majority of a shard's voters has, and all have answered that are within reach, the replica is admitted.
 async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
     let mut asked = Witnesses::default();
     ask(node, ledger, others(node, ledger), true, &mut asked).await?;
@@ -57,7 +57,8 @@ async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(),
     let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
     loop {
         let mut others = others(node, ledger);
-        // Who has noted the life is told again once a round: of how far the log has grown, and of who else has noted it.
+        // A node that has noted the life is told again once a round: of how far the log has grown, and of who else has
+        // noted it.
         if all_told_at.elapsed() >= PERIOD {
             all_told_at = Instant::now();
         } else {
@@ -96,7 +97,7 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
     others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
 }
 
-/// Tells these nodes, or only asks them. Who has nothing against this one joins the witnesses.
+/// Tells these nodes, or only asks them. Each that has no objection joins the witnesses.
 async fn ask(
     node: &ClusterMember,
     ledger: &Ledger,

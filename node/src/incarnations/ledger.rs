@@ -1,4 +1,4 @@
-//! This node's lives, and what it has noted of others', in memory and on its disk.
+//! The durable record of this node's incarnations and of those that other nodes have announced.
 
 use std::collections::BTreeMap;
 
@@ -8,8 +8,8 @@ use hansard_storage::{Life, Lives, Noted, Store, StoreError};
 use super::claim::{Claim, Objection};
 use crate::{raft::blocking::blocking, sync::Mutex};
 
-/// Most lives without a majority that notes them: a process that ends every ten seconds for three hours. Beyond it the older ones are
-/// forgotten, and a node that had noted nothing since would refuse this one.
+/// Most lives without a majority that notes them: a process that ends every ten seconds for three hours. Beyond it the
+/// older ones are forgotten, and a node that had noted nothing since would refuse this one.
 const LIVES: usize = 1_000;
 
 /// Nodes that are noted at most, beyond any cluster.
@@ -18,7 +18,7 @@ const NODES: usize = 1_024;
 /// Bytes of an address that are kept.
 const ADDRESS: usize = 256;
 
-/// See the module.
+/// The incarnations in memory, written to the store before a change is answered.
 pub(crate) struct Ledger {
     store: Store,
     state: Mutex<State>,
@@ -72,7 +72,7 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// Enough others have noted this life: whoever knows of an older one only knows nothing better.
+    /// Enough others have noted this life: a node that knows only an older one has no grounds to object.
     pub(crate) async fn confirmed(&self) -> Result<(), StoreError> {
         if self.state.lock().lives.own.len() <= 1 {
             return Ok(());
@@ -81,8 +81,8 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// What speaks against a node. If nothing does and it is not `only_asked`, its life is noted, durably. Room is made by those that have
-    /// `gone`.
+    /// What speaks against a node. If nothing does and it is not `only_asked`, its life is noted, durably. Room is made
+    /// by those that have `gone`.
     pub(crate) async fn note(
         &self,
         node: u64,

@@ -1,7 +1,8 @@
-//! Whether this node goes on where it stopped, or from an older copy of its data.
+//! Detects a node that was started from an older copy of its data.
 //!
-//! Each start of a node is a new life, which names those before it. Others note it, and how far the node's log was synced, before the
-//! node takes part in any group again; so whoever goes on from a life that was gone on with already is found out by whoever noted that.
+//! Each start of a node is a new incarnation (a `Life` on disk and on the wire), which names those before it. Before
+//! the node takes part in any group again, other nodes record the incarnation and how far its log was synced. A start
+//! from data that a later incarnation has already continued contradicts that record, and is refused.
 
 mod admission;
 mod claim;

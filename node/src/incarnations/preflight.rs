@@ -1,4 +1,4 @@
-//! Before a node opens its data directory it asks those whom it knows whether anything speaks against that.
+//! Before a node opens its data directory, it asks the nodes that it knows whether they object to its start.
 
 use std::time::Duration;
 
@@ -10,13 +10,14 @@ use hansard_storage::{Preview, RealDisk};
 use super::claim::{Claim, from_life, to_objection};
 use crate::{config::NodeConfig, error::RunError, member::PeerClients, raft::blocking::blocking};
 
-/// How long an answer may take: a connection over the farthest sites, and a moment. Who is away holds the start up no longer.
+/// How long an answer may take: a connection over the farthest sites, and a moment. A node that is down delays the
+/// start by no more than this.
 pub(super) const ANSWER: Duration = Duration::from_secs(1);
 
-/// Asks the seeds, and whoever has told where it is. Nothing is written here or there.
+/// Asks the seeds, and the nodes whose addresses are on record. Nothing is written here or there.
 ///
 /// # Errors
-/// Somebody knows that this node must not go on.
+/// Another node objects to this start.
 pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &PeerClients) -> Result<(), RunError> {
     // What can't be read is told when the directory is opened.
     let preview = blocking(|| Preview::of(&RealDisk::new(&config.data))).ok().flatten();

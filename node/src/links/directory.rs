@@ -1,4 +1,4 @@
-//! What routers must know, told to every link: first all of it, then what changes.
+//! Sends every linked router the directory (placement, leaders, revocations): first in full, then each change.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -26,7 +26,7 @@ pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 /// How long the quorum may take to confirm that. With a heartbeat it stays below the second that `fresh` promises.
 const CONFIRM: Duration = Duration::from_millis(450);
 
-/// See the module.
+/// The directory as it was last sent, and the links that it goes to.
 pub(crate) struct DirectoryHub {
     links: Arc<Links>,
     state: Mutex<State>,

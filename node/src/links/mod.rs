@@ -1,4 +1,4 @@
-//! x
+//! The routers that are linked to this node: what they are sent without asking, and what they share through it.
 
 pub(crate) mod directory;
 mod presence;

@@ -1,4 +1,5 @@
-//! Presence as this node's links told it: soft state that dies with the link, and sooner if it is not told again.
+//! People's presence as this node's links reported it. It is kept in memory, ends with the link, and expires sooner
+//! unless it is renewed.
 
 use std::{collections::HashMap, time::Duration};
 
@@ -28,7 +29,7 @@ impl Presence {
     }
 }
 
-/// See the module.
+/// The latest presence of each person.
 #[derive(Default)]
 pub(super) struct Presences(HashMap<Bytes, Presence>);
 
@@ -61,7 +62,8 @@ impl Presences {
                 return false;
             }
         }
-        // A copy, so that the frame it came in is not kept alive; without the rooms, which are said again soon and are most of it.
+        // A copy, so that the frame it came in is not kept alive; without the rooms, which are said again soon and are
+        // most of it.
         let person = Bytes::copy_from_slice(&signal.person);
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
         let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };

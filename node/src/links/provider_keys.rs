@@ -1,5 +1,5 @@
-//! Keys that sign people's tokens, as routers last had them from the identity provider. Each node remembers them, on no disk: a router that
-//! starts while the provider is away asks for them, and routers that run tell them to each node that they are linked to anew.
+//! The identity provider's token-signing keys, as routers last fetched them. Every node caches them in memory, so that
+//! a router can start while the provider is down. Running routers send them to each node that they link to.
 
 use std::{
     collections::HashMap,
@@ -12,7 +12,7 @@ use hansard_proto::cluster::v1 as wire;
 /// Places that keys are from: all routers of a company have the same, or those of each office.
 const ORIGINS: usize = 32;
 
-/// See the module.
+/// The newest key set of each provider.
 #[derive(Default)]
 pub(crate) struct ProviderKeyCache(Mutex<HashMap<String, wire::ProviderKeys>>);
 

@@ -1,4 +1,4 @@
-//! Who is linked.
+//! The registry of linked routers, and the relay of typing, presence and read marks between them.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -33,7 +33,7 @@ pub(crate) struct Link {
     pub(crate) feed: Arc<LinkFeed>,
 }
 
-/// See the module.
+/// All open links, and the presence that they have reported.
 #[derive(Default)]
 pub(crate) struct Links {
     last: AtomicU64,
@@ -80,8 +80,8 @@ impl Links {
         }
     }
 
-    /// Relays typing to the links that follow the room, presence and read marks to all: the person's sessions may be anywhere.
-    /// Never back to where it came from.
+    /// Relays typing to the links that follow the room, presence and read marks to all: the person's sessions may be
+    /// anywhere. Never back to where it came from.
     pub(crate) fn signal(&self, from: &Link, signal: Signal) {
         let Some(room) = super::presence::check(&signal) else { return };
         let mut state = self.state.lock();
@@ -95,7 +95,7 @@ impl Links {
         }
     }
 
-    /// All links, for news that concern everybody.
+    /// All links, for news that concern every router.
     pub(crate) fn all(&self) -> Vec<Arc<Link>> {
         self.state.lock().links.values().cloned().collect()
     }

@@ -1,4 +1,5 @@
-//! x
+//! Leases on tasks that one router does on behalf of all. Only the leader of meta grants them, from memory: a new
+//! leader starts with none.
 
 use std::{
     collections::HashMap,
@@ -20,7 +21,7 @@ const LONGEST: Duration = Duration::from_secs(600);
 pub(crate) struct Turns(Mutex<HashMap<String, (Bytes, Instant)>>);
 
 impl Turns {
-    /// Whether it is this router's turn: nobody else's, or still its own.
+    /// Whether it is this router's turn: it is free, or still this router's.
     pub(crate) fn take(&self, wanted: &wire::TakeTurn, now: Instant) -> bool {
         let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         turns.retain(|_, (_, until)| *until > now);

@@ -1,11 +1,11 @@
-//! The cluster that this node belongs to: nothing at first, then one for good.
+//! The cluster that this node belongs to: none at first, then one for good.
 
 use hansard_domain::ClusterId;
 use hansard_storage::Store;
 
 use crate::{error::HandshakeError, raft::handshake::Handshake, sync::Mutex};
 
-/// See the module.
+/// The cluster's id, kept equal on the disk and in the handshake of outgoing streams.
 pub(crate) struct Binding {
     store: Store,
     handshake: Handshake,
@@ -39,7 +39,7 @@ impl Binding {
         self.cluster().map(|cluster| bytes::Bytes::copy_from_slice(cluster.as_bytes())).unwrap_or_default()
     }
 
-    /// A founder that has asked everybody offers this cluster. Binds nothing yet: it may fail and be offered anew.
+    /// A founder that has asked all seeds offers this cluster. Binds nothing yet: it may fail and be offered anew.
     pub(crate) fn offer(&self, cluster: ClusterId) -> Result<(), HandshakeError> {
         let mut state = self.state.lock();
         match state.bound {
@@ -67,8 +67,8 @@ impl Binding {
         }
     }
 
-    /// Whether a peer of this cluster may talk to us. What was offered is bound by the first that uses it, so that no log
-    /// exists whose cluster is not on the disk.
+    /// Whether a peer of this cluster may talk to us. What was offered is bound by the first that uses it, so that no
+    /// log exists whose cluster is not on the disk.
     pub(crate) fn admit(&self, wire: &[u8]) -> Result<(), HandshakeError> {
         let theirs = ClusterId::from_slice(wire).map_err(|_| HandshakeError::NoCluster)?;
         let state = *self.state.lock();

@@ -1,5 +1,5 @@
-//! Whether this node's disk is nearly full, or was a moment ago: a disk at its threshold must not have leaderships handed to and
-//! fro.
+//! Whether this node's disk is nearly full, with hysteresis: a disk that hovers at its threshold must not make
+//! leaderships move back and forth.
 
 use std::time::Duration;
 
@@ -10,7 +10,7 @@ use crate::sync::Mutex;
 /// How long a disk must have had room again before its node leads anything new. It takes messages meanwhile.
 const RELIEF: Duration = Duration::from_secs(60);
 
-/// See the module.
+/// When the store last refused messages for lack of space.
 #[derive(Default)]
 pub(crate) struct DiskPressure(Mutex<Option<Instant>>);
 

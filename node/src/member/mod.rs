@@ -1,4 +1,4 @@
-//! This node as a member of its cluster.
+//! This node as a member of its cluster: its identity, its replicas, and what it knows of the other nodes.
 
 mod binding;
 mod disk_pressure;
@@ -63,7 +63,7 @@ pub(crate) struct Lifecycle {
 }
 
 impl ClusterMember {
-    /// 16 random bytes, or fewer.
+    /// Random bytes from the entropy seam.
     pub(crate) fn random_bytes<const N: usize>(&self) -> [u8; N] {
         let mut bytes = [0; N];
         self.seams.entropy.fill(&mut bytes);
@@ -75,7 +75,7 @@ impl ClusterMember {
         self.host.meta().is_some_and(|meta| !meta.status().voters.is_empty())
     }
 
-    /// The cluster as `Greet` tells it: none until it is founded.
+    /// The cluster's id for `Greet`; empty until it is founded.
     pub(crate) fn greeted_cluster(&self) -> Bytes {
         if self.is_founded() { self.binding.to_wire() } else { Bytes::new() }
     }
@@ -90,7 +90,7 @@ impl ClusterMember {
         self.host.meta().map(|meta| meta.view().borrow().clone())
     }
 
-    /// Where a node is reached: as it said itself, else as meta says, else as others do.
+    /// A node's address: as it reported itself, else as meta has it, else as other nodes do.
     pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
         let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::member::info_of));
         self.registry.self_reported(id).or_else(placed).or_else(|| self.registry.get(id))
@@ -102,7 +102,8 @@ impl ClusterMember {
         state == Some(NodeState::Decommissioned)
     }
 
-    /// A node said itself who and where it is. False: it is this one, or a copy of another, and nothing that it says counts.
+    /// Records a node's own report of its identity and address. Returns false if it is this node or a copy of another,
+    /// whose reports must be ignored.
     pub(crate) fn note_identity(&self, info: NodeInfo) -> bool {
         let id = info.id;
         let counts =
@@ -113,19 +114,20 @@ impl ClusterMember {
         counts
     }
 
-    /// Whether somebody of that cluster (16 bytes; empty: of none) has no part in ours: what it says of nodes is not about them.
+    /// Whether a caller from that cluster (16 bytes; empty: none) is foreign, so that its reports are not about our
+    /// nodes.
     pub(crate) fn is_foreign(&self, cluster: &[u8]) -> bool {
         !cluster.is_empty() && self.binding.cluster().is_some_and(|ours| ours.as_bytes() != cluster)
     }
 
-    /// Whether a node has its part of the shards, or had: only those are asked what time it is. Many new ones may come at once, from
+    /// Whether a node is active or being decommissioned. Only those clocks count: many new nodes may start at once from
     /// one image.
     pub(crate) fn holds_shards(&self, id: u64) -> bool {
         let holds = |row: &NodeRow| matches!(row.state, NodeState::Active | NodeState::Decommissioning);
         self.view().is_some_and(|view| view.nodes.get(&id).is_some_and(holds))
     }
 
-    /// Whether it hears from another node (or is it).
+    /// Whether a node was heard from lately, or is this one.
     pub(crate) fn reachable(&self, id: u64) -> bool {
         id == self.local.id || self.registry.is_heard(id)
     }
@@ -143,7 +145,7 @@ impl ClusterMember {
         }
     }
 
-    /// Whether it is on its way out.
+    /// Whether this node is shutting down.
     pub(crate) fn is_draining(&self) -> bool {
         self.lifecycle.draining.load(Ordering::SeqCst)
     }

@@ -1,4 +1,4 @@
-//! Calls to other nodes, besides consensus.
+//! gRPC clients for calls to other nodes, apart from consensus.
 
 use std::{collections::HashMap, io, sync::Arc, time::Duration};
 
@@ -14,7 +14,7 @@ const CHANNELS: usize = 1_024;
 /// How long the opening of a shard may take.
 const HOST_SHARD: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// A bounded cache of channels, by address.
 pub(crate) struct PeerClients {
     transport: Arc<dyn Transport>,
     tls: Option<Arc<Tls>>,
@@ -33,7 +33,7 @@ impl PeerClients {
         end_s.is_some_and(|end_s| i64::try_from(end_s).is_ok_and(|end_s| end_s <= now_s))
     }
 
-    /// A client of whoever is at this address.
+    /// A client of the node at this address.
     pub(crate) fn client(&self, address: &str) -> io::Result<PeerServiceClient<Channel>> {
         let mut channels = self.channels.lock();
         if let Some(kept) = channels.get(address) {

@@ -1,7 +1,8 @@
-//! Nodes that this one has heard of: where they are, when they were heard, and what they say of themselves.
+//! The other nodes: their addresses, when they were last heard from, and what they report about themselves.
 //!
-//! Where a node is, it says itself. What memberships, meta's rows and other nodes have about it is of an earlier time: an address to
-//! try where it does not answer, no more. Whoever answers there says who it is.
+//! Only a node's own report of its address is authoritative. Addresses from memberships, from meta's rows or from other
+//! nodes may be out of date, and are merely tried while it does not answer. The node that answers at an address
+//! identifies itself.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -14,10 +15,11 @@ use crate::{raft::NodeInfo, sync::Mutex};
 /// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
 const MAX_NODES: usize = 1_024;
 
-/// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to spare.
+/// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to
+/// spare.
 const HEARSAY: usize = 4;
 
-/// See the module.
+/// Every node that this one has heard of, by id.
 pub(crate) struct NodeRegistry {
     nodes: Mutex<BTreeMap<u64, NodeEntry>>,
     /// A node that was silent for so long may be somewhere else.
@@ -27,7 +29,7 @@ pub(crate) struct NodeRegistry {
 /// A node that was heard of.
 struct NodeEntry {
     info: NodeInfo,
-    /// `info` is its own word, given since this process began.
+    /// `info` was reported by the node itself, since this process began.
     own: bool,
     /// When it was last heard from there.
     heard: Option<Instant>,
@@ -41,13 +43,14 @@ struct NodeEntry {
 }
 
 impl NodeRegistry {
-    /// Nobody is known; a node is out of reach when it was silent for so long.
+    /// An empty registry. A node is unreachable once it has been silent for `silence`.
     pub(crate) fn new(silence: Duration) -> Self {
         Self { nodes: Mutex::default(), silence }
     }
 
-    /// A node said itself who and where it is. False: another process that says to be this node was heard from a moment ago, somewhere
-    /// else, and is not `lost`. One of them is a copy; the one that was there first is believed until it falls silent.
+    /// Records a node's own report of its identity and address. Returns false if another process with the same id was
+    /// heard from a moment ago at another address, and is not `lost`. One of the two is a copy; the first is believed
+    /// until it falls silent.
     pub(crate) fn note_identity(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
         let mut nodes = self.nodes.lock();
         let Some(one) = entry(&mut nodes, &node) else { return false };
@@ -69,7 +72,7 @@ impl NodeRegistry {
         true
     }
 
-    /// Others say where a node is, or was.
+    /// Records an address of a node from a third party.
     pub(crate) fn hear_of(&self, node: NodeInfo) {
         let mut nodes = self.nodes.lock();
         let Some(one) = entry(&mut nodes, &node) else { return };
@@ -79,14 +82,14 @@ impl NodeRegistry {
         }
     }
 
-    /// A node has answered.
+    /// Records what a node leads, and whether it may.
     pub(crate) fn note_leadership(&self, id: u64, leadership: LeadershipReport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.leadership = leadership;
         }
     }
 
-    /// A node has said which feature levels it can serve.
+    /// Records which feature levels a node can serve.
     pub(crate) fn note_levels(&self, id: u64, serves: LevelSupport) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.serves = Some(serves);
@@ -98,7 +101,7 @@ impl NodeRegistry {
         self.nodes.lock().get(&id).and_then(|one| one.serves.clone())
     }
 
-    /// A node has answered a question within that time.
+    /// Records the round trip of a greeting.
     pub(crate) fn note_round_trip(&self, id: u64, time: Duration) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             one.round_trip = Some(time);
@@ -110,7 +113,7 @@ impl NodeRegistry {
         self.nodes.lock().get(&id).and_then(|one| one.round_trip)
     }
 
-    /// A node has said what it has of its shards, and how many bytes its disk has free.
+    /// Records a node's replicas, and the free bytes of its disk.
     pub(crate) fn note_replicas(&self, id: u64, held: BTreeMap<ShardId, ReplicaReport>, disk_free: Option<u64>) {
         if let Some(one) = self.nodes.lock().get_mut(&id) {
             (one.replicas, one.disk_free) = (Some((Instant::now(), held)), disk_free);
@@ -155,17 +158,17 @@ impl NodeRegistry {
         heard.is_some_and(|heard| heard.elapsed() <= time)
     }
 
-    /// A node's identity, by its own word.
+    /// A node's identity, if it reported that itself.
     pub(crate) fn self_reported(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())
     }
 
-    /// A node's identity, whoever said it.
+    /// A node's identity, from any source.
     pub(crate) fn get(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).map(|one| one.info.clone())
     }
 
-    /// Where a node may be besides.
+    /// Other addresses at which a node may be found.
     pub(crate) fn other_addresses(&self, id: u64) -> Vec<String> {
         self.nodes.lock().get(&id).map(|one| one.hearsay.clone()).unwrap_or_default()
     }

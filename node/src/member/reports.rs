@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{ShardId, level::FIRST};
 use hansard_proto::cluster::v1 as wire;
 
-/// What a node says of itself when it is greeted.
+/// What a node reports about leading when it is greeted.
 #[derive(Default)]
 pub(crate) struct LeadershipReport {
     /// It should lead nothing: its disk is nearly full, or its clock is wrong.
@@ -15,7 +15,7 @@ pub(crate) struct LeadershipReport {
     pub(crate) leads: Vec<(ShardId, u64)>,
 }
 
-/// What a node says of itself.
+/// A node's release, and the feature levels that it can serve.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LevelSupport {
     /// Its release; empty if it does not say, as those of the first level.
@@ -34,7 +34,7 @@ impl LevelSupport {
     }
 }
 
-/// What a node has of a shard.
+/// How far a replica on some node has applied.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReplicaReport {
     /// The newest entry that it has applied.

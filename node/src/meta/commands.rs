@@ -1,4 +1,4 @@
-//! Meta's commands and rows, as the rest of the node uses them.
+//! Builds commands for meta, stamped and salted by this node.
 
 use hansard_domain::{
     PersonId, RequestId, Salt,
@@ -18,7 +18,7 @@ pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand
     command(node, PersonId::SYSTEM, RequestId::from_bytes(node.random_bytes()), action)
 }
 
-/// Somebody's command, stamped and salted here.
+/// A person's command, stamped and salted here.
 pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId, action: MetaAction) -> MetaCommand {
     MetaCommand {
         request,

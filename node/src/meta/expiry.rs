@@ -1,5 +1,5 @@
-//! What comes about by itself, once its time is over: acts of two people for which there is no second person, and the end
-//! of contacts and accounts that last until a day.
+//! Carries out what falls due in meta: two-person acts for which there is no second person, and the end of contacts and
+//! accounts that have an expiry date.
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use hansard_domain::{
 use super::commands::by_system;
 use crate::{member::ClusterMember, shard::MetaShard};
 
-/// Between two looks: what was a day in sight may be a minute late.
+/// The time between two checks: what was a day in sight may be a minute late.
 pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted; idles while another node leads meta.
@@ -54,8 +54,8 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     }
 }
 
-/// Ends contacts whose time is over, so that whoever follows the record learns of it; if there are many, the others a round later. Those of
-/// before the index are brought into it first.
+/// Ends contacts whose time is over, so that the record's followers learn of it; if there are many, the others a round
+/// later. Those of before the index are brought into it first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_book = meta.view().borrow().book_version > 0;
     while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {

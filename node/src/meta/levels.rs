@@ -1,4 +1,4 @@
-//! Feature levels: what each node says that it can serve, and when the cluster rises to the next one.
+//! Feature levels: which ones each node can serve, and when the cluster rises to the next.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 /// before.
 const SETTLED: Duration = Duration::from_secs(24 * 3_600);
 
-/// Between two looks.
+/// The time between two checks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// What this node tells in `Greet`.
@@ -89,7 +89,7 @@ pub(crate) async fn rise(node: &ClusterMember) {
 /// The newest level that all nodes can serve, for an operator who does not wait; none if it is in force.
 ///
 /// # Errors
-/// Who cannot serve the next one.
+/// Names the nodes that cannot serve the next one.
 pub(crate) fn at_once(node: &ClusterMember, view: &MetaView) -> Result<Option<u64>, String> {
     match next(node, view, Duration::ZERO) {
         Next::Newest => Ok(None),

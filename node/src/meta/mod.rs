@@ -1,4 +1,5 @@
-//! x
+//! Commands for the `meta` group, and the loops that propose the cluster's own: feature levels, the believed time, and
+//! expiry.
 
 mod commands;
 pub(crate) mod expiry;

@@ -1,4 +1,4 @@
-//! Commands for meta, wherever it is led.
+//! Proposes commands to meta, here or on the node that leads it.
 
 use std::time::Duration;
 
@@ -56,7 +56,7 @@ async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Res
     }
 }
 
-/// The leader first, if anybody knows it; else everybody.
+/// The leader first, if it is known; then all other nodes.
 pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
     let led = node.host.meta().and_then(|meta| meta.leadership().borrow().leader);
     let leader = hint.or(led).filter(|id| *id != node.local.id).and_then(|id| node.lookup(id));
@@ -82,8 +82,8 @@ async fn propose_at(
     MetaOutcome::decode(&answer.outcome).map(Ok).map_err(|error| error.to_string())
 }
 
-/// Makes this node known to meta under its name, or, where another node has it, under the name and a part of its id: a wiped
-/// node comes back as a new one beside its former self.
+/// Makes this node known to meta under its name, or, where another node has it, under the name and a part of its id: a
+/// wiped node comes back as a new one beside its former self.
 pub(crate) async fn register(node: &ClusterMember) -> Result<(), MetaError> {
     match propose(node, command(node, node.local.name.clone())).await? {
         MetaOutcome::Refused(Refusal::NodeNameTaken) => {

@@ -1,4 +1,5 @@
-//! What time the cluster believes that it is: judged by every node, noted by the one that leads meta.
+//! Maintains the time that the cluster believes: every node evaluates the clocks, and the leader of meta records the
+//! result.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -16,7 +17,7 @@ use hansard_storage::StoreError;
 use super::commands::by_system;
 use crate::{clocks::TimeBelief, member::ClusterMember, shard::MetaShard};
 
-/// Between two looks at the clocks.
+/// The time between two checks at the clocks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted.
@@ -37,8 +38,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// What the cluster has noted; before it has, its newest entry of before this node's start says what time it was. Later ones don't: they are
-/// dated by the clocks that are judged.
+/// What the cluster has noted; before it has, its newest entry of before this node's start says what time it was. Later
+/// ones don't: they are dated by the clocks that are judged.
 async fn noted(node: &ClusterMember, meta: &MetaShard) -> Result<Option<BelievedTime>, StoreError> {
     if let Some(noted) = believed(&meta.rows())?.or_else(|| node.clocks.noted()) {
         return Ok(Some(noted));

@@ -1,4 +1,4 @@
-//! What a node shows of itself. Shards are the finest label: never a room or a person.
+//! The node's Prometheus metrics. Shards are the finest label: never a room or a person.
 
 use std::{
     fmt,
@@ -34,7 +34,7 @@ pub(crate) fn register_counters(metrics: &Metrics) -> Counters {
     made
 }
 
-/// Registers what is read when somebody looks.
+/// Registers the values that are read at each scrape.
 pub(crate) fn register_state(metrics: &Metrics, node: &Arc<Node>) {
     let state = NodeState(Arc::downgrade(node));
     metrics.register(|registry: &mut Registry| registry.register_collector(Box::new(state)));

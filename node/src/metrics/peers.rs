@@ -1,4 +1,4 @@
-//! What a node shows of the others: whom it hears, and how far away they are.
+//! Metrics about the other nodes: which are reachable, and the round trip to each site.
 
 use std::{collections::BTreeMap, fmt};
 

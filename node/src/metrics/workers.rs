@@ -1,4 +1,4 @@
-//! Whether workers go on with the record.
+//! Metrics on how far workers and search indexes lag behind the record.
 
 use std::fmt;
 
@@ -10,7 +10,8 @@ use prometheus_client::{
 
 use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 
-/// For how long workers have stood still that have something to do; told by the leaders of the shards that keep their cursors.
+/// For how long workers have stood still that have something to do; told by the leaders of the shards that keep their
+/// cursors.
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) = ("node_worker_still_seconds", "For how long a worker has had something to do and not moved");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
@@ -25,8 +26,8 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     Ok(())
 }
 
-/// The cursors that a replica keeps, each with for how long its worker has had something to do and not moved. What can't be read has
-/// ended the process, or will.
+/// The cursors that a replica keeps, each with for how long its worker has had something to do and not moved. What
+/// can't be read has ended the process, or will.
 pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
     let now_us = node.member.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {

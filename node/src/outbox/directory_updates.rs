@@ -1,4 +1,4 @@
-//! Meta's state as routers are told it: whole, or what is new in it.
+//! Converts meta's state into directory updates for routers: all of it, or what has changed.
 
 use hansard_domain::{
     PersonId,

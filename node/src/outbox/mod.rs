@@ -1,4 +1,4 @@
-//! What waits to be sent on one link: bounded, ordered per room, taken in batches by the link's writer.
+//! The send queue of one router's link: bounded, ordered within a room, and taken in batches by the link's writer.
 
 pub(crate) mod directory_updates;
 mod pending_directory;
@@ -33,8 +33,8 @@ const FEED_BYTES: usize = 2 << 20;
 /// Below so many waiting bytes of entries the pump goes on: half, so that it works in few large steps.
 const PUMP_BYTES: usize = FEED_BYTES / 2;
 
-/// Items of feeds that may wait for one link when its router subscribes to more: as many as it may have subscriptions. Each of these
-/// begins with an item.
+/// Items of feeds that may wait for one link when its router subscribes to more: as many as it may have subscriptions.
+/// Each of these begins with an item.
 const FEEDS: usize = MAX_SUBSCRIPTIONS;
 
 /// Typing and presence that may wait for one link; more are dropped, they are worthless when late.
@@ -43,7 +43,8 @@ const SIGNALS: usize = 4_096;
 /// Bytes of them in one response, but for the one that crosses the bound: presence may name many rooms.
 const SIGNAL_BYTES: usize = 64 << 10;
 
-/// A response is closed at so many bytes: far below gRPC's limit of 4 MiB for a message, and few enough to be encoded at once.
+/// A response is closed at so many bytes: far below gRPC's limit of 4 MiB for a message, and few enough to be encoded
+/// at once.
 const RESPONSE_BYTES: usize = 256 << 10;
 
 /// The first version of the link's messages that has commits in lists.
@@ -55,7 +56,7 @@ const COMMIT_BYTES: usize = 20;
 /// What an entry weighs beside its content, and the beginning or end of a subscription, bytes.
 const ENTRY_OVERHEAD: usize = 64;
 
-/// Leave for one call to be under way: on its link, and for its shard on this link.
+/// Permission for one call to be in flight: on its link, and for its shard on that link.
 pub(crate) struct Permit {
     /// Bounds the link.
     pub(crate) _link: OwnedSemaphorePermit,
@@ -69,7 +70,7 @@ pub(crate) struct Permit {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Full;
 
-/// See the module.
+/// Replies, feeds, directory updates and signals that wait for one link.
 #[derive(Default)]
 pub(crate) struct Outbox {
     state: Mutex<State>,
@@ -133,7 +134,8 @@ impl Outbox {
 
     /// A room's next entries, unless the queue is full.
     pub(crate) fn entries(&self, room: RoomId, mut entries: Vec<Entry>) -> Result<(), Full> {
-        // Copies, so that the frames that they came in and the blocks that they were read from are not kept alive while they wait.
+        // Copies, so that the frames that they came in and the blocks that they were read from are not kept alive while
+        // they wait.
         entries.iter_mut().for_each(|entry| entry.content = Bytes::copy_from_slice(&entry.content));
         let bytes = weight(&entries);
         let mut state = self.state.lock();

@@ -1,5 +1,5 @@
-//! What a router's directory has not been told yet. Revocations go in parts, as they grow with the years; all that is
-//! said of them, their revision and that they are fresh, goes with the last.
+//! Directory updates that wait to be sent to a router. Revocations accumulate over the years, so they are sent in
+//! parts; their revision and the freshness flag go with the last part.
 
 use std::{
     collections::VecDeque,
@@ -19,7 +19,7 @@ pub(super) const PART_BYTES: usize = 256 << 10;
 /// What a message adds to each revocation in it: the field's number and its length.
 const FIELD_BYTES: usize = 3;
 
-/// See the module.
+/// The updates that wait for one link, merged as far as possible.
 #[derive(Default)]
 pub(super) struct PendingDirectory {
     /// What was revoked before the link began, as far as it is not told yet.

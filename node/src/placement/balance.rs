@@ -1,6 +1,6 @@
-//! Gives leaderships to the nodes that placement prefers, gently: this node hands over what it has too much of, one at a
-//! time, when nothing has changed for a while. If its disk is nearly full or its clock wrong, it hands over all that others can
-//! take: messages to what it leads are refused.
+//! Moves leaderships to the nodes that placement prefers: one at a time, and only after leaders have been stable for a
+//! while. A node whose disk is nearly full or whose clock is wrong hands over all that others can take, because
+//! messages to the shards that it leads are refused.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -13,7 +13,7 @@ use hansard_domain::{
 use super::leaders;
 use crate::{links::DirectoryHub, member::ClusterMember};
 
-/// Between two looks.
+/// The time between two checks.
 pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 
 /// So many rounds without any change of leaders make a cluster stable.
@@ -22,7 +22,8 @@ const STABLE: u32 = 5;
 /// Between two leaderships that a node hands over since it may lead nothing.
 const BREATH: Duration = Duration::from_millis(20);
 
-/// For so many rounds the clock must have been wrong: where all are set at once, each sees the others change at another moment.
+/// For so many rounds the clock must have been wrong: where all are set at once, each sees the others change at another
+/// moment.
 const CERTAIN: u32 = 2;
 
 /// Runs until it is aborted.
@@ -61,7 +62,8 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     }
 }
 
-/// What a node that should lead nothing hands over next, and to whom; another in each try, as one may fail again and again.
+/// What a node that should lead nothing hands over next, and to whom; another in each try, as one may fail again and
+/// again.
 fn next_evacuation(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,

@@ -1,5 +1,5 @@
-//! Carries placement out, on the node that leads meta: one step at a time, each of which may be repeated. What is to be done
-//! follows from meta's state alone, so another leader goes on where this one stopped.
+//! Carries placement out, on the node that leads meta: one step at a time, each of which may be repeated. What is to be
+//! done follows from meta's state alone, so another leader goes on where this one stopped.
 
 use std::time::Duration;
 
@@ -30,7 +30,7 @@ use crate::{
     shard::MetaShard,
 };
 
-/// Between two looks at what is to be done.
+/// The time between two checks at what is to be done.
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
 /// And between two steps: a node that is filled or emptied takes one for each of its shards.
@@ -89,7 +89,7 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
     let nodes = meta.status().voters;
     let level = greeting::founding_level(node, &nodes).await;
-    // Who makes a command of the first level says none: see `MetaView::raised_to`.
+    // A command of the first level names no level: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
     let command = meta::by_system(node, steps::found(cluster, shards, nodes));
     done(propose(node, MetaCommand { level, ..command }).await)?;
@@ -97,8 +97,9 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     Ok(())
 }
 
-/// Makes one shard's voters what placement says, one in each turn: a controller that stopped in the middle of a move may have
-/// left others, or its change may come to pass now. Whoever is out of reach could not catch up: the next step replaces it.
+/// Makes one shard's voters what placement says, one in each turn: a controller that stopped in the middle of a move
+/// may have left others, or its change may come to pass now. A voter that is out of reach could not catch up: the next
+/// step replaces it.
 async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, turn: usize) {
     let Some(place) = view.shards.get(turn % view.shards.len().max(1)) else { return };
     if !place.voters.iter().all(|voter| node.reachable(*voter)) {
@@ -142,7 +143,7 @@ async fn step(
         Some(Next::Voters(ShardId::META, voters)) => meta_voters::move_meta(node, meta, view, &voters).await.map(drop),
         Some(Next::Voters(shard, voters)) => move_shard(node, directory, view, shard, voters).await,
         Some(Next::Retire(id)) => {
-            // Placement knows it no more. Does any shard? Whoever votes must not be switched off.
+            // Placement knows it no more. Does any shard? A node that still votes must not be switched off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
                     align_voters(node, directory, view, place, SEARCH).await?;

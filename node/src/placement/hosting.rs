@@ -1,4 +1,4 @@
-//! Opens and closes replicas as meta's placement says, and follows who leads them.
+//! Opens and removes replicas as meta's placement says, and passes changes of their leaders on to the routers.
 
 use std::{
     collections::{BTreeSet, HashMap},
@@ -25,7 +25,7 @@ use crate::{
 /// How often placement is compared with what is open, besides whenever either changes.
 pub(crate) const PERIOD: Duration = Duration::from_secs(2);
 
-/// When a replica was last asked for by somebody who is moving it here.
+/// When each replica was last requested by a node that is moving it here.
 pub(crate) struct Hosting {
     /// How long a replica that placement does not know is kept after it was requested.
     keep: Duration,
@@ -39,12 +39,12 @@ impl Hosting {
         Self { keep, started: Instant::now(), asked: Mutex::default() }
     }
 
-    /// Somebody wants this replica here.
+    /// Another node wants this replica here.
     pub(crate) fn ask(&self, shard: ShardId) {
         self.asked.lock().insert(shard, Instant::now());
     }
 
-    /// It is gone; whoever has asked meanwhile gets a new one, which stays.
+    /// The replica is gone; a request that came meanwhile gets a new one, which stays.
     fn forget(&self, shard: ShardId) {
         self.asked.lock().retain(|other, asked| *other != shard || asked.elapsed() <= self.keep);
     }
@@ -110,7 +110,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     }
 }
 
-/// The first voter of a shard that was never moved begins its group. Nobody else does, and nobody does later: from the
+/// The first voter of a shard that was never moved begins its group. No other node does, and none does later: from the
 /// second epoch on the group has a membership of its own that replicates.
 async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
     let shard = place.shard;
@@ -128,7 +128,7 @@ async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, 
     }
 }
 
-/// Whoever votes counts on its replica, whatever the placement says: so the shard is asked.
+/// A group counts on each voter's replica, whatever the placement says: so the shard is asked.
 async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView, shard: ShardId) {
     match leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await {
         Ok(false) if hosting.may_remove(shard) => {}
@@ -137,7 +137,7 @@ async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view
             return tracing::debug!(%shard, why, "a replica that is placed elsewhere stays until its shard can be asked");
         }
     }
-    // Somebody may have asked for it since.
+    // It may have been requested since.
     match node.host.remove_unless(shard, || !hosting.may_remove(shard)).await {
         Ok(true) => tracing::info!(%shard, "removed a replica that has moved away"),
         Ok(false) => return,

@@ -1,4 +1,4 @@
-//! Asks a shard's leader, wherever it is.
+//! Finds a shard's leader, here or on another node, and asks it to change or list the shard's members.
 
 use std::{collections::BTreeSet, time::Duration};
 
@@ -22,7 +22,7 @@ const CHANGE: Duration = Duration::from_secs(60);
 /// How long the answer to a question may take, and the leader be looked for who has it.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// Between two rounds through the voters.
+/// The time between two rounds through the voters.
 const ROUND: Duration = Duration::from_millis(300);
 
 /// These nodes, as meta knows them.
@@ -37,7 +37,7 @@ enum LeaderRequest {
     Members,
 }
 
-/// The leader's word: the members, if that was the question; or who else may lead (0: nobody known).
+/// The members, if they were asked for; or the node that may lead instead (0: unknown).
 type LeaderReply = Result<BTreeSet<NodeId>, NodeId>;
 
 /// Changes a shard. The leader is looked for as long as `search`.
@@ -52,7 +52,7 @@ pub(super) async fn adjust(
     ask_leader(node, directory, view, shard, LeaderRequest::Change(change), search).await.map(drop)
 }
 
-/// Whether somebody is a member of a shard, as a quorum of it knows.
+/// Whether a node is a member of a shard, as a quorum of it knows.
 pub(super) async fn is_member(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -64,7 +64,7 @@ pub(super) async fn is_member(
     Ok(members.contains(&who))
 }
 
-/// Asks whoever is thought to lead, then all voters, and whomever they name.
+/// Asks the presumed leader, then all voters, and any leader that they name.
 async fn ask_leader(
     node: &ClusterMember,
     directory: &DirectoryHub,

@@ -1,5 +1,5 @@
-//! Who leads each shard. A node hears by itself of the shards that it has replicas of; of the others it is told by those that lead
-//! them. Only so do all nodes see the same, and balance what is led without giving it back and forth.
+//! The leader of each shard. A node learns it from its own replica where it has one, and otherwise from the greetings
+//! of the nodes that lead. Thus all nodes see the same, and balancing does not pass leaderships back and forth.
 
 use std::collections::BTreeMap;
 
@@ -15,15 +15,15 @@ pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders
     let Some(view) = node.view() else { return Leaders::new() };
     let others = view.nodes.keys().filter(|id| **id != node.local.id && node.reachable(**id));
     let told = others.flat_map(|id| node.registry.leads(*id).into_iter().map(|(shard, term)| (shard, term, *id)));
-    // A replica that has moved away stays for a while, and hears of nobody who leads.
+    // A replica that has moved away stays for a while, and hears of no leader.
     let votes = |shard| view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
     let mut leaders = all(directory.leaders(), told, |shard| votes(shard) && node.host.replica(shard).is_some());
     leaders.retain(|shard, _| view.places().any(|place| place.shard == *shard));
     leaders
 }
 
-/// `heard`: what this node's replicas know. `told`: what others say that they lead, and in which term; who says it in the newest is
-/// right, and of a shard that has a voter here, `hosted`, that one knows better.
+/// `heard`: what this node's replicas know. `told`: what others say that they lead, and in which term; who says it in
+/// the newest is right, and of a shard that has a voter here, `hosted`, that one knows better.
 fn all(
     heard: Leaders,
     told: impl Iterator<Item = (ShardId, u64, NodeId)>,

@@ -1,4 +1,4 @@
-//! What a shard's leader does and says about who belongs to the shard, asked by other nodes.
+//! The leader's side of `leader_calls`: changes or lists the members of a shard that this node leads.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,7 +25,7 @@ use crate::{
 /// How long a new replica that says nothing is waited for: a node that only starts again is back before.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// Changes a shard that this node leads. `Some(leader)`: it does not, and that one may (0: nobody known).
+/// Changes a shard that this node leads. `Some(leader)`: it does not, and that one may (0: unknown).
 pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change) -> Result<Option<NodeId>, Status> {
     let Some(replica) = node.host.replica(shard) else { return Ok(Some(0)) };
     let now = *replica.leadership().borrow();
@@ -54,7 +54,7 @@ pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change)
     done.map(|()| None).map_err(|error| failed(&error))
 }
 
-/// The members of a shard that this node leads, voters or not. `Err`: it does not, and that one may (0: nobody known).
+/// The members of a shard that this node leads, voters or not. `Err`: it does not, and that one may (0: unknown).
 pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Result<BTreeSet<NodeId>, NodeId>, Status> {
     let Some(replica) = node.host.replica(shard) else { return Ok(Err(0)) };
     if !replica.leadership().borrow().serving {
@@ -63,8 +63,8 @@ pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Resu
     replica.committed_members().await.map(Ok).map_err(|error| failed(&error))
 }
 
-/// Whether nothing that this node knows of the shard's placement speaks against these voters: a change that waits long may be
-/// overtaken by another, of a newer controller.
+/// Whether nothing that this node knows of the shard's placement speaks against these voters: a change that waits long
+/// may be overtaken by another, of a newer controller.
 fn is_wanted(node: &ClusterMember, shard: ShardId, voters: &BTreeSet<NodeId>, epoch: u64) -> bool {
     let Some(view) = node.view() else { return true };
     let Some(place) = view.place(shard) else { return true };
@@ -78,7 +78,7 @@ fn is_leaving(node: &ClusterMember, fresh: &[NodeId]) -> bool {
     fresh.iter().any(|id| view.nodes.get(id).is_some_and(leaves))
 }
 
-/// One of these was not heard from for so long, while somebody waited, that it need not be waited for.
+/// An error if one of these nodes has been silent for so long, during the change, that waiting for it is pointless.
 fn silent(node: &ClusterMember, fresh: &[NodeId], begun: Instant) -> Option<MembershipError> {
     let silent = |id: &&NodeId| begun.elapsed() > PATIENCE && !node.registry.heard_within(**id, PATIENCE);
     fresh.iter().find(silent).map(|id| MembershipError::Silent { node: *id, after: PATIENCE })

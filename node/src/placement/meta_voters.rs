@@ -1,4 +1,4 @@
-//! Who votes in meta's own group: few nodes, spread over sites. All others learn.
+//! Chooses the voters of the meta group: a few nodes, spread over sites. All other nodes are learners.
 
 use std::{
     cmp::Reverse,
@@ -34,9 +34,10 @@ fn seats(nodes: usize) -> usize {
     }
 }
 
-/// The next voters, one seat changed at most; `None` if all is well, or must wait. `active`: who may have a seat. `leader` keeps
-/// its own. `answers`: who is within reach, and has the log if it is no voter yet. Whoever goes leaves a majority that does: else
-/// the change would never end, nor could it be taken back, and meta would have no leader any more.
+/// The next voters, one seat changed at most; `None` if all is well, or must wait. `active`: who may have a seat.
+/// `leader` keeps its own. `answers`: who is within reach, and has the log if it is no voter yet. A removal must leave
+/// a majority that answers: else the change would never end, nor could it be taken back, and meta would have no leader
+/// any more.
 pub(super) fn next_voters(
     active: &[Candidate],
     voters: &BTreeSet<u64>,
@@ -63,7 +64,8 @@ pub(super) fn next_voters(
     }
     let others = || voters.iter().copied().filter(|id| *id != leader);
     if let Some(gone) = others().filter(|id| !nodes.contains_key(id)).min_by_key(|id| answers(*id)) {
-        // It waits for a successor that is out of reach: with two voters the next disk that is lost would be one too many.
+        // It waits for a successor that is out of reach: with two voters the next disk that is lost would be one too
+        // many.
         let spare = active.iter().any(|node| !voters.contains(&node.id));
         let left = Some(without(gone)).filter(|_| voters.len() > seats || !spare);
         return left.filter(|left| has_quorum(left, answers));
@@ -82,8 +84,8 @@ fn has_quorum(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
     voters.iter().filter(|id| answers(**id)).count() > voters.len() / 2
 }
 
-/// Whether a node is within reach, and has the log if it is no voter yet: until a new voter had caught up, meta might have to wait
-/// for it.
+/// Whether a node is within reach, and has the log if it is no voter yet: until a new voter had caught up, meta might
+/// have to wait for it.
 fn answers(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
     node.reachable(id) && (voters.contains(&id) || meta.keeps_up(id))
 }
@@ -141,8 +143,8 @@ async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<
     Ok(true)
 }
 
-/// Gives meta these voters, all of which are members already. False: it handed the leadership over first, to one of them, so it is
-/// for the heir to go on.
+/// Gives meta these voters, all of which are members already. False: it handed the leadership over first, to one of
+/// them, so it is for the heir to go on.
 pub(super) async fn move_meta(
     node: &ClusterMember,
     meta: &MetaShard,

@@ -1,4 +1,4 @@
-//! Placement.
+//! Turns the placement in meta into reality: opens, moves and removes replicas, and balances leaderships.
 
 pub(crate) mod balance;
 pub(crate) mod controller;

@@ -1,6 +1,6 @@
-//! What other nodes have of the shards, by their own word.
+//! How far the replicas on other nodes have applied, as those nodes report it.
 //!
-//! A leader knows what its followers have once answered. Whether they have it still, and whether they apply it, only they know.
+//! A leader knows only what its followers once acknowledged, not whether they still have it or have applied it.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -17,7 +17,7 @@ use crate::{
     shard::Replica,
 };
 
-/// Between two questions.
+/// The time between two questions.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// How long an answer may take.
@@ -47,7 +47,7 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
     let Some(info) = node.lookup(other) else { return };
     let Ok(mut client) = node.peer_clients.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
-    // Who does not answer is out of reach, or of a release that cannot say it.
+    // A node that does not answer is out of reach, or of a release that cannot say it.
     let Ok(Ok(answer)) = tokio::time::timeout(ANSWER, client.replicas(request)).await else { return };
     let answer = answer.into_inner();
     let held = answer.replicas.into_iter().filter_map(|replica| {
@@ -86,8 +86,8 @@ pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId,
     node.registry.replica_reports(shard, COUNTS)
 }
 
-/// Entries that the slowest follower of this leader lacks: those that it never took, or those that it does not have, by its own word.
-/// `None`: this replica does not lead.
+/// Entries that the slowest follower of this leader lacks: those that it never took, or those that it does not have, by
+/// its own word. `None`: this replica does not lead.
 pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
     let taken = replica.lag().replication?;
     let status = replica.status();

@@ -1,4 +1,4 @@
-//! Snapshots that nobody goes on to send: what has come of them is dropped after a while, so that its disk space comes back.
+//! Drops partly received snapshots whose sender has stopped, so that their disk space is freed.
 
 use std::collections::HashMap;
 use std::time::Duration;

@@ -1,4 +1,4 @@
-//! Whether this node's replica of a shard may take part in what its group decides.
+//! Whether this node's replica of a shard may take part in its group's decisions.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -7,7 +7,7 @@ use hansard_storage::ShardLog;
 
 use super::types::{LogId, log_id};
 
-/// See the module. Clones are of the same replica.
+/// The admission of one replica. Clones share it.
 #[derive(Clone)]
 pub struct Admission {
     admitted: Arc<AtomicBool>,
@@ -36,7 +36,7 @@ impl Admission {
         self.is_admitted() && self.log.floor().is_none()
     }
 
-    /// Whoever ends before this entry gets no vote of it; none once its own log says as much.
+    /// A candidate whose log ends before this entry gets no vote of it; none once its own log says as much.
     pub fn floor(&self) -> Option<LogId> {
         self.log.floor().map(|(term, index)| log_id(term, index))
     }

@@ -1,4 +1,4 @@
-//! Calls that may wait for a disk, from async code.
+//! Runs calls that may wait for a disk from async code.
 
 use tokio::runtime::{Handle, RuntimeFlavor};
 

@@ -1,13 +1,13 @@
-//! In which order the voters of a shard succeed a leader that is lost.
+//! The order in which a shard's voters stand for election after its leader is lost.
 //!
-//! Votes are split when two stand at the same time: each votes for itself, and over distant sites they do so again and again,
-//! as their timers are no further apart than their messages travel. So no two of them may stand: among those with the same
-//! log there is an order that all agree on without asking each other, and nobody helps whom it comes before.
+//! Two simultaneous candidates split the vote. Across distant sites that repeats, because their timers are no further
+//! apart than their messages take to travel. So voters with the same log agree on an order without asking each other,
+//! and a voter does not support a candidate that it precedes.
 
 use hansard_domain::ShardId;
 
-/// Whether of two voters with the same log `one` comes before `other`. A different order in each shard, so that the leaderships
-/// of a node that is lost are spread over the others.
+/// Whether of two voters with the same log `one` comes before `other`. A different order in each shard, so that the
+/// leaderships of a node that is lost are spread over the others.
 pub(crate) fn precedes(shard: ShardId, one: u64, other: u64) -> bool {
     (draw(shard, one), one) < (draw(shard, other), other)
 }

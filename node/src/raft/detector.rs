@@ -1,9 +1,9 @@
-//! Which other nodes are lost.
+//! The failure detector: which other nodes are lost.
 //!
-//! A node is lost when it has ended: no stream from it stands, and its address refuses connections. Or when it has fallen
-//! silent: for [`SILENT_TICKS`] of this node's own ticks nothing came from it. A node is never silent while it lives: over its
-//! stream it gives signs of life (see [`super::peers`]). Ticks are counted, not time: a process that was held up itself blames
-//! nobody for it.
+//! A node is lost when it has ended (no stream from it is open, and its address refuses connections), or when nothing
+//! has come from it for [`SILENT_TICKS`] of this node's ticks. A live node is never silent, as it sends heartbeats over
+//! its stream (see [`super::peers`]). Ticks are counted rather than time, so that a process that was itself paused does
+//! not blame its peers.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -25,14 +25,14 @@ pub(crate) fn period(silence: Duration) -> Duration {
     silence / SILENT_TICKS
 }
 
-/// What this node sees of all others.
+/// The liveness of all other nodes.
 pub struct Detector {
     nodes: Mutex<HashMap<u64, Arc<Liveness>>>,
     changed: watch::Sender<()>,
 }
 
 impl Detector {
-    /// Nobody is lost yet. Who says nothing for `silence` will be.
+    /// Starts with no node lost. A node that is silent for `silence` will be.
     #[expect(clippy::disallowed_methods, reason = "the job `failure-detector`")]
     pub(super) fn start(silence: Duration) -> Arc<Detector> {
         let detector = Arc::new(Detector::new());
@@ -107,7 +107,7 @@ async fn tick(detector: Weak<Detector>, every: Duration) {
     }
 }
 
-/// What this node sees of another.
+/// The liveness of one other node.
 #[derive(Default)]
 pub(super) struct Liveness {
     /// Messages that came from it.
@@ -152,7 +152,7 @@ impl Liveness {
     }
 }
 
-/// A standing stream from another node.
+/// An open stream from another node.
 pub struct InboundStream {
     detector: Arc<Detector>,
     signs: Arc<Liveness>,
@@ -176,7 +176,7 @@ impl Drop for InboundStream {
     }
 }
 
-/// Whether nobody listens at the address: the process has ended, while its machine goes on.
+/// Whether nothing listens at the address: the process has ended, while its machine goes on.
 fn is_refused(error: &(dyn Error + 'static)) -> bool {
     let mut cause = Some(error);
     while let Some(error) = cause {

@@ -1,7 +1,8 @@
 //! Log entries and their payload's format.
 //!
-//! A payload is `version u8 = 1`, `kind u8` (0 blank, 1 batch, 2 membership), then the kind's body: nothing, domain's batch
-//! format, or the membership format of [`super::membership`]. Term, index, length and checksum are storage's frame around it.
+//! A payload is `version u8 = 1`, `kind u8` (0 blank, 1 batch, 2 membership), then the kind's body: nothing, domain's
+//! batch format, or the membership format of [`super::membership`]. Term, index, length and checksum are storage's
+//! frame around it.
 
 use std::fmt;
 

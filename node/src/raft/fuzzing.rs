@@ -1,5 +1,5 @@
-//! For `tests/fuzz`, not part of the library's interface: the readers of consensus, which are private to the crate, each
-//! followed by its writer.
+//! For `tests/fuzz`, not part of the library's interface: the readers of consensus, which are private to the crate,
+//! each followed by its writer.
 
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::consensus_request::Call;

@@ -1,4 +1,4 @@
-//! What every stream to another node says first: the cluster, who speaks, and which node is meant.
+//! The headers of every stream to another node: the cluster, the sender, and the node that is meant.
 
 use std::sync::{Arc, OnceLock};
 

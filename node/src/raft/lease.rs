@@ -1,4 +1,5 @@
-//! The lease that a follower grants its leader: no vote for another while it runs. It ends early once the leader is lost.
+//! The lease that a follower grants its leader: no vote for another while it runs. It ends early once the leader is
+//! lost.
 
 use std::time::Duration;
 
@@ -14,13 +15,14 @@ use super::{
     types::{Group, Types, Vote},
 };
 
-/// Leases since a leader was heard, or a vote was given, for which a replica insists that it comes before a candidate. An
-/// election over the longest link takes less than one.
+/// Leases since a leader was heard, or a vote was given, for which a replica insists that it comes before a candidate.
+/// An election over the longest link takes less than one.
 const INSISTING: u32 = 2;
 
 /// Ends the lease of the leader of `vote` at this replica, for the rest of its term; does nothing if the term is over.
 ///
-/// openraft ends it when a leader hands over to somebody else; a leader that is lost has left its office in the same way.
+/// openraft ends it when a leader hands over to another node; a leader that is lost has left its office in the same
+/// way.
 ///
 /// # Errors
 /// The group has stopped.
@@ -29,9 +31,9 @@ pub(crate) async fn end(group: &Group, vote: Vote) -> Result<(), Fatal<Types>> {
     group.handle_transfer_leader(request).await.map(drop)
 }
 
-/// Answers whether this replica would vote for a candidate. Never against a leader that it hears, whose lease it may have ended
-/// before by mistake; and at once against one that is lost. Nor for a candidate that it comes before, by its log or, if the
-/// logs are the same, by the order of the heirs: it stands itself, for who stands too splits the votes.
+/// Answers whether this replica would vote for a candidate. Never against a leader that it hears, whose lease it may
+/// have ended before by mistake; and at once against one that is lost. Nor for a candidate that it comes before, by its
+/// log or, if the logs are the same, by the order of the heirs: it stands itself, for who stands too splits the votes.
 ///
 /// # Errors
 /// The group has stopped.
@@ -56,7 +58,8 @@ pub(super) async fn pre_vote(
     }
     let (candidate, theirs) = (request.vote.leader_id, request.last_log_id);
     let mut answer = group.pre_vote(request).await?;
-    // If the leader is lost, or nobody has won this term. Not for ever: it may be that nobody hears this replica.
+    // If the leader is lost, or no node has won this term. Not for ever: it may be that no other node hears this
+    // replica.
     let open = lost || (!vote.committed && within(lease * INSISTING));
     if open && candidate.term > vote.leader_id.term && is_voter(group) {
         let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);

@@ -1,8 +1,8 @@
-//! One standing consensus stream: what goes out, and who waits for which answer.
+//! One open consensus stream: its outgoing requests, and the callers that await their answers.
 //!
-//! Two queues lead to it. What is short and of use for a moment only (votes, heartbeats) leaves first; appends keep their order, and
-//! senders wait when many bytes of them wait. Requests that nobody awaits any more are never sent: on a slow link they would hold up
-//! what was queued in their stead.
+//! Two queues feed it. Short, urgent requests (votes, heartbeats) leave first; appends keep their order, and their
+//! senders wait when too many bytes are queued. A request whose caller has given up is never sent: on a slow link it
+//! would delay its own replacement.
 
 use std::collections::{HashMap, VecDeque};
 use std::pin::Pin;
@@ -25,12 +25,12 @@ const QUEUED_BYTES: usize = 8 << 20;
 const LEAST_BYTES: usize = 8 << 10;
 /// Other requests that wait to be written: a few of each shard.
 const URGENT: usize = 1_024;
-/// Bytes a second of the slowest link on which followers are expected to keep up: 4 Mbit/s. What has left for it and has no answer
-/// may still be on the way for so long.
+/// Bytes a second of the slowest link on which followers are expected to keep up: 4 Mbit/s. What has left for it and
+/// has no answer may still be on the way for so long.
 const SLOWEST: u64 = 512 << 10;
 /// The longest that is allowed for that.
 const LONGEST_WAY: Duration = Duration::from_secs(8);
-/// After so long there will be no answer to what nobody awaits any more: the other side has dropped it.
+/// After so long there will be no answer to a request that is no longer awaited: the other side has dropped it.
 const FORGOTTEN: Duration = Duration::from_secs(30);
 
 /// A standing stream.
@@ -75,7 +75,8 @@ struct Open {
 
 /// What the sender of a request waits for.
 pub(super) struct Receipt {
-    /// The time at which it is on the other side however slow the link is, told when it leaves. None: it is of no use later.
+    /// The time at which it is on the other side however slow the link is, told when it leaves. None: it is of no use
+    /// later.
     pub(super) leaves: Option<oneshot::Receiver<Instant>>,
     pub(super) answer: oneshot::Receiver<wire::ConsensusResponse>,
 }
@@ -96,7 +97,8 @@ impl Link {
         self.open.lock().expect("no holder panics")
     }
 
-    /// Whether a request may overtake appends: all but appends with entries, and those without that stand on entries which wait.
+    /// Whether a request may overtake appends: all but appends with entries, and those without that stand on entries
+    /// which wait.
     pub(super) fn is_urgent(&self, shard: ShardId, call: &Call) -> bool {
         let Call::Append(append) = call else { return true };
         let previous = |append: &wire::Append| append.previous.as_ref().map(|id| id.index);
@@ -158,18 +160,18 @@ impl Link {
         wake(reader);
     }
 
-    /// Hands an answer to whoever awaits it.
+    /// Hands an answer to the caller that awaits it.
     pub(super) fn answered(&self, answer: wire::ConsensusResponse) {
         let mut open = self.open();
         let Some(open) = open.as_mut() else { return };
         if let Some(sent) = open.waiting.remove(&answer.id) {
             open.on_the_way -= sent.bytes;
-            // Whoever waited may have given up.
+            // The caller may have given up.
             let _ = sent.answer.send(answer);
         }
     }
 
-    /// The stream has ended: nobody gets an answer any more.
+    /// The stream has ended: no more answers will come.
     pub(super) fn abandon(&self) {
         let open = self.open().take();
         self.room.close();
@@ -196,14 +198,14 @@ impl Open {
         let Queued { request, answer, leaves, bytes, .. } = queued;
         self.on_the_way += bytes;
         if let Some(leaves) = leaves {
-            // Whoever waits may have given up this very moment.
+            // The caller may have given up this very moment.
             let _ = leaves.send(now + way(self.on_the_way));
         }
         self.waiting.insert(request.id, Sent { answer, left: now, bytes });
         request
     }
 
-    /// Forgets what has had no answer for long and is awaited by nobody. Until then it counts: it may be on the way.
+    /// Forgets what has had no answer for long and is no longer awaited. Until then it counts: it may be on the way.
     fn forget(&mut self, now: Instant) {
         let on_the_way = &mut self.on_the_way;
         self.waiting.retain(|_, sent| {

@@ -15,8 +15,8 @@ use super::entry::Entry;
 use super::proposal::Proposal;
 use super::types::{LogId, Payload, Types, Vote, log_id};
 
-/// Proposals made here whose batch is kept for apply. A few entries are under way at a time; more than this only when apply
-/// falls behind, and then the log's bytes are decoded again.
+/// Proposals made here whose batch is kept for apply. A few entries are under way at a time; more than this only when
+/// apply falls behind, and then the log's bytes are decoded again.
 const REMEMBERED: usize = 64;
 
 /// A shard's log, as openraft sees it. Clones share it.
@@ -105,8 +105,8 @@ impl RaftLogReader<Types> for LogStore {
         self.read(start, end, self.read_bytes)
     }
 
-    /// For apply: entries one read after another, so that a long log is never in memory at once, and with the decoded batch
-    /// where it was made here.
+    /// For apply: entries one read after another, so that a long log is never in memory at once, and with the decoded
+    /// batch where it was made here.
     async fn entries_stream<R: RangeBounds<u64> + Clone + Debug + Send>(
         &mut self,
         range: R,

@@ -1,4 +1,4 @@
-//! The two state machines behind one face: a shard of rooms, and meta.
+//! One interface over the two state machines: a shard of rooms, and meta.
 
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
@@ -56,8 +56,8 @@ pub struct RecordHead {
 }
 
 impl Machine {
-    /// Loads the rules' state from the rows, with so many bytes for rows that are kept in memory. `view` is told what meta's rows
-    /// say; rooms do not use it.
+    /// Loads the rules' state from the rows, with so many bytes for rows that are kept in memory. `view` is told what
+    /// meta's rows say; rooms do not use it.
     pub fn load(
         id: ShardId,
         rows: &ShardRows,
@@ -79,8 +79,8 @@ impl Machine {
         decode(matches!(self, Machine::Meta(..)), payload)
     }
 
-    /// Applies the batches in order, as one step. Rows depend on the batches alone, so replicas may take other steps and stay
-    /// equal.
+    /// Applies the batches in order, as one step. Rows depend on the batches alone, so replicas may take other steps
+    /// and stay equal.
     pub fn apply(&mut self, rows: &ShardRows, batches: Vec<Decoded>) -> Result<Effects, MachineError> {
         match self {
             Machine::Rooms(shard) => {
@@ -151,8 +151,8 @@ impl Decoded {
 /// Bytes of a room, of a member, or of a person's newest request in memory, their places in tables included.
 const CACHED_ROW_BYTES: usize = 200;
 
-/// Rooms and members that so many bytes hold. A room has several members who talk; each of them is a member row, and a newest
-/// request.
+/// Rooms and members that so many bytes hold. A room has several members who talk; each of them is a member row, and a
+/// newest request.
 fn cached_rows(bytes: usize) -> (usize, usize) {
     let rooms = bytes / CACHED_ROW_BYTES / 9;
     (rooms, 4 * rooms)

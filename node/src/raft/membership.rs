@@ -1,7 +1,8 @@
 //! The format of a membership, in log entries and beside the applied mark.
 //!
-//! `configs u8`, each `voters u16, ids u64…` ascending; then `nodes u16`, each `id u64, name, site, address`, ascending by
-//! id, a text being `length u16` and UTF-8. A stored membership is `0`, or `1, term u64, index u64`, and the membership.
+//! `configs u8`, each `voters u16, ids u64…` ascending; then `nodes u16`, each `id u64, name, site, address`, ascending
+//! by id, a text being `length u16` and UTF-8. A stored membership is `0`, or `1, term u64, index u64`, and the
+//! membership.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -75,8 +76,8 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadErr
     Ok(StoredMembership::new(set_by, decode(rest)?))
 }
 
-/// Whose votes count, by what the applied mark keeps ([`hansard_storage::AppliedMark::membership`]): one set of node ids; two, each
-/// of which needs a majority, while a change of the voters stands half way.
+/// Whose votes count, by what the applied mark keeps ([`hansard_storage::AppliedMark::membership`]): one set of node
+/// ids; two, each of which needs a majority, while a change of the voters stands half way.
 ///
 /// # Errors
 /// Bytes that [`encode_stored`] has not written.

@@ -1,27 +1,8 @@
-//! The adapters from openraft's traits to `storage`, `domain` and the wire. Only `shard` knows openraft besides, to drive it.
+//! The adapters from openraft's traits to `storage`, `domain` and the wire. Only `shard` also names openraft, to drive
+//! it.
 //!
-//! What the rest of the node uses:
-//!
-//! ```text
-//! NodeInfo { id: u64, name: String, site: String, address: String }   // From/Into the wire's NodeInfo
-//! Tuning { heartbeat, election_min, election_max, .. }                // Default documented; Tuning::from_millis(heartbeat, election)
-//!
-//! trait ApplySink: Send + Sync + 'static {                            // implemented by fanout
-//!     fn applied(&self, shard: ShardId, applied: &Applied);           // in order, after the rows are committed; must not block
-//!     fn replaced(&self, shard: ShardId);                             // a snapshot replaced the rows: start again from them
-//! }
-//!
-//! Peers::new(local: NodeInfo, Dial, silence) -> Arc<Peers>            // Dial { transport, tls: Option<Arc<Tls>>, handshake: Handshake }
-//!                                         // Handshake::default(); streams and snapshots send peer.request(message): cluster, node meant
-//!   detector(&self) -> &Arc<Detector>       // lost(node); changed(); opened(node) for streams that come from a node
-//!   update(&self, NodeInfo)                 // a newer address of a node than the membership has
-//!   reachable(&self, node: u64) -> bool     // a consensus stream stands
-//!   channel(&self, &NodeInfo) -> io::Result<Channel>    // for the other calls of PeerService
-//!
-//! service::consensus(Arc<ShardHost>, Standing, Streaming<ConsensusRequest>) -> impl Stream<Item = Result<ConsensusResponse, Status>>
-//! service::offer_snapshot(&ShardHost, OfferSnapshotRequest) -> Result<OfferSnapshotResponse, Status>
-//! service::install_snapshot(Arc<ShardHost>, Streaming<InstallSnapshotRequest>) -> Result<InstallSnapshotResponse, Status>   // async
-//! ```
+//! All shards share one consensus stream to each peer, and one failure detector watches nodes, not shards. Applied
+//! entries go to an [`ApplySink`] in the order of the log, after their rows are committed.
 
 pub(crate) mod abandoned_snapshots;
 mod admission;

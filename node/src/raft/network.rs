@@ -144,7 +144,8 @@ impl Client {
         Ok(answer)
     }
 
-    /// Asks for a vote, or whether there would be one. It is of no use after the election timeout, whatever openraft would wait.
+    /// Asks for a vote, or whether there would be one. It is of no use after the election timeout, whatever openraft
+    /// would wait.
     async fn ask(&self, call: Call, option: &RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
         if !self.admission.may_stand() {
             return Err(rpc_error(PeerError::NotAdmitted));

@@ -1,4 +1,4 @@
-//! Who a node is, as memberships and the wire name it.
+//! A node's identity and address, in memberships and on the wire.
 
 use std::fmt;
 

@@ -27,9 +27,11 @@ use super::node_info::NodeInfo;
 const MIN_PAUSE: Duration = Duration::from_millis(50);
 /// The longest pause: a node that comes back is found within a second.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
-/// How long an append may wait for its turn on the stream: what may wait before it leaves in half of that on the slowest link.
+/// How long an append may wait for its turn on the stream: what may wait before it leaves in half of that on the
+/// slowest link.
 const MAX_QUEUED: Duration = Duration::from_secs(30);
-/// Largest message on a consensus stream, bytes: an append of 1 MiB of entries, one entry above it, and what wraps them.
+/// Largest message on a consensus stream, bytes: an append of 1 MiB of entries, one entry above it, and what wraps
+/// them.
 pub const MAX_MESSAGE_BYTES: usize = 4 * 1024 * 1024;
 
 /// How to reach other nodes.
@@ -84,8 +86,8 @@ pub struct Peers {
 }
 
 impl Peers {
-    /// No streams yet: the first use of a node opens one. A node that says nothing for `silence` is held to be lost, by this one and,
-    /// where they are set alike, by the others: this one says something three times in such a while.
+    /// No streams yet: the first use of a node opens one. A node that says nothing for `silence` is held to be lost, by
+    /// this one and, where they are set alike, by the others: this one says something three times in such a while.
     pub fn new(local: NodeInfo, dial: Dial, silence: Duration) -> Arc<Peers> {
         let (detector, beat) = (Detector::start(silence), silence / SILENT_BEATS);
         Arc::new(Peers { local, dial, detector, beat, peers: Mutex::default() })
@@ -113,7 +115,7 @@ impl Peers {
         }
     }
 
-    /// Tells where a node is now, if anybody here has to do with it.
+    /// Tells where a node is now, if any shard here talks to it.
     pub fn moved(&self, node: NodeInfo) {
         let known = self.peers.lock().expect("no holder panics").get(&node.id).cloned();
         if let Some(peer) = known {
@@ -211,8 +213,8 @@ impl Peer {
         self.closed.load(Ordering::Acquire)
     }
 
-    /// Sends a request; the answer is awaited apart, so that appends can be pipelined in the order of these calls. An append that
-    /// waits for others has its time once it is on its way.
+    /// Sends a request; the answer is awaited apart, so that appends can be pipelined in the order of these calls. An
+    /// append that waits for others has its time once it is on its way.
     pub(super) async fn send(
         &self,
         shard: ShardId,

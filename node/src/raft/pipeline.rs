@@ -14,16 +14,16 @@ use super::network::{Client, InFlight};
 use super::tuning::CLOSE;
 use super::types::{LogId, Types};
 
-/// How long the news of a commit waits at most until a follower is told. Entries that leave in the second half of that take it along.
-/// Followers show nobody what they apply, and an heir learns at its election what is committed, so nobody waits for it; and several
-/// entries that a follower applies at once cost it little more than one.
+/// How long the news of a commit waits at most until a follower is told. Entries that leave in the second half of that
+/// take it along. Followers do not show what they apply, and a successor learns at its election what is committed, so
+/// nothing waits for it; and several entries that a follower applies at once cost it little more than one.
 const RIDE: Duration = Duration::from_millis(160);
 
 /// The same for meta: what it says of leaders, placement and revoked tokens is looked up in each node's replica.
 const META_RIDE: Duration = Duration::from_millis(40);
 
-/// How long entries wait for their commit, with none meanwhile, until they are held to wait for a follower that catches up. More than
-/// the way to a far quorum, and far less than anybody's patience.
+/// How long entries wait for their commit, with none meanwhile, until they are held to wait for a follower that catches
+/// up. More than the way to a far quorum, and far less than anybody's patience.
 const STALL: Duration = Duration::from_millis(300);
 
 /// An append that waits for room on the link, and what becomes of it.
@@ -141,8 +141,8 @@ fn index(at: &Option<LogId>) -> u64 {
     at.as_ref().map_or(0, |at| at.index)
 }
 
-/// Whether commits go on while a follower catches up. Where there is no quorum without it they do not: then it is new entries that wait
-/// for the old ones, and the rate that spares those who talk would make them wait longer.
+/// Whether commits go on while a follower catches up. Where there is no quorum without it they do not: then it is new
+/// entries that wait for the old ones, and the rate that spares those who talk would make them wait longer.
 #[derive(Default)]
 struct Commits {
     /// How far the log was committed when entries were first seen to wait, and when that was.
@@ -185,19 +185,20 @@ async fn answered(in_flight: &mut VecDeque<InFlight>) {
 /// News of commits on their way.
 ///
 /// An append without entries, once entries have gone out, only tells how far they are committed. It waits, and whatever
-/// leaves before may tell the same: a follower is sent, answers and is heard once for each entry instead of twice. What another
-/// append has told gets no answer of its own; openraft takes an answer for all that was asked before it. Entries that leave soon after a
-/// commit do not tell it yet. That needs no append of its own either: theirs is news to come, and a heartbeat tells all.
+/// leaves before may tell the same: a follower is sent, answers and is heard once for each entry instead of twice. What
+/// another append has told gets no answer of its own; openraft takes an answer for all that was asked before it.
+/// Entries that leave soon after a commit do not tell it yet. That needs no append of its own either: theirs is news to
+/// come, and a heartbeat tells all.
 struct CommitNotices<R> {
     /// How long news waits at most.
     ride: Duration,
     /// Whether entries have gone out.
     streams: bool,
-    /// What was told last.
+    /// The commit position last sent to the follower.
     told: Option<LogId>,
-    /// Since when there is more to tell.
+    /// Since when a newer commit position waits to be sent.
     since: Option<Instant>,
-    /// What waits.
+    /// The append without entries that is held back.
     waits: Option<R>,
 }
 

@@ -1,4 +1,4 @@
-//! What apply tells the rest of the replica.
+//! How far a replica has applied, published by the apply task.
 
 use std::sync::{Arc, Mutex};
 
@@ -14,7 +14,8 @@ pub struct Progress {
     applied: watch::Sender<(u64, u64)>,
     /// Its root is a dozen hashes away, and seldom asked for.
     record: Mutex<Frontier>,
-    /// How many entries the record had when this node began to apply more, and how many bytes of rows it had written then.
+    /// How many entries the record had when this node began to apply more, and how many bytes of rows it had written
+    /// then.
     began: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
 }
@@ -42,7 +43,8 @@ impl Progress {
         *self.began.lock().expect("no holder panics") = (entries, written);
     }
 
-    /// What an entry of the record weighs in rows, by those that were applied since the beginning; none if there were none.
+    /// What an entry of the record weighs in rows, by those that were applied since the beginning; none if there were
+    /// none.
     pub fn entry_bytes(&self, written: u64) -> Option<f64> {
         let (entries, before) = *self.began.lock().expect("no holder panics");
         let size = self.record.lock().expect("no holder panics").size();

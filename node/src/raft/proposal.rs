@@ -16,8 +16,8 @@ pub enum Decoded {
     Meta(Arc<MetaBatch>),
 }
 
-/// One entry's worth of commands. `payload` is what the log keeps (see [`super::entry`]); the rest lives in memory on the
-/// node that proposed it and spares it a decoding.
+/// One entry's worth of commands. `payload` is what the log keeps (see [`super::entry`]); the rest lives in memory on
+/// the node that proposed it and spares it a decoding.
 #[derive(Clone)]
 pub struct Proposal {
     /// The log payload: its kind, then the encoded batch.

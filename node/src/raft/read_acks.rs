@@ -1,8 +1,9 @@
-//! To which of its appends a leader has had answers: what a linearizable read stands on.
+//! Tracks which appends followers have acknowledged, to confirm linearizable reads.
 //!
-//! openraft 0.10 asks the followers once a read has come, and waits for a quorum. But it takes the answer to an append for one to all that
-//! end with the same entry, also to those that have left since: an answer that was long on its way confirms the read then, though its
-//! sender may have elected another leader meanwhile. So each append is told apart here by the reads that had been asked when it left.
+//! openraft 0.10 asks the followers when a read arrives, and waits for a quorum. But it takes the answer to one append
+//! as an answer to all that end with the same entry, even those sent later. A long-delayed answer could then confirm a
+//! read although its sender has since elected another leader. So each append is tagged here with the rounds of reads
+//! that had been requested when it left.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +13,7 @@ use tokio::sync::watch;
 /// How many rounds of reads had been asked at a moment.
 pub(super) type Round = u64;
 
-/// One shard's answers.
+/// The acknowledgements of one shard's followers.
 #[derive(Debug, Default)]
 pub struct ReadAcks {
     asked: AtomicU64,
@@ -43,8 +44,8 @@ impl ReadAcks {
         });
     }
 
-    /// Waits until a majority of each set of voters, of which `leader` is one, has taken an append of this term that left at that round or
-    /// later. Maybe for ever: another term may have begun.
+    /// Waits until a majority of each set of voters, of which `leader` is one, has taken an append of this term that
+    /// left at that round or later. Maybe for ever: another term may have begun.
     pub async fn by_quorum(&self, leader: u64, term: u64, since: Round, voters: &[BTreeSet<u64>]) {
         let confirmed = |taken: &BTreeMap<u64, (u64, Round)>| {
             let follows = |node: &&u64| {

@@ -1,5 +1,5 @@
-//! Sends a shard's state to another node, chunk by chunk, over a connection of its own. Of chunks whose rows the other node has already,
-//! such as from a leader before this one, it only says which they are.
+//! Sends a shard's state to another node in chunks, over a connection of its own. Chunks whose rows the receiver
+//! already has, perhaps from an earlier leader, are only named.
 
 use std::time::Duration;
 
@@ -30,7 +30,8 @@ use super::{
 const OFFER: Duration = Duration::from_secs(15);
 /// Chunks read ahead of the network, at most 1 MiB each.
 const AHEAD: usize = 2;
-/// Chunks that a receiver compares with its rows at once: 4 MiB, which it reads in a few milliseconds, and one way there and back.
+/// Chunks that a receiver compares with its rows at once: 4 MiB, which it reads in a few milliseconds, and one way
+/// there and back.
 const COMPARED: usize = 32;
 
 /// A snapshot on its way to a peer, over one connection.
@@ -148,8 +149,8 @@ struct Feed<'s, 'a> {
 }
 
 impl Feed<'_, '_> {
-    /// Reads chunks as fast as they are taken, and no faster than is allowed. Ends early, and well, when the other side has stopped
-    /// taking them.
+    /// Reads chunks as fast as they are taken, and no faster than is allowed. Ends early, and well, when the other side
+    /// has stopped taking them.
     async fn run(
         mut self,
         head: wire::SnapshotHead,

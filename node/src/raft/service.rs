@@ -1,7 +1,8 @@
 //! The answering side of consensus: what the peer service calls.
 //!
-//! One task reads a peer's stream and hands each request to its shard. Appends of a shard go through in order, a bounded
-//! number at a time, and are answered in order; other requests are answered when they are done. No shard waits for another.
+//! One task reads a peer's stream and hands each request to its shard. Appends of a shard go through in order, a
+//! bounded number at a time, and are answered in order; other requests are answered when they are done. No shard waits
+//! for another.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -75,7 +76,7 @@ struct StreamClosed;
 
 type Answers = mpsc::Sender<wire::ConsensusResponse>;
 
-/// Sorts a peer's requests.
+/// Dispatches a peer's requests to their shards.
 struct Dispatcher<G> {
     groups: Arc<G>,
     standing: InboundStream,

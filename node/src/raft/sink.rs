@@ -1,10 +1,10 @@
-//! Where applied events go.
+//! The interface through which applied events leave the state machine.
 
 use std::sync::Arc;
 
 use hansard_domain::{Batch, News, RoomEvent, ShardId};
 
-/// What was applied, of which the events are made for whoever wants them.
+/// What was applied, of which the events are made on demand.
 #[derive(Debug, Default)]
 pub struct Applied {
     pub(super) batches: Vec<Arc<Batch>>,
@@ -23,7 +23,7 @@ impl Applied {
 pub trait ApplySink: Send + Sync + 'static {
     /// Entries were added to rooms.
     fn applied(&self, shard: ShardId, applied: &Applied);
-    /// A snapshot replaced the shard's rows: whoever follows must read again from the rows.
+    /// A snapshot replaced the shard's rows: subscribers must read again from the rows.
     fn replaced(&self, shard: ShardId);
 }
 

@@ -1,4 +1,4 @@
-//! Snapshots: a flush and a mark where they are built, rows only where they are sent.
+//! Snapshots. Building one is only a flush and a mark; rows are read when one is sent.
 
 use std::io;
 use std::sync::{Arc, Weak};
@@ -59,8 +59,8 @@ pub struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// Of the state as it is applied now. Consensus hears of it when the log need not be kept for an older one any more that is sent: it
-    /// would purge what follows that.
+    /// Of the state as it is applied now. Consensus hears of it when the log need not be kept for an older one any more
+    /// that is sent: it would purge what follows that.
     pub(super) fn new(store: ShardStore, cache: &Arc<SnapshotCache>) -> SnapshotBuilder {
         let mark = store.rows().applied();
         SnapshotBuilder { store, mark, cache: Arc::downgrade(cache) }

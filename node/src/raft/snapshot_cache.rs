@@ -1,8 +1,9 @@
-//! The snapshot of a shard that is being sent, or whose sending was interrupted and may go on.
+//! Keeps the snapshot of a shard that is being sent, or whose interrupted transfer may resume.
 //!
-//! All followers that need one while it is of use are sent the same. After an interruption it is kept for a while, so that the
-//! next attempt goes on where this one stopped; and as long as it gets on, and until who took it has the log that follows it, that log
-//! is not purged, or the snapshot would be of no use when it has come. However long that takes: what ends it is the disk's room.
+//! All followers that need a snapshot get the same one while it is still useful. After an interruption it is kept for a
+//! while, so that the next attempt resumes where the last stopped. The log after it is not purged while the transfer
+//! makes progress, nor until the receiver has that log; otherwise the snapshot would be useless on arrival. Only disk
+//! space limits how long that may take.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -16,13 +17,13 @@ use tokio::time::Instant;
 /// How often it is asked whether the log is still to be kept. A log of 100 MB/s takes that much meanwhile.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// One shard's snapshot, if there is one. It goes with the shard's state machine, whoever still waits for what.
+/// One shard's snapshot, if there is one. It goes with the shard's state machine, even if tasks still wait for it.
 pub(super) struct SnapshotCache {
-    /// The newest; somebody who sends it holds it, or `kept`.
+    /// The newest; a sender or `kept` holds it.
     current: Mutex<Weak<Outgoing>>,
     kept: Mutex<Interrupted>,
     held: watch::Sender<usize>,
-    /// When somebody last got on with a snapshot, or with the log that follows it.
+    /// When a follower last made progress with a snapshot, or with the log that follows it.
     moved: Mutex<Instant>,
     /// How long the log waits for who does not get on.
     keep: Duration,
@@ -46,11 +47,11 @@ pub struct Outgoing {
     hold: OnceLock<Arc<Hold>>,
 }
 
-/// The log that follows a snapshot is kept as long as somebody has this.
+/// The log that follows a snapshot is kept until this is dropped.
 pub(super) struct Hold(Weak<SnapshotCache>);
 
 impl Hold {
-    /// For how long nobody has got on.
+    /// For how long no follower has made progress.
     fn stands_for(&self) -> Duration {
         self.0.upgrade().map_or(Duration::MAX, |cache| cache.stands_for())
     }
@@ -141,8 +142,9 @@ impl SnapshotCache {
     }
 }
 
-/// Waits as long as the log has to be kept for a snapshot: until nobody needs one, or those who do have not got on for long, or the disk
-/// has no room for it. Who is cut off by that is told by later rows what has changed; see [`ShardStore::same_chunk`].
+/// Waits as long as the log has to be kept for a snapshot: until no follower needs one, or those who do have not got on
+/// for long, or the disk has no room for it. A follower that is cut off by that is told by later rows what has changed;
+/// see [`ShardStore::same_chunk`].
 pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
     let begun = Instant::now();
     loop {
@@ -167,7 +169,8 @@ pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
 }
 
 impl Outgoing {
-    /// Somebody takes it: the log that follows it is kept from now on. Not before: nodes that are away are tried again and again.
+    /// A follower is receiving it: the log that follows it is kept from now on. Not before: nodes that are away are
+    /// tried again and again.
     pub(super) fn hold(&self) -> Arc<Hold> {
         let hold = || {
             if let Some(cache) = self.cache.upgrade() {
@@ -186,7 +189,7 @@ impl Outgoing {
         }
     }
 
-    /// It was sent: nobody needs it any more.
+    /// It was sent: it is no longer needed.
     pub(super) fn sent(self: &Arc<Self>) {
         let Some(cache) = self.cache.upgrade() else { return };
         let mut kept = lock(&cache.kept);
@@ -197,7 +200,7 @@ impl Outgoing {
         }
     }
 
-    /// Its sending, which somebody had begun to take, was interrupted: it is kept for a while.
+    /// Its sending, which a follower had begun to receive, was interrupted: it is kept for a while.
     #[expect(clippy::disallowed_methods, reason = "a timer")]
     pub(super) fn interrupted(self: Arc<Self>, keep: Duration) {
         let Some(cache) = self.cache.upgrade() else { return };

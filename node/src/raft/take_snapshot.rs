@@ -1,4 +1,5 @@
-//! Takes a shard's state from its leader and installs it. What has come of one when the stream ends stays, for the next.
+//! Receives a shard's state from its leader and installs it. If the stream ends early, the part received is kept for
+//! the next attempt.
 
 use std::sync::Arc;
 
@@ -61,8 +62,8 @@ fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<B
 /// Receives a snapshot whole, checks it, and installs it.
 ///
 /// # Errors
-/// `UNAVAILABLE`: the shard is not served here, or what it should go on from is not here. `INVALID_ARGUMENT`: not a snapshot.
-/// `DATA_LOSS`: it came damaged; send it again.
+/// `UNAVAILABLE`: the shard is not served here, or what it should go on from is not here. `INVALID_ARGUMENT`: not a
+/// snapshot. `DATA_LOSS`: it came damaged; send it again.
 pub async fn install_snapshot<S: Stores>(
     shards: Arc<S>,
     mut chunks: impl Stream<Item = Result<wire::InstallSnapshotRequest, Status>> + Send + Unpin,

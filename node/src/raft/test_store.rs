@@ -68,7 +68,7 @@ impl TestStore {
         self.open()
     }
 
-    /// Waits until nobody holds the real store any more: its tasks end a moment after it was stopped.
+    /// Waits until nothing holds the real store any more: its tasks end a moment after it was stopped.
     pub(crate) async fn wait_closed(&self) {
         if self.kind == Kind::Simulated {
             return;

@@ -1,4 +1,5 @@
-//! The adapters under openraft's own storage suite, on the real store and on the simulated one, and what that suite leaves out.
+//! The adapters under openraft's own storage suite, on the real store and on the simulated one, and what that suite
+//! leaves out.
 
 use std::io;
 use std::sync::{Arc, Mutex};
@@ -27,9 +28,9 @@ fn adapters(store: &Store, shard: ShardId) -> (LogStore, StateMachine) {
     (LogStore::new(store.log(), 1 << 20), machine)
 }
 
-/// The suite does what openraft itself never does, and storage forbids: it purges entries that were never applied, so that nothing
-/// would hold what they said, and it starts logs in the middle. So here a purge is only remembered, and a log that starts in the
-/// middle is filled up below. (The tests after the suite purge in earnest.)
+/// The suite does what openraft itself never does, and storage forbids: it purges entries that were never applied, so
+/// that nothing would hold what they said, and it starts logs in the middle. So here a purge is only remembered, and a
+/// log that starts in the middle is filled up below. (The tests after the suite purge in earnest.)
 #[derive(Clone)]
 struct Forgiving {
     log: LogStore,

@@ -1,4 +1,4 @@
-//! How long a node's replicas take for what everybody waits for.
+//! Latencies of commit and apply, over all replicas of a node.
 
 use hansard_storage::Durations;
 

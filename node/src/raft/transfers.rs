@@ -1,4 +1,4 @@
-//! How fast and how many: the bounds on what this node sends, and takes, to bring replicas up to date, of all shards together.
+//! Rate and concurrency limits on what this node sends and receives to bring replicas up to date, over all shards.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -9,18 +9,20 @@ use hansard_storage::ShardLog;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep_until};
 
-/// Snapshots that a node sends at once. Two: one is read and sent while the other waits for its receiver's disk. More would not
-/// end sooner, as all share one rate; the last would only be older when it ends.
+/// Snapshots that a node sends at once. Two: one is read and sent while the other waits for its receiver's disk. More
+/// would not end sooner, as all share one rate; the last would only be older when it ends.
 const SENT_AT_ONCE: usize = 2;
 
-/// How many times as fast rows may pass that the receiver has already: they cost both ends a look at the disk, and no network.
+/// How many times as fast rows may pass that the receiver has already: they cost both ends a look at the disk, and no
+/// network.
 const SAME_PASS_FASTER: usize = 4;
 
-/// The longest that old entries wait for those of other shards. A second: with hundreds of shards behind, the rate is not held.
+/// The longest that old entries wait for those of other shards. A second: with hundreds of shards behind, the rate is
+/// not held.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Bytes of old entries that may be sent for each byte of new ones, whatever the rate: with fewer than one nobody would catch up with
-/// those who talk faster than it.
+/// Bytes of old entries that may be sent for each byte of new ones, whatever the rate: with fewer than one no follower
+/// would catch up with those who talk faster than it.
 const OLD_FOR_NEW: u64 = 2;
 
 /// The bounds of one node.
@@ -39,8 +41,8 @@ pub struct Transfers {
 }
 
 impl Transfers {
-    /// So many bytes a second of snapshots are sent, and as many taken in, and as many of old entries sent; interrupted transfers
-    /// may go on for so long.
+    /// So many bytes a second of snapshots are sent, and as many taken in, and as many of old entries sent; interrupted
+    /// transfers may go on for so long.
     pub fn new(bytes_per_second: u64, keep: Duration) -> Arc<Transfers> {
         let pacer = || Arc::new(Pacer::new(bytes_per_second));
         let slots = Arc::new(Semaphore::new(SENT_AT_ONCE));
@@ -79,12 +81,12 @@ impl Transfers {
         self.taking.passed.load(Ordering::Relaxed)
     }
 
-    /// Entries are sent that a follower lacks for long: when the next of them may follow. A follower that took all that it lacks as
-    /// fast as it can would keep the disks and processors from those who talk.
+    /// Entries are sent that a follower lacks for long: when the next of them may follow. A follower that took all that
+    /// it lacks as fast as it can would keep the disks and processors from those who talk.
     pub(super) fn history(&self, now: Instant, bytes: usize) -> Instant {
         let latest = now + LONGEST_PAUSE;
         let next = self.history.turn(now, bytes) + self.history.time_of(bytes as u64);
-        // What the rate was exceeded by is no debt: whoever is left would pay for all.
+        // What the rate was exceeded by is no debt: the remaining transfers would pay for all.
         self.history.free_by(latest);
         self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
         next.min(latest)
@@ -105,7 +107,8 @@ impl Transfers {
         self.history.passed.load(Ordering::Relaxed)
     }
 
-    /// Waits for leave to send a shard's snapshot. Meta waits for nobody: without it a node knows of no shard, and it is small.
+    /// Waits for a slot to send a shard's snapshot. Meta never waits: without it a node knows of no shard, and it is
+    /// small.
     pub(super) async fn slot(&self, shard: ShardId) -> Option<SemaphorePermit<'_>> {
         if shard == ShardId::META {
             return None;
@@ -115,8 +118,8 @@ impl Transfers {
     }
 }
 
-/// Lets bytes through at a rate: whoever comes waits until those before have had their time. Never more than the rate over
-/// any time, and one chunk.
+/// Lets bytes through at a rate: each caller waits until those before have had their time. Never more than the rate
+/// over any time, and one chunk.
 #[derive(Debug)]
 pub(super) struct Pacer {
     bytes_per_second: u64,
@@ -129,7 +132,7 @@ impl Pacer {
         Pacer { bytes_per_second: bytes_per_second.max(1), free_from: Mutex::default(), passed: AtomicU64::new(0) }
     }
 
-    /// Waits for its turn. Who gives up while waiting has used its time up all the same.
+    /// Waits for its turn. A caller that gives up while waiting has used its time up all the same.
     pub(super) async fn pass(&self, bytes: usize) {
         let turn = self.turn(Instant::now(), bytes);
         sleep_until(turn).await;
@@ -148,13 +151,13 @@ impl Pacer {
         turn
     }
 
-    /// Who comes next waits less, by the time of so many bytes.
+    /// The next caller waits less, by the time of so many bytes.
     fn earn(&self, bytes: u64) {
         let mut free_from = self.free_from.lock().unwrap_or_else(PoisonError::into_inner);
         *free_from = free_from.and_then(|free| free.checked_sub(self.time_of(bytes)));
     }
 
-    /// Who comes next waits until then at the latest.
+    /// The next caller waits until then at the latest.
     fn free_by(&self, latest: Instant) {
         let mut free_from = self.free_from.lock().unwrap_or_else(PoisonError::into_inner);
         *free_from = free_from.map(|free| free.min(latest));
@@ -211,7 +214,8 @@ mod tests {
     async fn a_rate_that_was_not_held_is_no_debt() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
         let mut now = Instant::now();
-        // 100 shards are behind, and each sends what takes a tenth of a second whenever it has rested: ten times the rate.
+        // 100 shards are behind, and each sends what takes a tenth of a second whenever it has rested: ten times the
+        // rate.
         for _ in 0..30 {
             for _ in 0..100 {
                 assert!(transfers.history(now, 100) <= now + LONGEST_PAUSE);

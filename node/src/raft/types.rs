@@ -6,8 +6,8 @@ use super::entry::Entry;
 use super::node_info::Member;
 use super::proposal::{Outcomes, Proposal};
 
-/// The types that every shard's Raft group uses. Leaders are told apart by term alone, as in the paper: two leaders of one term
-/// cannot be, so a log id is (term, index) on the disk and on the wire.
+/// The types that every shard's Raft group uses. Leaders are told apart by term alone, as in the paper: two leaders of
+/// one term cannot be, so a log id is (term, index) on the disk and on the wire.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Types;
 

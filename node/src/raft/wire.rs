@@ -61,7 +61,8 @@ pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Typ
     let previous = append.previous.map(to_log_id);
     let mut entries: Vec<Entry> = Vec::with_capacity(append.entries.len());
     for frame in append.entries {
-        // A copy: what gRPC took in is larger, and would stay as long as the log keeps the entry in memory, by its own length.
+        // A copy: what gRPC took in is larger, and would stay as long as the log keeps the entry in memory, by its own
+        // length.
         let stored = LogEntry::decode(Bytes::copy_from_slice(&frame)).map_err(|error| WireError(error.to_string()))?;
         let entry = Entry::from_stored(stored).map_err(|error| WireError(error.to_string()))?;
         let before = entries.last().map(Entry::position).or(previous);

@@ -1,5 +1,5 @@
-//! The last steps: every record says where it goes on, rooms leave the seqs out that may have been given out, the cluster gets another id
-//! and its one node, and all is put in its place.
+//! The last steps of a rebuild: every record notes where it continues, rooms skip the seqs that may have been given
+//! out, the cluster gets a new id and its single node, and the state is moved into place.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -33,12 +33,13 @@ const ENTRIES_A_SECOND: u64 = 100_000;
 /// By how much clocks may have differed, and what was under way, in seconds.
 const SLACK_S: u64 = 60;
 
-/// Rooms go on at the second of the restore, since 2026 began, times this: ten times what a room can take, so that a later restore is beyond
-/// all that this one will give out.
+/// Rooms go on at the second of the restore, since 2026 began, times this: ten times what a room can take, so that a
+/// later restore is beyond all that this one will give out.
 const SEQS_A_SECOND: u64 = 1_000_000;
 const FIRST_SECOND: u64 = 1_767_225_600;
 
-/// Routers take a token for one of before its end if it was issued up to so many seconds later: people come back at once.
+/// Routers take a token for one of before its end if it was issued up to so many seconds later: people come back at
+/// once.
 const TOKEN_LEEWAY_S: i64 = 5;
 
 /// The worker that takes backups; where there are several, the others' names begin so, too: `backup-bucket`.
@@ -82,13 +83,13 @@ pub struct Gone {
 pub enum Contents {
     /// Those of a room's entries.
     Said(RoomId, Vec<u64>),
-    /// Texts that were held and never said, by their numbers in the shard's queue. What has another leaf in the record than is told here is
-    /// another text, which got the number after an earlier restore.
+    /// Texts that were held and never said, by their numbers in the shard's queue. What has another leaf in the record
+    /// than is told here is another text, which got the number after an earlier restore.
     Unsaid(ShardId, BTreeMap<u64, Hash>),
 }
 
-/// Where a room goes on whose newest entry is `kept`, if entries were given out for so long since. `drawn`: by which two restores differ that are
-/// made at one moment.
+/// Where a room goes on whose newest entry is `kept`, if entries were given out for so long since. `drawn`: by which
+/// two restores differ that are made at one moment.
 fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
     let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
     let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
@@ -238,8 +239,8 @@ impl Settling<'_> {
             }
         }
         actions.append(&mut self.erasures(store.id(), &rows)?);
-        // Workers keep something of their own, such as files, which is of another moment than this: they begin anew. Backups go on telling
-        // what was erased.
+        // Workers keep something of their own, such as files, which is of another moment than this: they begin anew.
+        // Backups go on telling what was erased.
         for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(|cursor| !takes_backups(&cursor.name)) {
             actions.push((Action::EndCursor { of }, Content { name: Some(name), ..Content::default() }));
         }

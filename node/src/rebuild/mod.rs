@@ -1,8 +1,8 @@
 //! A cluster's state made anew, while no process serves it: from a backup, or from what is left of its nodes.
 //!
-//! It is made beside, and takes the data directory's place when it is whole. It is the state of a cluster with one node, which begins a
-//! new epoch of the record: under an id of its own, so that nothing of before can take part, and with seqs beyond all that were given
-//! out. Other nodes join it with empty directories.
+//! It is made beside, and takes the data directory's place when it is whole. It is the state of a cluster with one
+//! node, which begins a new epoch of the record: under an id of its own, so that nothing of before can take part, and
+//! with seqs beyond all that were given out. Other nodes join it with empty directories.
 //!
 //! ```text
 //! let rebuild = Rebuild::begin(&config, bytes, &entropy)?;
@@ -49,7 +49,8 @@ const WORK: &str = "rebuilding";
 /// What a directory has that is a node's.
 const OWNED: [&str; 3] = ["IDENTITY", "log", "state"];
 
-/// Refuses a data directory in which one was begun and not ended. A node would find it empty, and found a cluster of its own.
+/// Refuses a data directory in which one was begun and not ended. A node would find it empty, and found a cluster of
+/// its own.
 pub(crate) fn refuse_a_half(data: &Path) -> Result<(), RunError> {
     // Whose it is comes last.
     let is_half = data.join(WORK).exists() && !data.join(OWNED[0]).exists();
@@ -135,7 +136,7 @@ fn abort(what: &str) {
     std::process::abort();
 }
 
-/// See the module.
+/// A rebuild in progress, in a folder beside the data that it will replace.
 pub struct Rebuild {
     store: Store,
     data: PathBuf,
@@ -156,8 +157,8 @@ impl Rebuild {
         space::check(&config.data, bytes)
     }
 
-    /// Begins in the data directory of the node with this configuration, which must be empty. What an attempt before has left goes.
-    /// `bytes`: so much will come, as far as that is known.
+    /// Begins in the data directory of the node with this configuration, which must be empty. What an attempt before
+    /// has left goes. `bytes`: so much will come, as far as that is known.
     ///
     /// # Errors
     /// There is a node's data, the disk is too small, or the directory can't be used.
@@ -169,7 +170,7 @@ impl Rebuild {
             move |source| RebuildError::Io { what, source }
         };
         if work.exists() {
-            // Somebody else may be making one there now.
+            // Another process may be making one there now.
             let lock = RealDisk::new(&work).lock("LOCK").map_err(io("locking"))?;
             let _lock = lock.ok_or_else(|| OpenError::Locked(work.clone()))?;
             fs::remove_dir_all(&work).map_err(io("emptying"))?;
@@ -185,7 +186,8 @@ impl Rebuild {
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
         let store = Store::open(options, seams)?;
-        // It ends at that level. Nothing is sealed below the second, so rows that came before would lie there in the clear.
+        // It ends at that level. Nothing is sealed below the second, so rows that came before would lie there in the
+        // clear.
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
         let node = NodeInfo {
             id: fresh.node,

@@ -1,4 +1,4 @@
-//! Rows as a log would leave them that is not applied: to look at, while nothing is written.
+//! An in-memory view of rows as an unapplied log would leave them, for inspection without writing.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -6,7 +6,7 @@ use std::ops::Bound;
 use bytes::Bytes;
 use hansard_domain::{Change, Rows, Table};
 
-/// See the module.
+/// Stored rows, with changes laid over them in memory.
 pub(super) struct RowOverlay<R> {
     below: R,
     changed: BTreeMap<(Table, Vec<u8>), Option<Bytes>>,

@@ -1,5 +1,6 @@
-//! What was decided in the time that a restore lacks, nobody knows here. Holds may have been placed, and retention lengthened: nothing goes by
-//! the rules of before until people have looked. Acts may have been refused: none takes effect by itself.
+//! Precautions against decisions that a restore has lost. Holds may have been placed and retention lengthened, so the
+//! earlier rules erase nothing until people have reviewed them. Acts may have been refused, so none takes effect by
+//! itself.
 
 use hansard_domain::limits::MAX_HOLDS;
 use hansard_domain::meta::MetaAction;

@@ -1,4 +1,4 @@
-//! What is left of a cluster: data directories of its nodes, none of which runs.
+//! What is left of a cluster: the data directories of its nodes, none of which is running.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -45,7 +45,7 @@ pub struct Left {
     pub whole: bool,
 }
 
-/// See the module.
+/// The data directories that a recovery reads from.
 pub struct Remains {
     directories: Vec<PathBuf>,
     stores: Vec<Store>,
@@ -56,8 +56,8 @@ pub struct Remains {
 }
 
 impl Remains {
-    /// Looks at directories, with the cluster's keys if they are sealed. Nothing in them is changed but what a start of their node would
-    /// change.
+    /// Looks at directories, with the cluster's keys if they are sealed. Nothing in them is changed but what a start of
+    /// their node would change.
     ///
     /// # Errors
     /// One of them is no node's, in use, damaged, or of another cluster than the first.
@@ -89,7 +89,8 @@ impl Remains {
             for shard in store.shards() {
                 let store = store.shard(shard)?;
                 let Some((newest, told)) = look(&store)? else { continue };
-                // Whoever knows of the newest change of the voters knows whose disks it takes, whatever else is on its own.
+                // The node that knows of the newest change of the voters knows whose disks it takes, whatever else is
+                // on its own.
                 if voters.get(&shard).is_none_or(|known| known.since < told.since) {
                     voters.insert(shard, told);
                 }
@@ -203,8 +204,8 @@ fn is_older_copy(store: &Store, stores: &[Store]) -> bool {
     stores.iter().filter_map(|other| other.lives().noted.get(&node)).any(|noted| claim.objection(noted).is_some())
 }
 
-/// The first entry that is not in a shard's rows, if rows and log together have all of the shard. Until the first flush the rows of a node
-/// that was killed are empty, and its log has everything.
+/// The first entry that is not in a shard's rows, if rows and log together have all of the shard. Until the first flush
+/// the rows of a node that was killed are empty, and its log has everything.
 fn begins(store: &ShardStore) -> Option<u64> {
     match store.rows().applied() {
         Some(mark) => Some(mark.index + 1),
@@ -234,7 +235,8 @@ fn each_entry(
     Ok(())
 }
 
-/// The newest entry that a directory has of a shard, and who votes, by the newest that says so; nothing if it never had an entry.
+/// The newest entry that a directory has of a shard, and who votes, by the newest that says so; nothing if it never had
+/// an entry.
 fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildError> {
     let unreadable = |error: PayloadError| RebuildError::log(store.id(), &error);
     let (mark, last) = (store.rows().applied(), store.log().bounds().last);

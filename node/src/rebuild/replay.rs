@@ -1,4 +1,4 @@
-//! A shard's rows as they were, and what its log did since, up to a moment.
+//! Loads a shard's rows from an earlier moment, and replays its log up to a chosen time.
 
 use std::sync::Arc;
 
@@ -149,8 +149,8 @@ impl Replay {
         if self.waiting.len() >= GROUP || self.bytes >= GROUP_BYTES { self.commit() } else { Ok(()) }
     }
 
-    /// Whether the log is to be taken once more, from its beginning: an entry seemed to be later than the moment, as a clock was ahead, and some
-    /// that follow are not. What was acknowledged by then is not left out.
+    /// Whether the log is to be taken once more, from its beginning: an entry seemed to be later than the moment, as a
+    /// clock was ahead, and some that follow are not. What was acknowledged by then is not left out.
     pub fn goes_on(&mut self) -> bool {
         self.last = self.beyond.take().map(|beyond| beyond.in_time).filter(|last| *last >= self.next);
         self.last.is_some()

@@ -1,4 +1,4 @@
-//! How much room data takes, and a disk has for it.
+//! Checks that the disk has room for a rebuild.
 
 use std::path::Path;
 use std::{fs, io};
@@ -19,7 +19,8 @@ pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
     if free < needed { Err(RebuildError::Full { data: data.to_owned(), free, needed }) } else { Ok(()) }
 }
 
-/// What `copied` shards take of the `held` ones in a directory. Its files hold all of them together, so each counts the same.
+/// What `copied` shards take of the `held` ones in a directory. Its files hold all of them together, so each counts the
+/// same.
 pub(super) fn share(directory: &Path, copied: usize, held: usize) -> Result<u64, RebuildError> {
     let what = || format!("looking at the size of {}", directory.display());
     let bytes = taken(directory).map_err(|source| RebuildError::Io { what: what(), source })?;

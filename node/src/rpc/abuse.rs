@@ -1,4 +1,4 @@
-//! What operators see and undo of accounts that do harm: what they have sent, and what of it was stopped.
+//! Operators' calls about accounts that do harm: see and undo what they have sent, and list what the brake has stopped.
 
 use std::sync::Arc;
 
@@ -25,7 +25,8 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// How far back one operator alone sees where somebody has sent something, microseconds: a day, and the hour that it takes to say so.
+/// How far back one operator alone sees where somebody has sent something, microseconds: a day, and the hour that it
+/// takes to say so.
 const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
 
 async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {

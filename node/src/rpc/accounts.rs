@@ -1,4 +1,4 @@
-//! Accounts, credentials, groups and acts of two people, in meta.
+//! Calls about accounts, credentials, groups and two-person acts, all kept in meta.
 
 use std::sync::Arc;
 
@@ -153,8 +153,8 @@ fn search(
     Ok(accounts::Found { items, next: Vec::new() })
 }
 
-/// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no principal yet; a list
-/// is for the person, a bot's owner, and operators.
+/// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no
+/// principal yet; a list is for the person, a bot's owner, and operators.
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -204,7 +204,8 @@ pub(super) async fn credentials(
             Ok(found)
         }
     };
-    // Whatever is known is known by any replica; of the rest none says that it is not there that may not have heard of it.
+    // Whatever is known is known by any replica; of the rest none says that it is not there that may not have heard of
+    // it.
     let mut found = match wanted.confirmed {
         true => Vec::new(),
         false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,

@@ -1,4 +1,4 @@
-//! Auditors' looks, and what those ask for who answer for the record.
+//! Auditors' looks at the record, and the calls of records officers.
 
 use std::sync::Arc;
 
@@ -45,8 +45,8 @@ use crate::{
 /// From here on seqs stand for a talk's end: it is the highest that browsers can say.
 const TALKS_END: u64 = (1 << 53) - 1;
 
-/// Rows of who answers for the record. Officers see all; auditors their own cases and scopes; everybody how long contents are kept, and
-/// the notice.
+/// Rows of who answers for the record. Officers see all; auditors their own cases and scopes; everybody how long
+/// contents are kept, and the notice.
 pub(super) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -100,7 +100,8 @@ pub(super) async fn scan(
     Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
 }
 
-/// What an auditor may see of this shard. First the look is committed, and only if it may be; then its scopes are read, and then the shard.
+/// What an auditor may see of this shard. First the look is committed, and only if it may be; then its scopes are read,
+/// and then the shard.
 pub(super) async fn look(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -188,7 +189,8 @@ fn said(wanted: &wire::LookAtShard) -> String {
     said
 }
 
-/// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these are counted.
+/// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these
+/// are counted.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
     if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
         return Ok(());
@@ -205,7 +207,8 @@ async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str
     }
 }
 
-/// Has a look committed, if it may be; then says what those of the auditor's scopes in its case show that are good for what is `wanted`.
+/// Has a look committed, if it may be; then says what those of the auditor's scopes in its case show that are good for
+/// what is `wanted`.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     principal: Principal,
@@ -265,7 +268,8 @@ pub(super) async fn commit(
     }
 }
 
-/// Has a look committed that somebody has by their role. Calls that say the same within a minute, such as one to each shard, are one entry.
+/// Has a look committed that somebody has by their role. Calls that say the same within a minute, such as one to each
+/// shard, are one entry.
 pub(super) async fn look_by_role(
     node: &Arc<Node>,
     principal: Principal,
@@ -358,7 +362,8 @@ pub(super) async fn erase(
     let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
     let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
     let now_us = node.member.seams.clock.now_us();
-    // Who leads the room need not lead meta. What two people have said to it, who looks for whom, and all rules of that time.
+    // The node that leads the room need not lead meta. What two people have said to it, who looks for whom, and all
+    // rules of that time.
     catch_up(&replica(node)?, wanted.time_us).await?;
     let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
     let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());

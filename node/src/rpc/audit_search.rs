@@ -1,4 +1,5 @@
-//! What auditors find, and what they export with its proofs. Each is an entry before anything is answered, and shows what `audit` shows.
+//! Auditors' searches, and their exports with proofs. Each is recorded as an entry before it is answered, and shows no
+//! more than `audit` does.
 
 use std::{sync::Arc, time::Duration};
 
@@ -34,7 +35,8 @@ const HASHES: usize = 1_000;
 /// Pages of meta's record that one answer has looked at: it ends in a moment, however long the record is.
 pub(super) const PAGES: usize = 20;
 
-/// What an auditor's scopes in a case show, as they were when a look was committed: those that are good for what is `wanted`.
+/// What an auditor's scopes in a case show, as they were when a look was committed: those that are good for what is
+/// `wanted`.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     auditor: PersonId,
@@ -136,7 +138,8 @@ fn direct_refused(why: Status) -> Status {
     status::new(Code::PermissionDenied, reason, text)
 }
 
-/// Hashes of complete subtrees of a shard's record, for proofs. They are of no use to whoever does not know the entries.
+/// Hashes of complete subtrees of a shard's record, for proofs. They are of no use to whoever does not know the
+/// entries.
 pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes) -> Result<wire::Hashes, Status> {
     let shard: ShardId = id_of_bytes("shard", shard)?;
     let wire::ReadHashes { heights, indexes } = wanted.clone();

@@ -1,4 +1,5 @@
-//! What waits in a shard for reviewers and for workers. These are numbers that name nobody, so reading them is no look.
+//! How much waits in a shard for reviewers and workers. The numbers name no person, so reading them is not recorded as
+//! a look.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use crate::{metrics::workers, raft::blocking::blocking, shard::ShardHandle, stat
 /// Reads of the queue for one answer, of 5,000 rows each.
 const READS: usize = 4;
 
-/// See the module.
+/// Reads a shard's backlog.
 pub(super) async fn read(node: &Arc<Node>, shard: &ShardHandle, principal: Principal) -> Result<wire::Backlog, Status> {
     audit::check_officer(node, principal).await?;
     let [held, passed] = shard.read(queued).await.map_err(reply::reading)?;

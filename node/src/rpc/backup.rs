@@ -1,4 +1,4 @@
-//! `BackupService`: what backups are made of.
+//! `BackupService`: the data that backups are made from.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -26,8 +26,8 @@ const PAGE: usize = 1 << 20;
 /// How long a replica may take to apply what others have.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
-/// Whoever reads rows holds them as they were, and with them the space of all that goes meanwhile. So many bytes a second must be taken on
-/// the whole: the slowest backups take more.
+/// A reader of rows holds them as they were, and with them the space of all that goes meanwhile. So many bytes a second
+/// must be taken on the whole: the slowest backups take more.
 const SLOWEST: u64 = 256 << 10;
 
 /// By how much a reader may be behind that.
@@ -36,7 +36,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Shards whose rows are read at a time: those of two backups.
 const READERS: usize = 8;
 
-/// See the module.
+/// Serves `BackupService`.
 pub(crate) struct Backup {
     node: Arc<Node>,
     readers: Arc<Semaphore>,

@@ -1,6 +1,6 @@
-//! How much one link may have under way: calls, and bytes of pages; all in all, and for each shard.
+//! Limits what one link may have in flight: calls and bytes of pages, in total and for each shard.
 //!
-//! The bounds of a shard come first, so that one that stalls leaves room for the others. And whoever has filled them
+//! A shard's limits apply first, so that a stalled shard leaves room for the others. A person who has filled them still
 //! leaves room for other people.
 
 use std::{collections::HashMap, sync::Arc};
@@ -17,7 +17,8 @@ use crate::{
     sync::{Quota, Share},
 };
 
-/// Calls under way on one link, answers that wait to be sent included. At 16 KiB a call it holds 128 MiB at the very most.
+/// Calls under way on one link, answers that wait to be sent included. At 16 KiB a call it holds 128 MiB at the very
+/// most.
 const CALLS: usize = 8_192;
 
 /// Of these, for one shard.
@@ -33,7 +34,8 @@ const PEOPLE: usize = 1_024;
 /// Calls for pages under way for one shard on one link; few, as they wait for room and not for a quorum alone.
 const PAGE_CALLS_PER_SHARD: usize = 256;
 
-/// KiB of pages under way on one link, those that wait to be sent included: their answers are far larger than their questions.
+/// KiB of pages under way on one link, those that wait to be sent included: their answers are far larger than their
+/// questions.
 const PAGES_KIB: usize = 8 << 10;
 
 /// Of these, for one shard: the largest answer, or seven of the pages that sessions follow by.
@@ -42,7 +44,7 @@ const PAGES_KIB_PER_SHARD: usize = MAX_ANSWER_KIB as usize;
 /// Shards whose bounds are kept; beyond any cluster's number.
 const SHARDS: usize = 4_096;
 
-/// See the module.
+/// The limits of one link.
 pub(super) struct Bounds {
     calls: Arc<Semaphore>,
     pages: Arc<Semaphore>,
@@ -83,9 +85,9 @@ impl Bounds {
         let _ = self.calls.acquire().await;
     }
 
-    /// Leave for a call to a shard, and the page that it must wait for if its answer is one, of so many KiB. Waits
-    /// while the link has as many calls as it may, which holds the router's stream back. `Err` has leave for a refusal:
-    /// there are too many for this shard, and this person has some of them.
+    /// Acquires a permit for a call to a shard, and, if its answer is a page of `kib` KiB, the budget that it must wait
+    /// for. Waits while the link is at its limit, which holds the router's stream back. `Err` is a permit for sending a
+    /// refusal: the shard has too many calls, and this person has used their extra share.
     pub(super) async fn enter(
         &mut self,
         shard: ShardId,

@@ -1,4 +1,4 @@
-//! One call: who asks, where, what; then the shard does it.
+//! Dispatches a router's call: checks the principal and the placement's epoch, then passes the call to its handler.
 
 use std::{sync::Arc, time::Duration};
 
@@ -86,7 +86,7 @@ impl RoutedProposal {
     }
 }
 
-/// What calls that came together are judged by: looked up once for all of them.
+/// The cluster state that the calls of one batch are checked against, looked up once for all of them.
 pub(super) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
@@ -96,7 +96,7 @@ pub(super) struct BatchContext {
 }
 
 impl BatchContext {
-    /// By what is known now.
+    /// Reads the current state.
     pub(super) fn new(node: &Arc<Node>) -> BatchContext {
         BatchContext {
             node: node.clone(),
@@ -106,7 +106,8 @@ impl BatchContext {
         }
     }
 
-    /// The shard that a proposal is for, checked as far as the shard does not do it; and whether the brake holds what is said.
+    /// Finds the shard for a proposal, after the checks that the shard does not make itself; and the message, if the
+    /// brake holds it.
     pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
         check_person(wanted.request.actor, wanted.person_epoch, view)?;
@@ -136,7 +137,7 @@ pub(super) fn proposed(node: &Node, outcome: Result<hansard_domain::Outcome, Pro
     Ok(Outcome::Proposed(proposed))
 }
 
-/// Does what is asked; proposals are not asked for here.
+/// Answers any call that is not a proposal.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let principal = call.principal.as_ref().map(|principal| check(principal, &view)).transpose()?;
@@ -292,7 +293,7 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
     }
 }
 
-/// A public room of people whom the rule book keeps apart from who asks is none to them, whatever they ask.
+/// A public room of people whom the rule book keeps apart from the caller does not exist for that caller.
 async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
         _ if node.member.host.rules().version() == 0 => return Ok(()),
@@ -416,7 +417,8 @@ async fn members(
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let mut after = optional_id_of_bytes("after", &wanted.after)?;
     let (limit, mut members) = (limit(wanted.limit), Vec::new());
-    // A read passes over a bounded number of people who have left; the next one goes on after them, when its turn comes.
+    // A read passes over a bounded number of people who have left; the next one goes on after them, when its turn
+    // comes.
     loop {
         let left = limit - members.len();
         let page = read(shard, move |rows| read::members(rows, principal.person, room, after, left)).await?;

@@ -1,4 +1,4 @@
-//! A shard's newest checkpoint, for those who remember an earlier one.
+//! A shard's newest checkpoint, for clients that remember an earlier one.
 
 use std::sync::Arc;
 

@@ -1,5 +1,6 @@
-//! What the leader of meta remembers for all routers, and no disk: whose turn it is to do what one of them does for all, and how many
-//! wrong passwords were tried. After a change of the leader it begins anew, and nothing is lost but that.
+//! Calls by which routers coordinate through a node: turns, counts of wrong passwords and of lockouts, and the identity
+//! provider's keys. The state behind them is in memory. All but the keys is kept by the leader of meta alone, and
+//! starts anew when the leader changes.
 
 use std::sync::Arc;
 

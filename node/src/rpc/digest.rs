@@ -1,4 +1,4 @@
-//! Who is to be told by e-mail that something waits for them, and what: numbers and places, for the worker that writes.
+//! Calls of the e-mail digest worker: who has something waiting, as counts and places.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Connections that end when the node stops: streams between nodes and routers have no end of their own.
+//! Breaks accepted connections when the node stops, because the streams of nodes and routers never end by themselves.
 
 use std::{
     io,

@@ -1,4 +1,4 @@
-//! `EdgeService`: one stream per router.
+//! `EdgeService`: one stream for each router.
 
 use std::{
     convert::Infallible,
@@ -31,7 +31,7 @@ const HELLO: Duration = Duration::from_secs(5);
 /// The one method.
 const LINK: &str = "/hansard.cluster.v1.EdgeService/Link";
 
-/// See the module. What routers ask for is taken in as bytes, as most of it is read by hand.
+/// Serves `EdgeService`. Requests are taken in as bytes, because most of them are decoded by hand.
 #[derive(Clone)]
 pub(crate) struct Edge {
     pub(crate) node: Arc<Node>,

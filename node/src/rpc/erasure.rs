@@ -1,4 +1,4 @@
-//! Where somebody has done something, for a records officer who erases all that they have said.
+//! Finds the rooms in which a person has acted, for a records officer who erases all that the person has said.
 
 use std::sync::Arc;
 

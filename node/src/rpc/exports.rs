@@ -1,4 +1,5 @@
-//! Whoever holds a worker's certificate reads everything, and belongs to no case. That they hand it on is noted with all other looks.
+//! Records a worker's export among the auditors' looks. A worker's certificate reads everything and belongs to no case,
+//! so handing data on must leave a trace.
 
 use std::sync::Arc;
 

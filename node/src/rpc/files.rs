@@ -1,4 +1,4 @@
-//! Files of messages: who may open them, and what scanners say of them.
+//! Files attached to messages: who may open them, and scanners' verdicts on them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

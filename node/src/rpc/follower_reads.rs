@@ -1,4 +1,4 @@
-//! Reads by those who put up with some age, from the replica that is here, leader or not.
+//! Reads with bounded staleness, served by the local replica whether or not it leads.
 
 use std::{sync::Arc, time::Duration};
 
@@ -13,7 +13,8 @@ use crate::{
     state::Node,
 };
 
-/// How long the leader's answer may take: a round trip to it and one to its quorum. After that the reader asks it himself.
+/// How long the leader's answer may take: a round trip to it and one to its quorum. After that the reader asks it
+/// himself.
 const ANSWER: Duration = Duration::from_millis(500);
 
 /// Reads rows no older than `max`, and says how old they are at most.

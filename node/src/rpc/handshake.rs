@@ -1,4 +1,4 @@
-//! Who may talk to us: roles by certificate, the cluster by its id, this node by its own.
+//! Admits callers: checks the role in the certificate, the cluster's id, and that this node is the one meant.
 
 use hansard_domain::ClusterId;
 use hansard_domain::bug::{self, Bug};
@@ -15,8 +15,8 @@ pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), Handshak
     }
 }
 
-/// Who speaks. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for another node that had our address
-/// before.
+/// Returns the calling node. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for
+/// another node that had our address before.
 pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, HandshakeError> {
     let cluster = headers.get(handshake::CLUSTER).and_then(|value| value.to_str().ok());
     let cluster: Option<ClusterId> = cluster.and_then(|hex| hex.parse().ok());

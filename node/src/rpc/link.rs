@@ -1,4 +1,4 @@
-//! One router's link: its calls run beside each other, bounded; its subscriptions and signals are passed on.
+//! Serves one router's link: runs its calls concurrently within bounds, and passes its subscriptions and signals on.
 
 use std::{sync::Arc, time::Duration};
 
@@ -46,8 +46,8 @@ struct Reader<'a> {
 /// How long a router waits for a node that has just come to the cluster to know whose rooms it has.
 const KNOWING: Duration = Duration::from_secs(2);
 
-/// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found. `None`: it has not;
-/// the node names no cluster then, and the router comes again.
+/// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found.
+/// `None`: it has not; the node names no cluster then, and the router comes again.
 async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
     let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
@@ -144,7 +144,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Waits until the link has room for a call. Whoever waits for it must not go on by what was known before.
+    /// Waits until the link has room for a call. The cluster may have changed meanwhile, so the context is read anew.
     async fn make_room(&mut self, batch: &mut calls::BatchContext) {
         if self.bounds.is_full() {
             self.bounds.room().await;
@@ -190,7 +190,7 @@ impl Reader<'_> {
     }
 }
 
-/// Does work as far as it goes at once, so that proposals wait for their shard in the order in which they came; the rest beside others.
+/// Polls the work once in place, so that proposals reach their shard in the order of arrival; the rest runs in a task.
 #[expect(clippy::disallowed_methods, reason = "ends with the call")]
 fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     let mut work = Box::pin(work.instrument(span));
@@ -210,7 +210,7 @@ struct PendingCall {
 }
 
 impl PendingCall {
-    /// Proposes what is wanted, if it could be read.
+    /// Proposes the command, or replies with the error from decoding it.
     fn propose(self, wanted: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
         let span = self.span.clone();
         let entered = span.enter();
@@ -244,7 +244,7 @@ impl PendingCall {
         });
     }
 
-    /// Does what else can be asked.
+    /// Answers any call that is not a proposal.
     async fn answer(mut self, call: wire::NodeCall, page: Option<Page>) {
         let deadline = deadline(call.deadline_ms);
         let answer = async {

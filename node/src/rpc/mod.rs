@@ -1,4 +1,4 @@
-//! What nodes and routers may ask: convert, check, call. No rules here.
+//! The gRPC services for nodes, routers and workers. They convert, check the caller, and delegate; no rules live here.
 
 mod abuse;
 mod accounts;

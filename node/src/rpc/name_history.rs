@@ -1,4 +1,4 @@
-//! The names that people have had, as meta's record tells them: exports call people what they were called then.
+//! People's former names, from meta's record: an export calls people what they were called at the time.
 
 use std::{collections::HashSet, sync::Arc};
 
@@ -66,7 +66,8 @@ fn given(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, Stri
     }
     let (person, told) = match entry.content().and_then(|content| AccountAction::from_content(kind, &content).ok()) {
         Some(AccountAction::MakeAccount { person, issuer, subject, attributes }) => {
-            // Entries of the first two feature levels have an id that was drawn for somebody new, also where the person had come before.
+            // Entries of the first two feature levels have an id that was drawn for somebody new, also where the person
+            // had come before.
             (find_person(rows, &issuer, &subject)?.map_or(person, |holder| holder.person), attributes)
         }
         Some(AccountAction::ChangeAccount { person, changes, .. }) => (person, changes),

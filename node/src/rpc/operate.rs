@@ -47,8 +47,8 @@ pub(super) async fn operate(
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let view = replica.view().borrow().clone();
     let action = match wanted.command.as_ref().ok_or_else(|| invalid("the command is empty"))? {
-        // No time of this node's: the same request, asked again elsewhere, must be the same command. What is to be forgotten, and
-        // when, goes by the record's time alone.
+        // No time of this node's: the same request, asked again elsewhere, must be the same command. What is to be
+        // forgotten, and when, goes by the record's time alone.
         Command::RevokeToken(token) => {
             MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s }
         }
@@ -98,7 +98,8 @@ pub(super) async fn operate(
     put(node, &replica, principal.person, request, action).await
 }
 
-/// Ends a person's tokens. An earlier try of the request may be applied between the two looks, and have said another time.
+/// Ends a person's tokens. An earlier try of the request may be applied between the two looks, and have said another
+/// time.
 async fn revoke_person(
     node: &Arc<Node>,
     replica: &MetaShard,
@@ -147,7 +148,7 @@ fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status
     }
 }
 
-/// Notes that what an operator has done is to stay. Who did it first led `meta`, and may not any more.
+/// Notes that what an operator has done is to stay. The node that did it first led `meta`, and may not any more.
 async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -> Result<wire::Done, Status> {
     if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
         // Asked again it says the same, but for who led before: so it is another request each time.

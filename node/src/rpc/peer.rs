@@ -1,4 +1,4 @@
-//! `PeerService`.
+//! `PeerService`: the calls of other nodes.
 
 use std::{pin::Pin, sync::Arc};
 
@@ -26,7 +26,7 @@ use crate::{
     throttles::brake,
 };
 
-/// See the module.
+/// Serves `PeerService`.
 pub(crate) struct Peer(pub(crate) Arc<Node>);
 
 type Answers = Pin<Box<dyn Stream<Item = Result<wire::ConsensusResponse, Status>> + Send>>;

@@ -1,4 +1,4 @@
-//! People, as meta knows them.
+//! Resolves, reads and lists the people in meta.
 
 use std::sync::Arc;
 
@@ -29,8 +29,8 @@ use super::{
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
 
-/// A person for an issuer and a subject; drawn and recorded if there is none, unless only known ones are wanted. Whoever is known is
-/// known by any replica. `by`: who asks; none for a person who comes by themselves.
+/// A person for an issuer and a subject; drawn and recorded if there is none, unless only known ones are wanted.
+/// Whoever is known is known by any replica. `by`: who asks; none for a person who comes by themselves.
 pub(super) async fn resolve(
     node: &Arc<Node>,
     by: Option<Principal>,

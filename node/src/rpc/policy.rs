@@ -1,4 +1,4 @@
-//! The rule book: what it says of whom, and which rooms it would split.
+//! Calls about the rule book: how it applies to people, and which rooms it would split.
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -85,7 +85,8 @@ async fn book_of(node: &Arc<Node>, version: u64) -> Result<wire::PolicyView, Sta
     }))
 }
 
-/// Which rule lets two people talk, or keeps them apart. Who has somebody's id knows them, so there is nothing to hide from them.
+/// Which rule lets two people talk, or keeps them apart. Who has somebody's id knows them, so there is nothing to hide
+/// from them.
 async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Result<wire::PolicyView, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("the policy speaks of two people"))?;

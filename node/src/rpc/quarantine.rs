@@ -1,4 +1,4 @@
-//! Files that nobody can open, for records officers: they see which, and release those that no scanner can look into.
+//! Quarantined files, for records officers: lists them, and releases those that no scanner can inspect.
 
 use std::sync::Arc;
 

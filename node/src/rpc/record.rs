@@ -37,7 +37,7 @@ const MOST_HASHES: u64 = 65_536;
 /// Bytes of content of one message: a part of what may wait in a stream's window.
 const MESSAGE_BYTES: usize = MAX_PAGE_BYTES / 4;
 
-/// See the module.
+/// Serves `RecordService`.
 pub(crate) struct Record(pub(crate) Arc<Node>);
 
 type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;

@@ -1,4 +1,4 @@
-//! Refusals that no shard of rooms decided: they are noted in the person's home shard, wherever that is led.
+//! Records refusals that no shard of rooms decided, in the person's home shard, on the node that leads it.
 
 use std::{sync::Arc, time::Duration};
 
@@ -11,7 +11,7 @@ use crate::{shard::ProposeError, state::Node};
 /// How long the home shard's leader is looked for. The person is answered after that.
 const SEARCH: Duration = Duration::from_secs(2);
 
-/// Between two rounds of asking.
+/// The time between two rounds of asking.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Notes a refusal of a person. Routers refuse and report most of what they can; this is for one that did not.
@@ -26,8 +26,8 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     tracing::warn!(shard = %home.shard, why, "a refusal was not recorded");
 }
 
-/// Asks the leader, then whoever is said to lead, then all voters, until one notes it. What may have been noted is not
-/// noted again: better once too few than a refusal made up.
+/// Asks the leader, then the node that is said to lead, then all voters, until one notes it. What may have been noted
+/// is not noted again: better once too few than a refusal made up.
 async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, reason: Refusal) -> Result<(), String> {
     let mut hint = node.routers.directory.leader(home.shard).map(|(_, leader)| leader);
     loop {
@@ -46,7 +46,7 @@ async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, r
     }
 }
 
-/// Notes it in this node's replica. `Some(leader)`: this node does not lead, that one may (0: nobody is known).
+/// Notes it in this node's replica. `Some(leader)`: this node does not lead, that one may (0: unknown).
 pub(super) async fn note_here(
     node: &Arc<Node>,
     shard: ShardId,
@@ -88,7 +88,7 @@ async fn note_there(
     }
 }
 
-/// Whether the call surely did not reach anybody, as far as gRPC can tell: a refusal of the node's own has a reason.
+/// Whether the call surely did not reach the node, as far as gRPC can tell: a refusal of the node's own has a reason.
 fn not_reached(error: &Status) -> bool {
     error.code() == Code::Unavailable && status::reason_of(&status::from_tonic(error)).is_none()
 }

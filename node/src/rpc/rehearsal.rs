@@ -1,5 +1,5 @@
-//! A rule book is tried on what was said lately, in the rooms as they are now. Whoever chooses what a rule looks for learns by its count what
-//! was said, so it is a look like an auditor's, and counts what their scopes show.
+//! A dry run of a rule book on recent messages, in the rooms as they are now. A rule's count of matches reveals what
+//! was said, so a rehearsal is a look like an auditor's, and counts only what the caller's scopes show.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -53,7 +53,7 @@ struct Rehearsal<'a> {
     found: wire::Rehearsal,
 }
 
-/// See the module.
+/// Rehearses a rule book in one shard.
 pub(super) async fn run(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -70,8 +70,8 @@ pub(super) async fn run(
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
     let (now_us, days) = (node.member.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new scope, which
-    // would otherwise be answered by the refusal of the call before it.
+    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new
+    // scope, which would otherwise be answered by the refusal of the call before it.
     let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let what = format!("what a rule book would have stopped in the last {days} days");

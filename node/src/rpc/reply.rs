@@ -1,4 +1,4 @@
-//! Errors as routers see them: what was surely not done, and what is unknown.
+//! Converts errors into statuses for routers, telling what was surely not done from what is unknown.
 
 use std::time::Duration;
 
@@ -41,7 +41,7 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         ProposeError::StorageFull => {
             status::retryable(Code::ResourceExhausted, reason::STORAGE_FULL, error.to_string(), STORAGE_RETRY)
         }
-        // It is about to hand over: whoever asks again finds the next leader.
+        // It is about to hand over: a retry finds the next leader.
         ProposeError::WrongClock(_) => elsewhere(&error.to_string(), None),
         ProposeError::Told { refusal, note } => status::from_refusal_with(refusal, &note),
         ProposeError::Unknown { .. } => status::unknown_outcome(error.to_string()),

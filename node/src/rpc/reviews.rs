@@ -49,7 +49,8 @@ impl Reviewer {
         Ok(Self { reaches, voice: voice_of(&meta, who)?, meta })
     }
 
-    /// Whether their scopes speak of who wrote something, where and when. Nobody reviews what they wrote themselves, or a bot of theirs.
+    /// Whether their scopes speak of who wrote something, where and when. Nobody reviews what they wrote themselves, or
+    /// a bot of theirs.
     fn sees(&self, item: &ReviewItem) -> Result<bool, StoreError> {
         let in_scope = self.reaches.iter().any(|reach| read::is_about(reach, item));
         Ok(in_scope && voice_of(&self.meta, item.writer)? != self.voice)

@@ -1,4 +1,4 @@
-//! What a shard takes on the disk, and how it grows: what a forecast is made from.
+//! A shard's size on disk and its growth, from which forecasts are made.
 
 use std::sync::Arc;
 

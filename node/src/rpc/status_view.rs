@@ -1,4 +1,4 @@
-//! The cluster, as a quorum of meta confirms it or as this node knows it.
+//! The cluster's status, either confirmed by a quorum of meta or as this node knows it.
 
 use std::sync::Arc;
 
@@ -18,7 +18,7 @@ use crate::{
     state::Node,
 };
 
-/// See the module.
+/// Answers `ReadStatus`.
 pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Result<wire::Status, Status> {
     let meta = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     if wanted.confirmed {

@@ -1,4 +1,4 @@
-//! What is read of rooms beside their one order: threads, pins, and what was said to somebody.
+//! Reads of threads, pins and mentions.
 
 use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE_BYTES;

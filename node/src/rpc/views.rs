@@ -1,4 +1,4 @@
-//! Domain's views as the wire has them.
+//! Converts domain's views into wire messages.
 
 use bytes::Bytes;
 use hansard_domain::{Interval, read};

@@ -1,4 +1,4 @@
-//! Whom people see of others: the rule book hides those whom it keeps apart.
+//! Which people a caller may see: the rule book hides those whom it keeps apart.
 
 use std::sync::Arc;
 
@@ -19,7 +19,7 @@ use crate::{shard::Rules, state::Node};
 const KNOWN: &[Attribute] =
     &[Attribute::Name, Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
-/// See the module.
+/// Filters people for one caller.
 pub(super) struct Visibility {
     /// None: all are seen.
     by: Option<(Arc<Rules>, PersonId)>,
@@ -27,7 +27,8 @@ pub(super) struct Visibility {
 }
 
 impl Visibility {
-    /// That of who asks. Operators see everybody, and so does whoever keeps the directory, and a router that asks for nobody.
+    /// That of who asks. Operators see everybody, and so does whoever keeps the directory, and a router that asks for
+    /// nobody.
     pub(super) fn of(node: &Node, who: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
         let who = who.filter(|who| rules.version() > 0 && !who.operator && !who.provision);

@@ -1,4 +1,4 @@
-//! What a proposer makes entries of: commands for rooms, or for meta.
+//! The commands that a proposer packs into entries: for rooms, or for meta.
 
 use std::sync::Arc;
 
@@ -13,7 +13,8 @@ use crate::clocks::Clocks;
 use crate::raft::entry::batch_payload;
 use crate::raft::{Decoded, Outcomes, Proposal};
 
-/// What a proposer takes time and salts from: the node's clock, as the others see it, and its dice. Read once for each entry.
+/// What a proposer takes time and salts from: the node's clock, as the others see it, and its dice. Read once for each
+/// entry.
 #[derive(Clone)]
 pub(super) struct Seams {
     pub(super) clocks: Arc<Clocks>,
@@ -97,7 +98,8 @@ impl Item for Permitted {
     }
 
     fn entry(mut items: Vec<Permitted>, stamp_us: i64, seams: &Seams) -> Proposal {
-        // Behind all others, so that nobody's outcome has another place. Where an entry is full, the next message is answered.
+        // Behind all others, so that nobody's outcome has another place. Where an entry is full, the next message is
+        // answered.
         let room = MAX_BATCH_COMMANDS - items.len();
         let answers: Vec<_> = items.iter_mut().filter_map(|item| item.answer.take()).take(room).collect();
         items.extend(answers.into_iter().map(|answer| *answer));

@@ -1,4 +1,4 @@
-//! What somebody has sent that is to go no further, or to be undone.
+//! Stops or undoes what a person has sent: messages that the brake holds back, and redactions.
 
 use futures_util::{StreamExt, stream};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RoomId, RuleId};
@@ -13,8 +13,8 @@ use super::request::ProposeRequest;
 const AT_ONCE: usize = 256;
 
 impl ShardHandle {
-    /// Refuses what the brake holds back, unless it was done before. Apply has the last word, and remembers it: an earlier try may still be
-    /// on its way, and replicas do not count.
+    /// Refuses what the brake holds back, unless it was done before. Apply has the last word, and remembers it: an
+    /// earlier try may still be on its way, and replicas do not count.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -30,7 +30,8 @@ impl ShardHandle {
         self.put(Permitted { book: self.epoch().book, ..item }).await
     }
 
-    /// Redacts messages of a room for an operator, each by an entry; says which. Those that are redacted already are none of them.
+    /// Redacts messages of a room for an operator, each by an entry; says which. Those that are redacted already are
+    /// none of them.
     ///
     /// # Errors
     /// Without an outcome. Doing it again redacts what is left.

@@ -1,7 +1,8 @@
-//! What was erased leaves this node's disk within a stated time, also where nothing is said any more.
+//! Removes erased data from this node's disk within a stated time, even in shards that are idle.
 //!
-//! Rows are changed at once, but the engine has their former values in older files, and the log has the commands. So now and then the
-//! engine writes these files anew, and the log goes on in a new segment, before which all shards purge it.
+//! Rows change at once, but the engine keeps their former values in older files, and the log keeps the commands. So
+//! from time to time the engine rewrites those files, and the log starts a new segment, up to which all shards purge
+//! it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,12 +13,14 @@ use tokio::time::{Instant, sleep};
 use super::host::ShardHost;
 use crate::raft::blocking::blocking;
 
-/// Between two looks, at most.
+/// The time between two checks, at most.
 const LOOK: Duration = Duration::from_secs(1);
-/// Replicas that have left this node are written over in time, and it does not hear what is erased from their shards later. What may still be
-/// there of them after a week is made to go, microseconds: that costs a node without a cluster key a rewrite of its whole state.
+/// Replicas that have left this node are written over in time, and it does not hear what is erased from their shards
+/// later. What may still be there of them after a week is made to go, microseconds: that costs a node without a cluster
+/// key a rewrite of its whole state.
 const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
-/// How long followers get, at most, to take what the log had when it went on in a new segment: who lacks purged entries needs a snapshot.
+/// How long followers get, at most, to take what the log had when it went on in a new segment: who lacks purged entries
+/// needs a snapshot.
 const FOLLOWERS: Duration = Duration::from_secs(10);
 
 /// The time between two checks, if erased data may stay on the disk for `within`.

@@ -1,8 +1,9 @@
-//! Brings the rule book into a shard, and parts those in its rooms whom it keeps apart. What is removed is an entry, as every removal.
+//! Enforces the rule book in a shard: removes from rooms the people whom it keeps apart. Each removal is an entry, like
+//! any other.
 //!
-//! After another book, or another leader, all rooms are looked at, one after the other; who speaks in one that was not looked at yet has
-//! it looked at first, so that nothing new passes. Where only people have moved, their rooms are: at once, and again for whoever was on the way
-//! in.
+//! After a new book or a new leader, all rooms are checked one by one. A room that is written to before its turn is
+//! checked first, so that nothing new passes. When only people have moved, their rooms are checked at once, and again
+//! later to catch those who were just joining.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -72,7 +73,7 @@ impl ShardHandle {
         let action = Action::Remove { room, person };
         let request =
             ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
-        // Nobody asks for this: the book in force does.
+        // No person asks for this: the book in force does.
         let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
         // Who has left by then is no member any more, which is all that was wanted.
         self.propose_and_learn(epoch, item).await.map(drop)

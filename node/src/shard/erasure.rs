@@ -1,5 +1,5 @@
-//! What goes from a shard of rooms for good, and what holds keep: judged here, where contents can be read, and erased by commands that
-//! say by which holds, and up to which edit. A hold or an edit that comes meanwhile makes them void.
+//! Erasure and legal holds in a shard of rooms. What to erase is decided here, where contents can be read. The commands
+//! name the holds and the edit that the decision was based on, so a hold or an edit that comes in between voids them.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -67,7 +67,8 @@ pub(super) struct Expiry {
 }
 
 impl ShardHandle {
-    /// The holds that are in force as far as this node knows, once the shard heeds them. None: the shard has heard of newer ones.
+    /// The holds that are in force as far as this node knows, once the shard heeds them. None: the shard has heard of
+    /// newer ones.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
         let found = self.people().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
         let (revision, held) = found.map_err(unreadable)?;
@@ -136,7 +137,8 @@ impl ShardHandle {
             }
             let content =
                 Content { gone: Some(seqs_text(&found.seqs)), reason: Some(ground.clone()), ..Content::default() };
-            // Where there is no hold and no rule, none can keep what an edit says, and nobody puts the erasure off by editing.
+            // Where there is no hold and no rule, none can keep what an edit says, and nobody puts the erasure off by
+            // editing.
             let changed = if none_held { u64::MAX } else { found.changed };
             let action = Action::Erase { room, holds, changed };
             let wanted = ProposeRequest { actor: officer, operator: false, request, action, content: content.encode() };
@@ -221,7 +223,7 @@ impl ShardHandle {
         if waits {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
-            // So that nobody begins anew who leads later.
+            // So that a later leader does not begin anew.
             let through = (done > before.done && self.level() >= EXPIRED_THROUGH).then(|| done.to_string());
             let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
             let expire = Action::Expire { room, holds: expiry.holds, changed };

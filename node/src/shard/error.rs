@@ -26,7 +26,8 @@ pub enum ProposeError {
     /// Nothing was done: the disk of this node, which leads, is nearly full. Come back when it has room.
     #[error("the disk of the node that leads the shard is nearly full; it takes no messages until there is room again")]
     StorageFull,
-    /// Nothing was done: the clock of this node, which leads, would date the shard's entries wrongly. Another one is about to lead.
+    /// Nothing was done: the clock of this node, which leads, would date the shard's entries wrongly. Another one is
+    /// about to lead.
     #[error("{0}; another node is to lead the shard")]
     WrongClock(WrongClock),
     /// It was refused for good by a rule that has something to say to whoever wanted it.

@@ -1,4 +1,4 @@
-//! Files: what the rule book keeps out of rooms, and what scanners say.
+//! Files: which ones the rule book keeps out of rooms, and scanners' verdicts.
 
 use hansard_domain::meta::book::Segments;
 use hansard_domain::{Action, Content, Outcome, PersonId, RequestId, RoomId, RuleId, read};
@@ -27,7 +27,8 @@ impl ShardHandle {
             _ => RuleId::ScannersJudge,
         };
         let request = ProposeRequest { actor: who, operator: false, request, action, content };
-        // No person can propose this: the worker's certificate was looked at, or whether the person answers for the record.
+        // No person can propose this: the worker's certificate was looked at, or whether the person answers for the
+        // record.
         self.put_own(Permitted::new(request, self.level(), rule.number())).await
     }
 

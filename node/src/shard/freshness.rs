@@ -1,8 +1,8 @@
-//! How old is what a replica shows, to readers who put up with some age.
+//! Bounds the staleness of a replica, for readers that accept some.
 //!
-//! A replica asks the leader, which has a quorum confirm it, how far the shard is applied; once it has applied as much itself, it shows all
-//! that was acknowledged before it asked. From then on everybody may read it who puts up with the time since. Only this
-//! machine's clocks have a part in that, and time counts in which the machine slept.
+//! A replica asks the leader how far the shard is applied, and the leader has a quorum confirm it. Once the replica has
+//! applied as much, it shows everything acknowledged before it asked, and can serve any reader that accepts the time
+//! passed since. Only this machine's clocks are used, and time in which it was suspended counts.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -24,8 +24,8 @@ impl Freshness {
         Freshness { clock, as_of: Mutex::default(), asking: tokio::sync::Mutex::default() }
     }
 
-    /// How old it is at most, if that is no more than `max`; to make sure, `confirm` is awaited, unless somebody else does that. `None`:
-    /// it is older, as far as is known.
+    /// How old it is at most, if that is no more than `max`; to make sure, `confirm` is awaited, unless somebody else
+    /// does that. `None`: it is older, as far as is known.
     pub(super) async fn within(&self, max: Duration, confirm: impl Future<Output = bool>) -> Option<Duration> {
         if let Some(age) = self.age(max) {
             return Some(age);

@@ -80,14 +80,14 @@ impl ShardHandle {
         handle
     }
 
-    /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there is one. From all
-    /// others it takes nothing: they are for [`ShardHandle::submit`].
+    /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there
+    /// is one. From all others it takes nothing: they are for [`ShardHandle::submit`].
     pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     {
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
-        let Some(permit) = self.ready().ok().and_then(|()| self.known_permit(epoch, &request)) else {
+        let Some(permit) = self.ready().ok().and_then(|()| self.cached_permit(epoch, &request)) else {
             return Err((request, answer));
         };
         let permits = self.permits.clone();
@@ -102,8 +102,8 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Decides by the facts as applied here, then proposes; apply decides again. A refusal is recorded, within bounds, and
-    /// returned. A repeated request gets its first answer even when it would not be permitted any more.
+    /// Decides by the facts as applied here, then proposes; apply decides again. A refusal is recorded, within bounds,
+    /// and returned. A repeated request gets its first answer even when it would not be permitted any more.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -114,7 +114,7 @@ impl ShardHandle {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
-        if let Some(permit) = self.known_permit(epoch, &request) {
+        if let Some(permit) = self.cached_permit(epoch, &request) {
             return self.propose_and_learn(epoch, permitted(&permit, request)).await;
         }
         self.make_compliant(epoch, action.place()).await?;
@@ -158,7 +158,8 @@ impl ShardHandle {
         }
     }
 
-    /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the shard's.
+    /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the
+    /// shard's.
     pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
         Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
     }
@@ -188,8 +189,8 @@ impl ShardHandle {
         self.seams.clocks.surely_us()
     }
 
-    /// By the facts that somebody's last send here was permitted by.
-    fn known_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
+    /// A permit from the cached facts of the person's last send in this room.
+    fn cached_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
         let facts = self.permits.get(epoch, request.actor, &request.action)?;
         // Whom a message mentions is looked up in the rows, and who gets its files.
         let content = Content::decode(&request.content)
@@ -244,7 +245,7 @@ impl ShardHandle {
             action: Action::Refused { room, reason: reason.number(), count, first_us, last_us },
             content: bytes::Bytes::new(),
         };
-        // Nobody asks for this: the shard keeps its own record, so there is nothing to permit.
+        // No person asks for this: the shard keeps its own record, so there is nothing to permit.
         let item = Permitted::new(request, self.store.level(), RuleId::RefusalsAreRecorded.number());
         self.proposals.propose(item, self.patience()).await.map(drop)
     }
@@ -351,7 +352,8 @@ impl ShardHandle {
         }
     }
 
-    /// Answers a refusal that no facts can change once it is recorded; or counted, and a quorum has confirmed who refuses.
+    /// Answers a refusal that no facts can change once it is recorded; or counted, and a quorum has confirmed who
+    /// refuses.
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
@@ -359,10 +361,11 @@ impl ShardHandle {
         Ok(Outcome::Refused(refusal))
     }
 
-    /// Refuses what the facts forbid, as they are applied here. Apply has the last word, and remembers it: an earlier try of the same
-    /// request may still be on its way, and would be permitted when it comes if the facts change until then. Of a person
-    /// with too many refusals in this minute they are counted, and only confirmed by a quorum: by the rows of a leader that was
-    /// deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why, where the rule book forbids it.
+    /// Refuses what the facts forbid, as they are applied here. Apply has the last word, and remembers it: an earlier
+    /// try of the same request may still be on its way, and would be permitted when it comes if the facts change until
+    /// then. Of a person with too many refusals in this minute they are counted, and only confirmed by a quorum: by the
+    /// rows of a leader that was deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why,
+    /// where the rule book forbids it.
     pub(super) async fn deny(
         &self,
         epoch: PolicyEpoch,

@@ -1,4 +1,4 @@
-//! All replicas of this node.
+//! The host of all replicas on this node: opens, stops and removes them.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -116,8 +116,9 @@ impl ShardHost {
         }))
     }
 
-    /// Serves a replica of a shard of rooms: opens its store, creating it if there is none, and takes part in its group; one that
-    /// is new waits for a leader to find it, or for [`Replica::initialize`]. Does nothing if it is served already.
+    /// Serves a replica of a shard of rooms: opens its store, creating it if there is none, and takes part in its
+    /// group; one that is new waits for a leader to find it, or for [`Replica::initialize`]. Does nothing if it is
+    /// served already.
     ///
     /// # Errors
     /// The store cannot be read, or the node is shutting down.
@@ -177,8 +178,8 @@ impl ShardHost {
         self.remove_unless(shard, || false).await.map(drop)
     }
 
-    /// Does so unless the replica is wanted after all, which is asked last: from then on nobody gets it, and who starts the shard waits for
-    /// a new one. Whether it is gone.
+    /// Does so unless the replica is wanted after all, which is asked last: from then on it is not handed out, and a
+    /// caller that starts the shard waits for a new one. Whether it is gone.
     ///
     /// # Errors
     /// The data cannot be deleted.
@@ -196,8 +197,8 @@ impl ShardHost {
         Ok(true)
     }
 
-    /// Has all replicas hold still, those included that are started later: they serve reads of what they have, and neither vote nor
-    /// take entries in.
+    /// Has all replicas hold still, those included that are started later: they serve reads of what they have, and
+    /// neither vote nor take entries in.
     pub fn hold(&self) {
         self.holds.store(true, Ordering::Relaxed);
         self.all().iter().for_each(|hosted| hosted.replica().admission().set(false));
@@ -208,11 +209,12 @@ impl ShardHost {
         self.holds.load(Ordering::Relaxed)
     }
 
-    /// Admits each replica of whose voters a majority counts, and new ones once that is so of meta. Whether all are admitted.
-    /// `current`: whether that is so of the voters of now. A replica that was away knows those of before, who may be gone for good.
+    /// Admits each replica of whose voters a majority counts, and new ones once that is so of meta. Whether all are
+    /// admitted. `current`: whether that is so of the voters of now. A replica that was away knows those of before, who
+    /// may be gone for good.
     pub async fn admit(&self, counts: impl Fn(u64) -> bool + Sync, current: impl Fn(ShardId) -> bool + Sync) -> bool {
         let meta = match self.replica(ShardId::META) {
-            // Before the founding nobody can have promised anything.
+            // Before the founding no replica can have promised anything.
             Some(meta) => meta.is_majority(&counts).await.unwrap_or(true) || current(ShardId::META),
             None => true,
         };
@@ -233,7 +235,7 @@ impl ShardHost {
         all
     }
 
-    /// Hands leaderships over where somebody can take them, stops all shards and makes their state durable.
+    /// Hands leaderships over where another voter can take them, stops all shards and makes their state durable.
     pub async fn shutdown(&self) {
         self.stopping.send_replace(true);
         let replicas = self.all();
@@ -270,11 +272,12 @@ impl ShardHost {
         self.hosted(shard).map(|hosted| hosted.replica().clone())
     }
 
-    /// Hands the leadership of a shard that this node leads to a voter that is up to date, and waits until somebody else leads.
-    /// What was counted of refusals is recorded first.
+    /// Hands the leadership of a shard that this node leads to a voter that is up to date, and waits until another node
+    /// leads. What was counted of refusals is recorded first.
     ///
     /// # Errors
-    /// Not the leader, not a voter, or nobody took over within three election timeouts (this node may lead again then).
+    /// Not the leader, not a voter, or no voter took over within three election timeouts (this node may lead again
+    /// then).
     pub async fn transfer_leader(&self, shard: ShardId, to: u64) -> Result<(), MembershipError> {
         match self.hosted(shard) {
             Some(hosted) => hosted.transfer_leader(to).await,
@@ -400,7 +403,7 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
         return;
     }
     if let Hosted::Rooms(shard) = hosted {
-        // Also where nobody is left to take over.
+        // Also where no voter is left to take over.
         shard.record_counts().await;
     }
     let mut others: Vec<u64> = status.voters.iter().map(|node| node.id).filter(|&id| id != me).collect();

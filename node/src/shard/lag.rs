@@ -15,7 +15,8 @@ pub struct Lag {
     pub apply: u64,
     /// Applied and not yet covered by a snapshot: what a start applies again.
     pub snapshot: u64,
-    /// In the log, and not known to be in that of the follower which has the fewest. `None`: this replica does not lead.
+    /// In the log, and not known to be in that of the follower which has the fewest. `None`: this replica does not
+    /// lead.
     pub replication: Option<u64>,
 }
 
@@ -41,8 +42,8 @@ pub(super) fn of(group: &Group, applied: u64) -> Lag {
     }
 }
 
-/// Whether a leader's follower has nearly all that is in the log; one that was never heard from has nothing, however short the log is.
-/// Who no longer leads waits for nobody.
+/// Whether a leader's follower has nearly all that is in the log; one that was never heard from has nothing, however
+/// short the log is. A replica that no longer leads waits for no follower.
 pub(super) fn is_close(now: &RaftMetrics<Types>, follower: u64) -> bool {
     let last = now.last_log_index.unwrap_or(0);
     let close = |matched: &LogId| last <= matched.index + CLOSE;
@@ -51,8 +52,8 @@ pub(super) fn is_close(now: &RaftMetrics<Types>, follower: u64) -> bool {
         .is_none_or(|followers| followers.get(&follower).and_then(Option::as_ref).is_some_and(close))
 }
 
-/// How many entries of its log a leader does not know a follower to have. One that was never heard from lacks more than there are,
-/// however short the log is. `None`: it does not lead.
+/// How many entries of its log a leader does not know a follower to have. One that was never heard from lacks more than
+/// there are, however short the log is. `None`: it does not lead.
 pub(super) fn missing(group: &Group, follower: u64) -> Option<u64> {
     let data = group.data_metrics();
     let data = data.borrow_watched();

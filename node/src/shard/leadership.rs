@@ -19,10 +19,11 @@ pub struct Leadership {
     pub term: u64,
     /// Its leader, once known. Whether it still leads, or still is there, is another question.
     pub leader: Option<u64>,
-    /// This replica's node hears from the leader's; or, if this replica leads, a quorum answers it, or has elected it just now.
+    /// This replica's node hears from the leader's; or, if this replica leads, a quorum answers it, or has elected it
+    /// just now.
     pub heard: bool,
-    /// This replica leads, has applied an entry of its own term (so all that was ever acknowledged), and a quorum has answered
-    /// it within the election timeout.
+    /// This replica leads, has applied an entry of its own term (so all that was ever acknowledged), and a quorum has
+    /// answered it within the election timeout.
     pub serving: bool,
 }
 
@@ -51,7 +52,7 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
     loop {
         let mut seen = observe(&group, applied.borrow().0, patience);
         let leads = seen.leader == Some(*group.node_id());
-        // Who has just been elected was answered by a quorum, and its first appends are on their way.
+        // A leader that has just been elected was answered by a quorum, and its first appends are on their way.
         if seen.term != told.borrow().term {
             begun = tokio::time::Instant::now();
         }
@@ -74,14 +75,15 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
             _ = nodes.changed() => {}
             // Only a new leader waits for its first entry; for all others apply's progress is of no interest.
             _ = applied.wait_for(|(term, _)| *term >= seen.term), if leads && !seen.serving && !caught_up(&progress, seen.term) => {}
-            // Nobody says that a node is heard again.
+            // No event signals that a node is heard again.
             _ = clock.tick(), if leads || !seen.heard => {}
         }
     }
     told.send_modify(|now| *now = Leadership { leader: None, heard: false, serving: false, ..*now });
 }
 
-/// A line for each new leader; and one if this replica leads on without a quorum. What comes between is of interest to few.
+/// A line for each new leader; and one if this replica leads on without a quorum. What comes between is of interest to
+/// few.
 fn tell(shard: ShardId, names: &Names, before: Leadership, now: Leadership, leads: bool) {
     let Leadership { term, leader, serving, .. } = now;
     let lost = before.serving && !serving && before.term == term;
@@ -104,7 +106,8 @@ fn observe(group: &Group, applied_term: u64, patience: Duration) -> Leadership {
         let leads = server.state == ServerState::Leader && server.vote.committed;
         let mut voters = server.membership_config.voter_ids();
         let alone = voters.next() == Some(server.id) && voters.next().is_none();
-        // The vote is the durable one, and the leader that of the vote in memory, which is of a later term if it could not be written.
+        // The vote is the durable one, and the leader that of the vote in memory, which is of a later term if it could
+        // not be written.
         let elected = server.vote.committed.then_some(server.vote.leader_id.voted_for);
         let leader = server.current_leader.filter(|leader| Some(*leader) == elected);
         (server.vote.leader_id.term, leader, leads, alone)

@@ -9,13 +9,13 @@ use tokio::time::sleep;
 use super::host::ShardHost;
 use super::replica::Replica;
 
-/// Between two looks. A second: at full speed a fraction of a segment, so that segments are given up one by one and written
-/// over, not many at once and deleted.
+/// The time between two checks. A second: at full speed a fraction of a segment, so that segments are given up one by
+/// one and written over, not many at once and deleted.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 impl ShardHost {
-    /// Has shards give up what keeps the log longer than [`Tuning::log_bytes`](crate::raft::Tuning::log_bytes). Runs until it
-    /// is aborted.
+    /// Has shards give up what keeps the log longer than [`Tuning::log_bytes`](crate::raft::Tuning::log_bytes). Runs
+    /// until it is aborted.
     pub async fn bound_log(self: Arc<Self>) {
         loop {
             sleep(PERIOD).await;

@@ -19,8 +19,8 @@ const OBJECTIONS: Duration = Duration::from_secs(1);
 type WriteError = RaftError<Types, ClientWriteError<Types>>;
 
 impl Replica {
-    /// Founds the group with these voters, on one of them and once for all: the caller sees to it that nobody else founds it.
-    /// Does nothing if the group has been founded, so it may be repeated.
+    /// Founds the group with these voters, on one of them and once for all: the caller sees to it that nobody else
+    /// founds it. Does nothing if the group has been founded, so it may be repeated.
     ///
     /// # Errors
     /// This node is not among the voters, or the shard has stopped.
@@ -33,10 +33,10 @@ impl Replica {
         }
     }
 
-    /// Makes these nodes the voters, and the only members: new ones first catch up as learners (they must host the shard
-    /// already), then the voters change jointly, then who is left over goes. Repeating it continues where it stopped.
-    /// `objection` is asked for again and again while it waits, and ends the change: the catching up may take so long that others
-    /// are wanted meanwhile, or never end, as the new one is lost.
+    /// Makes these nodes the voters, and the only members: new ones first catch up as learners (they must host the
+    /// shard already), then the voters change jointly, then who is left over goes. Repeating it continues where it
+    /// stopped. `objection` is asked for again and again while it waits, and ends the change: the catching up may take
+    /// so long that others are wanted meanwhile, or never end, as the new one is lost.
     ///
     /// # Errors
     /// Not the leader, the objection, another change under way, or a learner that does not catch up in time.
@@ -71,9 +71,9 @@ impl Replica {
         if self.voter_sets() == [wanted] { Ok(()) } else { Err(MembershipError::InProgress) }
     }
 
-    /// Whose votes count: one set of node ids. While a change stands half way, two, the former voters and the next: each entry
-    /// needs a majority of either. The leader that began it takes the second step; if it was lost in between, nobody does
-    /// unless asked.
+    /// Whose votes count: one set of node ids. While a change stands half way, two, the former voters and the next:
+    /// each entry needs a majority of either. The leader that began it takes the second step; if it was lost in
+    /// between, nobody does unless asked.
     fn voter_sets(&self) -> Vec<BTreeSet<u64>> {
         let server = self.inner.group.server_metrics();
         server.borrow_watched().membership_config.membership().get_joint_config().clone()
@@ -101,9 +101,9 @@ impl Replica {
         Ok(members.nodes().map(|(id, _)| *id).collect())
     }
 
-    /// Waits until the membership in effect is committed too. It takes effect when it is appended, maybe by an attempt before
-    /// this one; while only the leader has it, another leader may do without it, and then a former voter that was switched off
-    /// is missed.
+    /// Waits until the membership in effect is committed too. It takes effect when it is appended, maybe by an attempt
+    /// before this one; while only the leader has it, another leader may do without it, and then a former voter that
+    /// was switched off is missed.
     pub(super) async fn membership_committed(&self) -> Result<(), MembershipError> {
         let appended = {
             let server = self.inner.group.server_metrics();
@@ -156,12 +156,12 @@ impl Replica {
         keeps_up.then_some(()).ok_or(MembershipError::Behind { node: to })
     }
 
-    /// Hands the leadership to a voter that is up to date, and waits until somebody else leads. Meanwhile the shard takes nothing, so
-    /// nobody is chosen who would have to catch up first.
+    /// Hands the leadership to a voter that is up to date, and waits until another node leads. Meanwhile the shard
+    /// takes nothing, so no voter is chosen that would have to catch up first.
     ///
     /// # Errors
-    /// Those of [`may_hand_over`](Self::may_hand_over), or nobody took over within three election timeouts (this node may lead again
-    /// then).
+    /// Those of [`may_hand_over`](Self::may_hand_over), or no voter took over within three election timeouts (this node
+    /// may lead again then).
     pub(super) async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         self.may_hand_over(to)?;
         let me = self.node();

@@ -1,4 +1,4 @@
-//! What a message sets off besides being said.
+//! Attaches to a message what it triggers: mentions, and an absent recipient's auto-reply.
 
 use hansard_domain::{Action, Content, LoadedFacts, PersonId, RoomId, read};
 use hansard_policy::decide;
@@ -12,7 +12,7 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Adds what a message sets off besides: whom it tells, and what is answered to it; false if nobody has looked for an answer.
+    /// Attaches mentions and the auto-reply. Returns false if the auto-reply was not looked up.
     pub(super) fn add_message_effects(
         &self,
         epoch: PolicyEpoch,
@@ -34,7 +34,7 @@ impl ShardHandle {
         Ok(content.automatic.is_none())
     }
 
-    /// What the other of a direct talk answers while they are absent, unless they have done so.
+    /// The auto-reply of the absent partner in a direct room, unless it was sent there already.
     fn answer_of(
         &self,
         epoch: PolicyEpoch,
@@ -51,7 +51,7 @@ impl ShardHandle {
         let facts = read::facts(rows, absent, &action)?;
         let Ok(permit) = decide(absent, &action, &content, &self.now(epoch, &answer, &facts)) else { return Ok(None) };
         let mut item = permitted(&permit, answer);
-        // Nobody is there who could be asked or told: what does not pass is not said.
+        // An absent person cannot be asked or warned, so a reply that a content rule stops is not sent.
         let stopped = self.screen(epoch, rows, &mut item, &content)?.is_some();
         Ok((!stopped).then_some(item))
     }

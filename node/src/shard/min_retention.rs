@@ -1,5 +1,5 @@
-//! For how long contents must be kept at least: by the room's rule, by those of the writer's groups, and by those of groups that the writer
-//! was in when they wrote. The longest counts.
+//! Minimum retention: the longest of the room's rule, the rules of the writer's groups, and those of groups that the
+//! writer was in at the time of writing.
 
 use std::collections::HashMap;
 
@@ -16,7 +16,7 @@ use super::{
     handle::{ShardHandle, unreadable},
 };
 
-/// See the module.
+/// The minimum retention rules, with a cache of each writer's.
 #[derive(Default)]
 pub(super) struct MinRetention {
     rooms: HashMap<RoomId, LeastTime>,

@@ -1,4 +1,4 @@
-//! What people call a shard.
+//! The human-readable names of shards.
 
 use std::sync::Arc;
 

@@ -1,10 +1,10 @@
-//! When the proposers of a node make their entries: together, and the sooner the less there is to do.
+//! Paces the proposers of a node, so that their entries leave together, and sooner when there is little load.
 //!
-//! Every entry costs a node much that its commands share: a part of a synced write, of a frame to each follower, of a commit of rows,
-//! and the waking of everybody on the way. Entries that leave together share even that. So a proposer that has something waits
-//! until all entries of the node are done with, or until the time is over that the commands which left last are worth. Under
-//! little load both are over at once, and nobody waits. Under much, entries grow and leave together, and what a message costs
-//! falls. On a far quorum the time decides, not the way there and back.
+//! Each entry has fixed costs that its commands share: part of a synced write, of a frame to each follower and of a
+//! commit of rows, and waking every task on the way. Entries that leave together share even those. So a proposer waits
+//! until all the node's entries are finished, or until a delay proportionate to the last departure's commands has
+//! passed. Under light load both happen at once and nothing waits. Under heavy load entries grow and leave together,
+//! and the cost of a message falls. With a distant quorum the delay decides, not the round trip.
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
@@ -12,8 +12,8 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// What a command that left buys for the next to gather. A node that is given less than 10,000 commands a second never waits for
-/// long: what left last is worth less than the next needs to come.
+/// What a command that left buys for the next to gather. A node that is given less than 10,000 commands a second never
+/// waits for long: what left last is worth less than the next needs to come.
 const WORTH: Duration = Duration::from_micros(100);
 /// The longest that anything gathers. A fraction of what an ack takes when so much is under way.
 const LONGEST: Duration = Duration::from_millis(20);
@@ -33,7 +33,7 @@ struct State {
 }
 
 impl State {
-    /// Until when whoever has something waits; not at all if there is nothing to say.
+    /// Until when a proposer with commands waits; not at all if there is nothing to say.
     fn gathers_until(&self, now: Instant) -> Option<Instant> {
         self.next.filter(|next| self.under_way > 0 && now < *next)
     }
@@ -54,8 +54,8 @@ impl Pacer {
         self.state.lock().expect("no holder panics")
     }
 
-    /// Waits for the next departure. It is that of all who wait by then: if whoever is polled first had the others wait for its
-    /// entry, some would wait again and again.
+    /// Waits for the next departure. It is that of all who wait by then: if the proposer that is polled first had the
+    /// others wait for its entry, some would wait again and again.
     pub(super) async fn turn(&self) {
         let freed = self.freed.notified();
         let Some(until) = self.state().gathers_until(Instant::now()) else { return };

@@ -1,5 +1,5 @@
-//! What a message sets off besides, by what this node's replica of meta knows of people: whom it tells that it mentions them,
-//! and the answer of somebody who is absent.
+//! Looks people up in this node's replica of meta: whom a message mentions, who has left, and an absent person's
+//! auto-reply.
 
 use hansard_domain::content::ids;
 use hansard_domain::limits::{MAX_MENTIONED, MAX_PAGE};
@@ -11,7 +11,7 @@ use hansard_storage::{ShardRows, Store, StoreError};
 /// Members of groups that are looked for in a room for one message: more stand for everybody in it.
 const LOOKED_AT: usize = 10_000;
 
-/// See the module.
+/// Read access to the people in meta.
 #[derive(Clone)]
 pub(super) struct People(Store);
 
@@ -76,14 +76,14 @@ impl People {
         Ok(found)
     }
 
-    /// Whether somebody has left, or is locked out.
+    /// Whether a person has left, or is locked out.
     pub(super) fn has_gone(&self, somebody: PersonId) -> Result<bool, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(false) };
         Ok(person(&meta, somebody)?.is_some_and(|view| view.account.attributes.has(Attribute::Inactive)))
     }
 
-    /// What somebody who is absent answers to whoever writes to them directly. The request's id is that of the absence: the
-    /// same one is answered once in a room.
+    /// An absent person's auto-reply to direct messages. Its request id is derived from the absence, so each absence is
+    /// answered once in a room.
     pub(super) fn answer(&self, absent: PersonId, now_us: i64) -> Result<Option<(RequestId, Content)>, StoreError> {
         let Some(meta) = self.meta()? else { return Ok(None) };
         let Some(view) = person(&meta, absent)? else { return Ok(None) };

@@ -1,8 +1,9 @@
-//! Facts by which a person could speak in a room a moment ago: most sends need no look at the rows.
+//! Caches the facts that recently permitted a person to send in a room, so that most sends read no rows.
 //!
-//! Kept for one term of leadership and one version of the rule book: within them whatever changes a membership is proposed here, and forgets what it touches. What
-//! is old all the same can only let through what apply refuses, never refuse what apply would take: whoever is refused by
-//! it is judged again by the rows, and whoever apply refuses is forgotten.
+//! The cache holds for one term of leadership and one version of the rule book. Within them every change of membership
+//! is proposed here, and evicts what it touches. A stale entry can only let through what apply then refuses, never
+//! refuse what apply would accept: a refusal from the cache is checked against the rows, and a refusal by apply evicts
+//! the entry.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -13,13 +14,13 @@ use tokio::time::Instant;
 
 use super::room_policy::PolicyEpoch;
 
-/// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of each reads
-/// the rows once.
+/// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of
+/// each reads the rows once.
 const KEPT: usize = 8_192;
 /// In a direct talk the other may be absent, which only a look at the rows tells: it is taken so often.
 const LOOK_AGAIN: Duration = Duration::from_secs(5);
 
-/// See the module.
+/// The cached facts of one shard, by person and room.
 #[derive(Default)]
 pub(super) struct PermitCache(Mutex<CacheState>);
 
@@ -29,7 +30,7 @@ struct CacheState {
     facts: HashMap<(PersonId, RoomId), CachedFacts>,
 }
 
-/// What is known, and until when, if not for good.
+/// Cached facts, and their expiry if they have one.
 #[derive(Clone)]
 struct CachedFacts {
     facts: Arc<LoadedFacts>,

@@ -1,4 +1,5 @@
-//! The one task that proposes for a shard: everything that waits becomes one entry, and a few entries are under way at a time.
+//! The one task that proposes for a shard: everything that waits becomes one entry, and a few entries are under way at
+//! a time.
 //!
 //! While entries of the node are synced and replicated, the next ones fill (see [`super::pacer`]).
 
@@ -71,7 +72,7 @@ impl<T: Item> Proposals<T> {
     /// Proposes and waits for the outcome, at most `within`.
     pub(super) async fn propose(&self, item: T, within: Duration) -> Result<T::Outcome, ProposeError> {
         let (answer, outcome) = oneshot::channel();
-        // Whoever asked may have given up.
+        // The caller may have given up.
         self.put(item, Responder::new(|result| drop(answer.send(result))));
         match tokio::time::timeout(within, outcome).await {
             Ok(Ok(outcome)) => outcome,
@@ -179,7 +180,8 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
     Gathered { items, answers, spans }
 }
 
-/// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done with.
+/// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done
+/// with.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
     answers: Vec<Responder<T::Outcome>>,

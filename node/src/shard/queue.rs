@@ -1,4 +1,4 @@
-//! What waits for a shard's next entry: fair among the people who want something, and bounded.
+//! The commands that wait for a shard's next entry: bounded, and fair among people.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ pub(super) fn queue<T: Item>() -> (Handle<T>, Queue<T>) {
 }
 
 impl<T: Item> Handle<T> {
-    /// Adds a command; returns those that there is no room for. `Err`: nobody makes entries any more.
+    /// Adds a command; returns those that there is no room for. `Err`: the proposer has stopped.
     pub(super) fn put(&self, waiting: Waiting<T>) -> Result<Vec<Waiting<T>>, Waiting<T>> {
         let (actor, size) = (waiting.item.actor(), waiting.item.size());
         let mut state = self.0.state.lock();

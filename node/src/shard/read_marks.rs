@@ -1,4 +1,4 @@
-//! The requests that read marks of earlier feature levels have left behind go: see [`Action::ForgetMarks`].
+//! Deletes the request ids that read marks of earlier feature levels left behind: see [`Action::ForgetMarks`].
 
 use hansard_domain::level::LIGHT_MARKS;
 use hansard_domain::read::{self, keeping};
@@ -6,8 +6,8 @@ use hansard_domain::{Action, Content, RuleId};
 
 use super::handle::ShardHandle;
 
-/// Steps in one round of the shard's sweep, each a few milliseconds of apply: some four thousand requests a second, so that a hundred
-/// million are gone within a day, and nobody notices.
+/// Steps in one round of the shard's sweep, each a few milliseconds of apply: some four thousand requests a second, so
+/// that a hundred million are gone within a day, and nobody notices.
 const STEPS: usize = 20;
 
 impl ShardHandle {

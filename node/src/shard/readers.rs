@@ -1,8 +1,8 @@
-//! Threads that read rows for async code.
+//! A pool of threads that read rows for async code.
 //!
-//! A read may wait for the disk, so no thread of the runtime may run it. To have the runtime's thread replaced for each read
-//! (`block_in_place`) wakes another one each time; where they wake late, as on a busy machine, readers who were confirmed
-//! together had two hundred threads made, and those kept a gigabyte.
+//! A read may wait for the disk, so it must not run on a thread of the runtime. `block_in_place` would wake a
+//! replacement thread for each read. On a busy machine these wake late: reads that were confirmed together created two
+//! hundred threads, which kept a gigabyte.
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex, PoisonError, mpsc};
@@ -20,7 +20,8 @@ type Read = Box<dyn FnOnce() + Send>;
 
 /// A node's readers. They end with their last user.
 pub(super) struct Readers {
-    /// None in a single-threaded runtime, which is a simulation's: there reads run in line, so that it stays deterministic.
+    /// None in a single-threaded runtime, which is a simulation's: there reads run in line, so that it stays
+    /// deterministic.
     reads: Option<mpsc::SyncSender<Read>>,
     places: Arc<Semaphore>,
 }
@@ -38,7 +39,7 @@ impl Readers {
         let place = self.places.clone().acquire_owned().await.expect("it is never closed");
         let (tell, told) = oneshot::channel();
         let job = move || {
-            // Who no longer waits does not hear it.
+            // The caller may have given up.
             let _ = tell.send(read());
             drop(place);
         };

@@ -1,6 +1,7 @@
 //! Refusals of people, on their way into the record: bounded, then counted.
 //!
-//! The first ten a minute of a person are recorded one by one; the rest of that minute's become one count for each reason.
+//! The first ten a minute of a person are recorded one by one; the rest of that minute's become one count for each
+//! reason.
 
 use std::collections::HashMap;
 

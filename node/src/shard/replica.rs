@@ -22,7 +22,8 @@ use super::succession::Succession;
 use crate::raft::types::{Group, Types};
 use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, ReadAcks, RecordHead, Tuning};
 
-/// How long apply may take to come as far as the leader's, for a reader who puts up with some age: beyond it the leader answers sooner.
+/// How long apply may take to come as far as the leader's, for a reader who puts up with some age: beyond it the leader
+/// answers sooner.
 const CATCHING_UP: Duration = Duration::from_millis(500);
 
 /// This node's part in a shard's group.
@@ -164,8 +165,8 @@ impl Replica {
         &self.inner.progress
     }
 
-    /// Waits until every write that was acknowledged before the call is in the rows here, a quorum having confirmed that this
-    /// replica leads. Many readers share one confirmation.
+    /// Waits until every write that was acknowledged before the call is in the rows here, a quorum having confirmed
+    /// that this replica leads. Many readers share one confirmation.
     ///
     /// # Errors
     /// Not the leader, no quorum within the election timeout, too many readers, or stopped. Nothing was read.
@@ -190,9 +191,9 @@ impl Replica {
         self.read_applied(read).await
     }
 
-    /// How old the rows here are at most, if that is no more than `max`, leader or not: they have all that was acknowledged so long
-    /// before the answer. If need be, `ask` is awaited, for the index up to which a leader that a quorum has confirmed
-    /// since has applied, and then that apply has come as far here.
+    /// How old the rows here are at most, if that is no more than `max`, leader or not: they have all that was
+    /// acknowledged so long before the answer. If need be, `ask` is awaited, for the index up to which a leader that a
+    /// quorum has confirmed since has applied, and then that apply has come as far here.
     ///
     /// # Errors
     /// Older, as far as is known.
@@ -211,7 +212,8 @@ impl Replica {
         self.inner.freshness.within(max, confirm).await.ok_or(ReadError::NotLeader { leader })
     }
 
-    /// Reads the rows as they are applied here, leader or not. Waits for the node's other readers, and maybe for the disk.
+    /// Reads the rows as they are applied here, leader or not. Waits for the node's other readers, and maybe for the
+    /// disk.
     ///
     /// # Errors
     /// What `read` says.
@@ -238,8 +240,8 @@ impl Replica {
         }
     }
 
-    /// Whether it has not applied all but `entries` of what the shard has committed, or has not heard yet what it has: its own log
-    /// does not tell, which is short as long as it catches up.
+    /// Whether it has not applied all but `entries` of what the shard has committed, or has not heard yet what it has:
+    /// its own log does not tell, which is short as long as it catches up.
     pub fn is_behind(&self, entries: u64) -> bool {
         lag::is_behind(&self.inner.group, self.inner.progress.applied().borrow().1, entries)
     }
@@ -254,7 +256,8 @@ impl Replica {
         &self.inner.admission
     }
 
-    /// Whether a majority of the voters counts, of both halves while the membership is joint; none where no voters are known.
+    /// Whether a majority of the voters counts, of both halves while the membership is joint; none where no voters are
+    /// known.
     pub(crate) async fn is_majority(&self, counts: impl Fn(u64) -> bool) -> Option<bool> {
         // The group itself is asked: what it shows of itself may be from before it had read its log.
         let group = &self.inner.group;

@@ -1,4 +1,4 @@
-//! What a shard is asked.
+//! The requests that a shard of rooms takes.
 
 use bytes::Bytes;
 use hansard_domain::{Action, PersonId, Refusal, RequestId, RoomId};

@@ -1,10 +1,10 @@
-//! Whoever waits for the outcome of a proposal: told once, whatever happens, by the task that knows it.
+//! Delivers a proposal's outcome to its caller exactly once, even if the shard stops first.
 
 use super::error::ProposeError;
 
 type Callback<T> = dyn FnOnce(Result<T, ProposeError>) + Send;
 
-/// See the module.
+/// A callback for one outcome. If it is dropped uncalled, it reports the outcome as unknown.
 pub(super) struct Responder<T>(Option<Box<Callback<T>>>);
 
 impl<T> Responder<T> {

@@ -1,6 +1,6 @@
-//! For how long contents are kept: a room's own rule counts, else the longest of the writer's groups, else the one for everything; and never
-//! less than their least time.
-//! Directories take those who leave the company out of their groups: what such a person wrote is kept by the longest rule that there is.
+//! How long contents are kept: by the room's own rule, else by the longest of the writer's groups, else by the default;
+//! and never for less than their minimum retention. Directories remove people who leave the company from their groups,
+//! so what such a person wrote is kept by the longest rule that exists.
 
 use std::collections::HashMap;
 
@@ -12,7 +12,7 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::min_retention::MinRetention;
 
-/// See the module. All times are microseconds.
+/// The retention rules, with a cache of each writer's period. All times are microseconds.
 pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,
     groups: HashMap<GroupId, i64>,

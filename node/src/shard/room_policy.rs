@@ -1,4 +1,4 @@
-//! What the rule book says of rooms and of whoever wants to enter them, for the one replica that proposes.
+//! Evaluates the rule book for rooms and for people who want to enter them, on the replica that proposes.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -18,21 +18,21 @@ const KEPT: usize = 65_536;
 /// After so long whoever was let into a room is in its rows, or never will be.
 pub(super) const SETTLED: Duration = Duration::from_secs(15);
 
-/// A leader's term, and the version of the rule book: what was judged in one holds in no other.
+/// A leader's term and the version of the rule book. Cached decisions hold within one epoch only.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct PolicyEpoch {
     pub(super) term: u64,
     pub(super) book: u64,
 }
 
-/// By when, and at which feature level, is judged.
+/// The time and the feature level at which rules are evaluated.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PolicyTime {
     pub(super) us: i64,
     pub(super) level: u64,
 }
 
-/// See the module.
+/// What one shard has evaluated in the current [`PolicyEpoch`].
 #[derive(Default)]
 pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
 
@@ -50,7 +50,7 @@ struct RoomPolicyState {
     moves: u64,
 }
 
-/// Who is in a room, all together: perhaps some who have left, and none that is missing.
+/// The union of the segments of a room's members. It may include people who have left, but misses none.
 #[derive(Clone, Copy)]
 struct Occupancy {
     segments: Segments,
@@ -61,12 +61,12 @@ struct Occupancy {
 }
 
 impl RoomPolicy {
-    /// Whether nobody is in the room who must not be.
+    /// Whether the room is known to have no member whom the rule book excludes.
     pub(super) fn is_compliant(&self, epoch: PolicyEpoch, room: RoomId) -> bool {
         epoch.book == 0 || self.with(epoch, |judged| judged.all || judged.whole.contains(&room))
     }
 
-    /// The room was looked at, and whoever had to has left.
+    /// Records that the room was checked, and that all excluded members have left.
     pub(super) fn mark_compliant(&self, epoch: PolicyEpoch, room: RoomId) {
         self.with(epoch, |judged| {
             if judged.whole.len() >= KEPT {
@@ -81,7 +81,8 @@ impl RoomPolicy {
         self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
     }
 
-    /// People belong elsewhere: what was known of rooms may be too little. Whoever was let in lately may be in no row yet, and still counts.
+    /// People belong elsewhere: what was known of rooms may be too little. Whoever was let in lately may be in no row
+    /// yet, and still counts.
     pub(super) fn invalidate_occupancy(&self) {
         let mut judged = self.lock();
         judged.moves += 1;
@@ -138,8 +139,8 @@ impl RoomPolicy {
         }
     }
 
-    /// Whether somebody may come into a room, by what the book says of them and everybody in it; and whether what was said there before is
-    /// for them.
+    /// Whether somebody may come into a room, by what the book says of them and everybody in it; and whether what was
+    /// said there before is for them.
     fn enters(
         &self,
         rules: &Rules,
@@ -174,7 +175,8 @@ impl RoomPolicy {
         Ok(if all { Meeting::Free } else { Meeting::FromNow })
     }
 
-    /// Whether the book asks for an approval that a person does not have, between them and somebody who is `present` or on the way in.
+    /// Whether the book asks for an approval that a person does not have, between them and somebody who is `present` or
+    /// on the way in.
     fn needs_approval(
         &self,
         rules: &Rules,
@@ -218,8 +220,8 @@ impl RoomPolicy {
         Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
     }
 
-    /// Whether no wall is between a person and anybody in the room; from then on the person counts as in it, so that two who must not
-    /// meet are not let in at the same time.
+    /// Whether no wall is between a person and anybody in the room; from then on the person counts as in it, so that
+    /// two who must not meet are not let in at the same time.
     fn lets_in(
         &self,
         rules: &Rules,
@@ -331,8 +333,8 @@ impl RoomPolicy {
         }))
     }
 
-    /// Whether somebody from outside is in the room, for the banner that all in it see. A replica that does not lead does not hear of
-    /// whoever enters, and looks from time to time.
+    /// Whether somebody from outside is in the room, for the banner that all in it see. A replica that does not lead
+    /// does not hear of whoever enters, and looks from time to time.
     pub(super) fn has_outsiders(
         &self,
         rules: &Rules,
@@ -360,7 +362,8 @@ impl RoomPolicy {
     }
 }
 
-/// Whether what was said in a public room is for somebody who comes in now: by the book they could have read all of it when it was said.
+/// Whether what was said in a public room is for somebody who comes in now: by the book they could have read all of it
+/// when it was said.
 fn reads_back(
     rules: &Rules,
     rows: &ShardRows,
@@ -391,8 +394,8 @@ fn reads_back(
     Ok(true)
 }
 
-/// Who must leave a room by a book; of a direct talk both or neither. `standings` says where people belong by it, `may_talk` whether two
-/// may talk.
+/// Who must leave a room by a book; of a direct talk both or neither. `standings` says where people belong by it,
+/// `may_talk` whether two may talk.
 pub(crate) fn leaving(
     rows: &ShardRows,
     book: &Book,

@@ -1,7 +1,7 @@
-//! The rule book as this node's replica of meta has it, and where people belong by it.
+//! The rule book from this node's replica of meta, and where people belong by it.
 //!
-//! Without a book nothing is asked. With one, people are looked up in meta's rows and remembered until an entry of meta's record speaks of
-//! them, or another book is put up; the shards hear of both.
+//! Without a book nothing is looked up. With one, people are read from meta's rows and cached until an entry of meta's
+//! record concerns them or another book is put up. The shards are notified of both.
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -23,10 +23,10 @@ const KEPT: usize = 262_144;
 /// News of people that a shard may lag behind; it looks at all its rooms then.
 const NEWS: usize = 64;
 
-/// People of whom the book may say something else now; nobody: there is another book.
+/// People of whom the book may say something else now; an empty list means that there is another book.
 pub(super) type Concerned = Arc<Vec<PersonId>>;
 
-/// See the module.
+/// The current rule book and its cache of people, shared by all shards of a node.
 pub(crate) struct Rules {
     store: Store,
     /// That of the book in force; 0 without one. Every send looks at it.
@@ -152,7 +152,7 @@ impl Rules {
     }
 
     fn tell(&self, concerned: Vec<PersonId>) {
-        // Without a shard nobody listens.
+        // Without a shard there is no receiver.
         let _ = self.news.send(Arc::new(concerned));
     }
 

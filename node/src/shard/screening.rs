@@ -1,7 +1,7 @@
-//! Content rules at work: what somebody wrote is looked at before it is proposed, so that nobody sees it before its answer; and what
-//! reviewers decide.
+//! Applies content rules to a text before it is proposed, so that it is not visible before the decision; and carries
+//! out reviewers' decisions.
 //!
-//! Which rule has found something goes into the log with the command, and so does a refusal: the request has one answer for good.
+//! The rule that matched goes into the log with the command, and so does a refusal: a request has one answer for good.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -30,8 +30,8 @@ impl ShardHandle {
             || !matches!(self.drawn(&screen, request.actor, request.request, &request.action), Ok(None))
     }
 
-    /// Looks at what somebody wrote, and adds to the command what reviewers have to do with it. What the writer is to be told, if it
-    /// must not pass.
+    /// Looks at what somebody wrote, and adds to the command what reviewers have to do with it. What the writer is to
+    /// be told, if it must not pass.
     pub(super) fn screen(
         &self,
         epoch: PolicyEpoch,
@@ -67,7 +67,8 @@ impl ShardHandle {
         Ok(None)
     }
 
-    /// By which share of the rule book a message is drawn for reviewers, if it is. A request is drawn whenever it comes, or never.
+    /// By which share of the rule book a message is drawn for reviewers, if it is. A request is drawn whenever it
+    /// comes, or never.
     fn drawn(
         &self,
         screen: &Screen,
@@ -85,8 +86,9 @@ impl ShardHandle {
         Ok(screen.draw(writer, dice.finish()).map(str::to_owned))
     }
 
-    /// Refuses what the rule book does not let pass, as the command's rule says. Apply has the last word, and remembers it: an earlier try
-    /// may have passed by another book, or while others were in the room, and one may still be on its way.
+    /// Refuses what the rule book does not let pass, as the command's rule says. Apply has the last word, and remembers
+    /// it: an earlier try may have passed by another book, or while others were in the room, and one may still be on
+    /// its way.
     pub(super) async fn stop(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
         match self.put(item).await? {
             Outcome::Refused(
@@ -129,7 +131,8 @@ impl ShardHandle {
         let facts = Facts { level: self.level(), book: epoch.book, ..facts.facts() };
         let permit = match decide(writer, &action, &content, &facts) {
             Ok(permit) => permit,
-            // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays where it is.
+            // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays
+            // where it is.
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
         // Others may have come into the room since it was held, or another book.

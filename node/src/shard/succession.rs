@@ -1,8 +1,9 @@
 //! Who stands for election when a leader is lost.
 //!
-//! openraft's followers wait for the leader's lease and then for their own election timeout, which bounds the silence when
-//! nothing better is known. Here the voters stand as soon as they hold the leader's node lost, one after the other, so that
-//! they do not split the votes. A majority must hold it lost: the others deny their pre-votes, and nothing has happened.
+//! openraft's followers wait for the leader's lease and then for their own election timeout, which bounds the silence
+//! when nothing better is known. Here the voters stand as soon as they hold the leader's node lost, one after the
+//! other, so that they do not split the votes. A majority must hold it lost: the others deny their pre-votes, and
+//! nothing has happened.
 
 use std::sync::Arc;
 use std::time::Duration;

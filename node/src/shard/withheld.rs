@@ -1,4 +1,5 @@
-//! What was held and never said, as a reviewer has rejected it or nobody has judged it: it is kept, held and erased like messages.
+//! Texts that were held for review and never delivered, because they were rejected or never reviewed. Retention, holds
+//! and erasure apply to them as to messages.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -22,8 +23,8 @@ use super::{
 const START: QueuePlace = (false, 0);
 
 impl ShardHandle {
-    /// Erases some of what is `wanted` and no hold keeps; how many texts, and where to go on. `by`: who, and on what legal ground; none if
-    /// their time is over.
+    /// Erases some of what is `wanted` and no hold keeps; how many texts, and where to go on. `by`: who, and on what
+    /// legal ground; none if their time is over.
     async fn erase_some_unsaid(
         &self,
         by: Option<(PersonId, &str)>,

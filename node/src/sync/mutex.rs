@@ -1,9 +1,9 @@
-//! A mutex that cannot be poisoned: a panic while one is held ends the process's trust in that state anyway, since every
-//! task that panics while it changes shared state is a fault that the supervisor of the process must see.
+//! A mutex whose `lock` returns no `Result`. A panic while it is held leaves state that cannot be trusted, so every
+//! later `lock` panics too, and the fault does not stay hidden.
 
 use std::sync::{self, MutexGuard};
 
-/// See the module. Never held across an await.
+/// A standard mutex that panics if it is poisoned. Never held across an await.
 #[derive(Debug, Default)]
 pub(crate) struct Mutex<T>(sync::Mutex<T>);
 

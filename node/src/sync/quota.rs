@@ -1,4 +1,4 @@
-//! A bound that nobody waits for: there is room, or there is none.
+//! A counting limit that never waits: taking a share either succeeds at once or fails.
 
 use std::sync::{
     Arc,

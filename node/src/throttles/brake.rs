@@ -1,5 +1,6 @@
-//! The brake at work: each node watches who speaks where, and once somebody says the same in a few talks, the leader of meta is asked, which
-//! counts for all. What it finds to be enough is committed, so that the next leader knows it, too.
+//! The brake, which stops one account from sending the same thing to many. Each node watches who sends where; once a
+//! person repeats something in a few rooms, it asks the leader of meta, which counts for the whole cluster. A stop is
+//! committed, so that the next leader knows of it.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -25,29 +26,29 @@ use crate::{
     sync::Mutex,
 };
 
-/// How long whoever counts is looked for; nothing passes meanwhile, and the client tries again.
+/// How long the leader of meta is searched for. Nothing passes meanwhile, and the client tries again.
 const PATIENCE: Duration = Duration::from_secs(3);
 /// How long one node may take.
 const ATTEMPT: Duration = Duration::from_secs(1);
-/// Between two rounds of asking.
+/// The time between two rounds of asking.
 const PAUSE: Duration = Duration::from_millis(50);
 /// Things that one question is about, at most.
 const MOST_CARRIED: usize = 32;
 
-/// Those who wait while it is asked about something that somebody says in a talk: what they say next comes after it.
+/// Orders a person's messages in a room while the leader of meta is asked about one of them.
 type Queue = Arc<Turn<()>>;
 
-/// See the module.
+/// This node's observations, and the cluster's counts while it leads meta.
 pub(crate) struct Brake {
     watch: Mutex<Watch>,
     counts: Mutex<Counts>,
     queues: Mutex<HashMap<(PersonId, RoomId), Queue>>,
-    /// How many queues there are: without any nobody looks for one.
+    /// How many queues there are: while there are none, the map is not locked.
     waiting: AtomicUsize,
     started: Instant,
 }
 
-/// What somebody says that does not simply pass.
+/// A message that must wait for the brake, or behind one that does.
 pub(crate) struct HeldMessage {
     node: Arc<ClusterMember>,
     brake: Arc<Brake>,
@@ -71,7 +72,7 @@ impl Brake {
     }
 }
 
-/// Looks at what somebody wants done. `None`: it passes, as nearly all does.
+/// Checks a proposal against the brake. `None`: it passes, as nearly all do.
 pub(crate) fn check(
     node: &Arc<ClusterMember>,
     brake: &Arc<Brake>,
@@ -102,7 +103,7 @@ pub(crate) fn check(
 }
 
 impl Drop for HeldMessage {
-    /// Whoever is the last one in a queue takes it away.
+    /// The last message in a queue removes the queue.
     fn drop(&mut self) {
         let brake = &self.brake;
         let mut queues = brake.queues.lock();
@@ -115,7 +116,7 @@ impl Drop for HeldMessage {
 }
 
 impl HeldMessage {
-    /// Does what somebody wants, if it may go on; what they say next in the same talk waits until it has its place.
+    /// Submits the message, or has it refused. The person's next message in the room waits until this one is proposed.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -137,7 +138,7 @@ impl HeldMessage {
         }
     }
 
-    /// Why it goes no further, if it does not.
+    /// The refusal, if the brake stops the message.
     async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
         let HeldMessage { node, brake, person, room, look, .. } = self;
         let mut asks = match look {
@@ -164,7 +165,7 @@ impl HeldMessage {
     }
 }
 
-/// Asks whoever leads meta.
+/// Asks the leader of meta.
 async fn ask(
     node: &ClusterMember,
     brake: &Brake,
@@ -263,7 +264,7 @@ pub(crate) async fn count(
     Ok(None)
 }
 
-/// Has it committed that something goes no further, so that operators see it and every node knows.
+/// Commits a stop, so that operators see it and every node knows of it.
 async fn commit_stop(
     node: &ClusterMember,
     brake: &Brake,

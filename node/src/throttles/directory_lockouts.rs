@@ -1,6 +1,6 @@
-//! Wrong passwords that the company's directory is asked about, at all routers together. Directories lock an account after some of them, also
-//! for all else that its owner does by it, and count on until none has come for a while (Active Directory's "reset account lockout counter
-//! after"): so here, too, nothing is tried for that long once there were enough.
+//! Limits the wrong passwords that reach the company's directory, across all routers. A directory locks an account
+//! after a few of them, for all its uses, and resets its count only after a quiet period (Active Directory's "reset
+//! account lockout counter after"). So once the limit is reached, nothing is tried for that long.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Mutex, PoisonError};
@@ -8,12 +8,13 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// After this time directories have forgotten wrong passwords, unless they were told to take longer than Windows does by itself.
+/// After this time directories have forgotten wrong passwords, unless they were told to take longer than Windows does
+/// by itself.
 const FORGOTTEN: Duration = Duration::from_secs(31 * 60);
 /// Accounts, and places from which their owners have come in, that are remembered.
 const REMEMBERED: usize = 65_536;
 
-/// See the module.
+/// The recent attempts of each account.
 #[derive(Debug, Default)]
 pub(crate) struct DirectoryLockouts(Mutex<Attempts>);
 
@@ -52,8 +53,8 @@ impl Count {
 }
 
 impl DirectoryLockouts {
-    /// Counts a try before the directory hears of it; an error says how long to wait. From elsewhere there are `most`, so that as many are left
-    /// for the owner.
+    /// Counts a try before the directory hears of it; an error says how long to wait. From elsewhere there are `most`,
+    /// so that as many are left for the owner.
     pub(crate) fn begin(&self, account: &str, address: &str, most: u32, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.accounts.len() >= REMEMBERED && !known.accounts.contains_key(account) {

@@ -1,6 +1,6 @@
-//! People whom the company's directory would lock out. Many at once are held to be a mistake, such as a filter that was changed: nobody more is
-//! locked out until an operator says that it is right, or a day has passed. What was held stands in meta as a stop of the brake, so that
-//! operators see it and the next leader knows it.
+//! Guards against the company's directory locking out many people at once, which is probably a mistake, such as a
+//! changed filter. Further lockouts wait until an operator confirms them or a day has passed. The hold is stored in
+//! meta as a stop of the brake, so that operators see it and the next leader knows of it.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -21,7 +21,8 @@ use crate::{
 
 /// For how long those who were locked out count.
 const PASSED: Duration = Duration::from_secs(3_600);
-/// For how long those count who were held: a directory that goes on asking for them is still mistaken when the stop of before has ended.
+/// For how long those count who were held: a directory that goes on asking for them is still mistaken when the stop of
+/// before has ended.
 const HELD: Duration = Duration::from_secs(12 * 3_600);
 /// So many may always leave within that time, however small the company is.
 const FEW: usize = 10;
@@ -52,8 +53,8 @@ impl MassLockoutGuard {
     }
 }
 
-/// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most` within an hour are not, or half
-/// of a small company.
+/// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most`
+/// within an hour are not, or half of a small company.
 pub(crate) async fn is_suspect(
     node: &ClusterMember,
     guard: &MassLockoutGuard,

@@ -1,4 +1,4 @@
-//! Throttles.
+//! Limits on what a misused account or a misconfigured directory can do, counted across all routers.
 
 pub(crate) mod brake;
 mod directory_lockouts;

@@ -1,5 +1,6 @@
-//! How many wrong passwords may be tried, at all routers together: by account, and by address, behind which there may be an office. An owner who came in from an
-//! address before is not kept out there by what others try elsewhere, nor is anybody for good.
+//! Limits wrong passwords across all routers: by account, and by address, behind which there may be a whole office.
+//! Attempts from elsewhere do not block an owner at an address that they have signed in from before, and no block is
+//! permanent.
 
 use std::collections::HashMap;
 use std::hash::Hash;
@@ -19,7 +20,7 @@ const GUESS: u32 = 60;
 /// Accounts and addresses that are remembered, each.
 const REMEMBERED: usize = 65_536;
 
-/// See the module.
+/// Token buckets by account and by address.
 #[derive(Debug, Default)]
 pub(crate) struct PasswordAttempts(Mutex<Buckets>);
 
@@ -66,7 +67,8 @@ fn bucket<K: Eq + Hash>(
     now: Instant,
 ) -> &mut Bucket {
     if all.len() >= REMEMBERED && !all.contains_key(&key) {
-        // Those that are full again say nothing. If there are none, whoever fills this table has only forgotten guesses of others.
+        // Those that are full again say nothing. If there are none, whoever fills this table has only forgotten guesses
+        // of others.
         all.retain(|_, bucket| !bucket.is_full(now));
         if all.len() >= REMEMBERED {
             all.clear();

@@ -1,4 +1,4 @@
-//! x
+//! Counts each auditor's refused looks, so that only the first few of a minute become entries of their own.
 
 use std::{
     collections::HashMap,
@@ -20,13 +20,13 @@ const MAX_PEOPLE: usize = 10_000;
 pub(crate) struct RefusedLooks(Mutex<HashMap<PersonId, (Instant, u32)>>);
 
 impl RefusedLooks {
-    /// Whether somebody has looked in vain too often within a minute for each look to be an entry of its own.
+    /// Whether this person was refused too often within a minute for each look to be an entry of its own.
     pub(crate) fn is_over_limit(&self, person: PersonId, now: Instant) -> bool {
         let looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         looks.get(&person).is_some_and(|(since, count)| now < *since + MINUTE && *count >= RECORDED_A_MINUTE)
     }
 
-    /// Somebody has looked in vain.
+    /// Counts a refused look.
     pub(crate) fn note(&self, person: PersonId, now: Instant) {
         let mut looks = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if looks.len() >= MAX_PEOPLE && !looks.contains_key(&person) {

@@ -301,8 +301,8 @@ pub(super) fn seq(outcome: Outcome) -> u64 {
     }
 }
 
-/// What connections hold of a host: a process that is killed takes its connections with it, a test's host must not be kept by
-/// them.
+/// What connections hold of a host: a process that is killed takes its connections with it, a test's host must not be
+/// kept by them.
 struct Door {
     host: Weak<ShardHost>,
     transfers: Arc<Transfers>,

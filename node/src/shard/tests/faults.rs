@@ -85,7 +85,8 @@ async fn answers_from_before_a_read_do_not_confirm_it() {
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     let entry = cluster.settled().await.last_index + 1;
     let hold = |other: usize, way, held| cluster.net.hold(&address(leader), &address(other), way, held);
-    // Both others have a message, their answers are on the way, and nothing else that is said to or by the leader arrives.
+    // Both others have a message, their answers are on the way, and nothing else that is said to or by the leader
+    // arrives.
     for other in others {
         hold(other, Way::Back, true);
         cluster.net.hold(&address(other), &address(leader), Way::There, true);

@@ -159,7 +159,8 @@ impl MemNet {
         state.decide(Life::Broken, |ends| *ends == parted);
     }
 
-    /// On the connections that stand from one node to another, what goes that way is on its way until this is taken back.
+    /// On the connections that stand from one node to another, what goes that way is on its way until this is taken
+    /// back.
     pub(super) fn hold(&self, from: &str, to: &str, way: Way, held: bool) {
         let state = self.0.lock().unwrap();
         let stand = state.connections.iter().filter(|(ends, fate)| *ends == pair(from, to) && fate.dialler == from);

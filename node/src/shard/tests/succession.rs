@@ -3,8 +3,8 @@ use std::time::{Duration, Instant};
 use super::cluster::{Cluster, PATIENCE, SHARD, say, seq};
 use crate::raft::{Tuning, candidate_order, test_store::Kind};
 
-/// Elections that nobody lives to see: whatever happens within a test is not their doing. Silence is long enough for a machine
-/// with much else to do.
+/// Elections that nobody lives to see: whatever happens within a test is not their doing. Silence is long enough for a
+/// machine with much else to do.
 fn patient() -> Tuning {
     Tuning { silence: Duration::from_secs(1), ..Tuning::from_millis(100, 60_000) }
 }
@@ -54,8 +54,8 @@ async fn nodes_that_lead_nothing_are_not_silent() {
     assert!(!other.lost(&third.info));
 }
 
-/// One after the other both followers lose the leader, which all the time has a majority. The first one has ended the lease
-/// that it granted, and must not help the second.
+/// One after the other both followers lose the leader, which all the time has a majority. The first one has ended the
+/// lease that it granted, and must not help the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_a_majority_hears_is_not_deposed() {
     let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
@@ -86,8 +86,8 @@ async fn connections_that_break_depose_nobody() {
     assert_eq!(who_leads(&cluster).await, (leader, term));
 }
 
-/// The first heir is the last to learn of the loss, at a time when the second one stands already, and a vote travels for as long
-/// as a turn. Both would vote for themselves, and nobody lives to see the next try.
+/// The first heir is the last to learn of the loss, at a time when the second one stands already, and a vote travels
+/// for as long as a turn. Both would vote for themselves, and nobody lives to see the next try.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn heirs_that_are_far_apart_do_not_split_their_votes() {
     let ms = Duration::from_millis;

@@ -14,8 +14,8 @@ const RATE: u64 = 2 * MIB;
 /// Messages of 16,000 bytes: a snapshot of eight chunks.
 const LONG: u64 = 520;
 
-/// Snapshots after a few entries, no log kept below them, and slow transfers. And one leader, however busy the machine is: another one
-/// begins its snapshot anew.
+/// Snapshots after a few entries, no log kept below them, and slow transfers. And one leader, however busy the machine
+/// is: another one begins its snapshot anew.
 fn slow() -> Tuning {
     let never = Duration::from_secs(3_600);
     let one_leader = Tuning { silence: never, election_min: never, election_max: never * 2, ..tuning() };
@@ -23,13 +23,14 @@ fn slow() -> Tuning {
     Tuning { snapshot_entries: 20, keep_entries: 0, snapshot_bytes_per_second: RATE, ..chunks }
 }
 
-/// Bytes of snapshots that the fourth node has taken in since it started. What is sent may be more: where the machine is busy, others fall
-/// behind, too.
+/// Bytes of snapshots that the fourth node has taken in since it started. What is sent may be more: where the machine
+/// is busy, others fall behind, too.
 fn taken(cluster: &Cluster) -> u64 {
     cluster.nodes[3].host().transfers().taken_bytes()
 }
 
-/// Waits until the fourth node has this many chunks of a snapshot that is not installed; meanwhile it never has fewer than `least`.
+/// Waits until the fourth node has this many chunks of a snapshot that is not installed; meanwhile it never has fewer
+/// than `least`.
 async fn has_chunks(cluster: &Cluster, chunks: u32, least: u32) {
     let until = tokio::time::Instant::now() + PATIENCE;
     let store = cluster.nodes[3].host().store(SHARD).expect("it hosts the shard");
@@ -55,7 +56,8 @@ async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio
     for id in 0..LONG {
         seq(cluster.submit(&say(100 + id, &"long".repeat(4_000))).await);
     }
-    // A follower that is behind could not take the lead, and the fourth node would be sent the older snapshot that it takes.
+    // A follower that is behind could not take the lead, and the fourth node would be sent the older snapshot that it
+    // takes.
     let has_all = |node: &TestNode| node.shard().status().record.size == 1 + LONG;
     cluster.until("has all messages on three nodes", || cluster.nodes[..3].iter().all(has_all)).await;
     let leader = cluster.leader().await;
@@ -176,7 +178,8 @@ async fn a_receiver_that_loses_power_goes_on_with_what_it_had_flushed() {
     ends_well(&cluster, before + taken(&cluster), LONG).await;
 }
 
-/// Its leader tries again and again to send it a snapshot, and keeps no log for that. When it is back, it is sent what has changed.
+/// Its leader tries again and again to send it a snapshot, and keeps no log for that. When it is back, it is sent what
+/// has changed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_that_is_away_holds_up_no_purge() {
     let tuning = Tuning { snapshot_entries: 20, keep_entries: 0, snapshot_chunk_bytes: 16 << 10, ..tuning() };
@@ -209,7 +212,8 @@ async fn a_node_that_is_away_holds_up_no_purge() {
     rows_are_equal(&cluster);
 }
 
-/// Nothing is purged: the log alone brings the fourth node up to date. openraft takes a follower for close that lacks 20,000 entries.
+/// Nothing is purged: the log alone brings the fourth node up to date. openraft takes a follower for close that lacks
+/// 20,000 entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_voter_is_new_once_it_has_the_log_which_comes_at_a_rate_while_messages_go_on() {
     let (cluster, mut joining, begun) =
