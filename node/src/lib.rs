@@ -1,40 +1,42 @@
-//! A node of the cluster: keeps shards, agrees on them with the other nodes, and serves the routers.
+//! A node of the cluster: it keeps shards, agrees on them with the other nodes, and serves routers and workers.
 //!
-//! `raft` adapts openraft's traits; `shard` drives one group with its proposals and reads; `meta` founds the cluster,
-//! places shards and moves them; `fanout` feeds rooms to routers; `links` are those routers; `rpc` converts and calls.
+//! A module imports only from those before it in `floors` (Cargo.toml). `raft` and `shard` replicate one group;
+//! `member` is this node's place in the cluster; the modules above it each do one job with the parts that they are
+//! given; `state` puts the parts together for `rpc`, `metrics` and `jobs`; `run` starts and stops it all.
 
-mod brake;
+#![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
+
+mod backup_barrier;
 mod checkpoints;
 mod clocks;
 mod config;
-mod cut;
+mod counters;
+mod discovery;
 mod error;
 mod fanout;
-mod guesses;
-mod leavers;
+mod incarnations;
+mod inspect;
+mod jobs;
 mod links;
-mod lives;
-mod lock;
-mod lockouts;
-mod look;
+mod member;
 mod meta;
 mod metrics;
-mod quota;
+mod outbox;
+mod placement;
 mod rpc;
 mod run;
-mod searchers;
-mod serve;
-mod standstill;
+mod search_workers;
 mod state;
-mod trusted;
+mod sync;
+mod throttles;
 
 pub mod raft;
 pub mod rebuild;
 pub mod shard;
 
-pub use clocks::{Clocks, WrongClock};
+pub use clocks::{Clocks, DoubtedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
-pub use look::{Look, Looker};
+pub use inspect::{Look, Looker};
+pub use jobs::{Job, jobs};
 pub use run::{NodeHandle, run};
-pub use trusted::Disbelieved;

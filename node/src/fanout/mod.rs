@@ -2,8 +2,8 @@
 //!
 //! Live entries go from apply straight into each link's outbox. A subscription whose link can't keep up, or that starts
 //! below the head, *lags*: the link's pump feeds it from storage until it is caught up, and then it is live again. Both
-//! ways go by seq: what has been sent is skipped, what would leave a hole makes the subscription lag. So there is no window,
-//! no hole and no double, whoever comes first.
+//! ways go by seq: what has been sent is skipped, what would leave a hole makes the subscription lag. So there is no
+//! window, no hole and no double, whichever comes first.
 //!
 //! Only a serving leader feeds; when it ceases to be one, its subscriptions end.
 
@@ -25,11 +25,11 @@ use std::{
 use hansard_domain::{RoomId, ShardId};
 use tokio::sync::Notify;
 
-use crate::{links::Outbox, lock::Mutex};
+use crate::{
+    outbox::{MAX_SUBSCRIPTIONS, Outbox},
+    sync::Mutex,
+};
 use shard::ShardFeed;
-
-/// Rooms that one router may subscribe to: beyond any router's need, and a bound for what one link costs.
-pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
 
 /// One link's side of its subscriptions.
 pub(crate) struct LinkFeed {
@@ -78,7 +78,8 @@ impl LinkFeed {
         }
     }
 
-    /// A subscription is in the queue once at most, and stays there when it ends before its turn: [`listens`](Self::listens) bounds these.
+    /// A subscription is in the queue once at most, and stays there when it ends before its turn:
+    /// [`listens`](Self::listens) bounds these.
     fn lag(&self, lag: Lag) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();

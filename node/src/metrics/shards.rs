@@ -1,4 +1,4 @@
-//! One line for each hosted shard and figure.
+//! Metrics with one sample for each hosted shard.
 
 use std::{collections::BTreeMap, fmt};
 
@@ -9,14 +9,20 @@ use prometheus_client::{
 };
 
 use crate::{
-    meta::replicas,
+    placement::replica_reports,
     shard::{Replica, name_of},
     state::Node,
 };
 
 /// How many shards this node leads.
 pub(super) fn led(node: &Node) -> usize {
-    node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).filter(Replica::is_leader).count()
+    node.member
+        .host
+        .shards()
+        .into_iter()
+        .filter_map(|shard| node.member.host.replica(shard))
+        .filter(Replica::is_leader)
+        .count()
 }
 
 /// A figure of a replica; none where it says nothing.
@@ -38,13 +44,13 @@ const READINGS: [(&str, &str, Reading); 8] = [
     (
         "node_shard_replication_lag_entries",
         "Entries that the slowest follower lacks, by its own word; told by the leader",
-        |node, replica| replicas::replication_lag(node, replica).map(|entries| entries as i64),
+        |node, replica| replica_reports::replication_lag(&node.member, replica).map(|entries| entries as i64),
     ),
     (
         "node_checkpoint_behind_seconds",
         "For how long the shard's record has had entries that no checkpoint covers; told by the leader",
         |node, replica| {
-            let behind_us = |since_us| node.seams.clock.now_us().saturating_sub(since_us).max(0);
+            let behind_us = |since_us| node.member.seams.clock.now_us().saturating_sub(since_us).max(0);
             let since_us = node.checkpoints.uncovered_us(replica.id());
             replica.is_leader().then(|| since_us.map_or(0, behind_us) / 1_000_000)
         },
@@ -53,7 +59,7 @@ const READINGS: [(&str, &str, Reading); 8] = [
 
 pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let mut hosted: Vec<Replica> =
-        node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).collect();
+        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
     hosted.sort_unstable_by_key(Replica::id);
     for (name, help, read) in READINGS {
         one_each(encoder, name, help, hosted.iter().map(|replica| (replica.id(), read(node, replica))))?;
@@ -62,7 +68,7 @@ pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEnco
     let bytes = shares(state_bytes, &hosted);
     one_each(encoder, "node_shard_bytes", help, hosted.iter().map(Replica::id).zip(bytes.into_iter().map(Some)))?;
 
-    let Some(view) = node.view() else { return Ok(()) };
+    let Some(view) = node.member.view() else { return Ok(()) };
     let kind = ConstGauge::new(0i64).metric_type();
     let mut names = encoder.encode_descriptor("node_shard_name", "1 for each shard here, with its name", None, kind)?;
     for shard in hosted.iter().map(Replica::id) {
@@ -89,12 +95,14 @@ fn one_each(
 
 /// What each shard here takes on this disk.
 pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
-    let hosted: Vec<Replica> = node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)).collect();
-    let bytes = shares(node.store.state_bytes().unwrap_or(0), &hosted);
+    let hosted: Vec<Replica> =
+        node.member.host.shards().into_iter().filter_map(|shard| node.member.host.replica(shard)).collect();
+    let bytes = shares(node.member.store.state_bytes().unwrap_or(0), &hosted);
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }
 
-/// All shards' rows are in the same files, so what each takes is told by its entries, and by what those weighed that came of late.
+/// All shards' rows are in the same files, so what each takes is told by its entries, and by what those weighed that
+/// came of late.
 fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     let weighed = hosted.iter().map(|replica| {
         let progress = replica.progress();
@@ -103,7 +111,8 @@ fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     spread(state_bytes, &weighed.collect::<Vec<_>>())
 }
 
-/// Spreads bytes over shards, each with its entries and what one weighs. Where none came of late they weigh what others do.
+/// Spreads bytes over shards, each with its entries and what one weighs. Where none came of late they weigh what others
+/// do.
 fn spread(bytes: u64, shards: &[(u64, Option<f64>)]) -> Vec<i64> {
     let known: Vec<f64> = shards.iter().filter_map(|(_, weight)| *weight).collect();
     let middle = if known.is_empty() { 1.0 } else { known.iter().sum::<f64>() / known.len() as f64 };

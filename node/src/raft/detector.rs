@@ -1,9 +1,9 @@
-//! Which other nodes are lost.
+//! The failure detector: which other nodes are lost.
 //!
-//! A node is lost when it has ended: no stream from it stands, and its address refuses connections. Or when it has fallen
-//! silent: for [`SILENT_TICKS`] of this node's own ticks nothing came from it. A node is never silent while it lives: over its
-//! stream it gives signs of life (see [`super::peers`]). Ticks are counted, not time: a process that was held up itself blames
-//! nobody for it.
+//! A node is lost when it has ended (no stream from it is open, and its address refuses connections), or when nothing
+//! has come from it for [`SILENT_TICKS`] of this node's ticks. A live node is never silent, as it sends heartbeats over
+//! its stream (see [`super::peers`]). Ticks are counted rather than time, so that a process that was itself paused does
+//! not blame its peers.
 
 use std::collections::HashMap;
 use std::error::Error;
@@ -20,17 +20,23 @@ pub(super) const SILENT_BEATS: u32 = 3;
 /// Ticks in the silence of a lost node.
 pub(super) const SILENT_TICKS: u32 = 15;
 
-/// What this node sees of all others.
+/// The time between two ticks, if a node is lost after `silence`.
+pub(crate) fn period(silence: Duration) -> Duration {
+    silence / SILENT_TICKS
+}
+
+/// The liveness of all other nodes.
 pub struct Detector {
-    nodes: Mutex<HashMap<u64, Arc<Signs>>>,
+    nodes: Mutex<HashMap<u64, Arc<Liveness>>>,
     changed: watch::Sender<()>,
 }
 
 impl Detector {
-    /// Nobody is lost yet. Who says nothing for `silence` will be.
+    /// Starts with no node lost. A node that is silent for `silence` will be.
+    #[expect(clippy::disallowed_methods, reason = "the job `failure-detector`")]
     pub(super) fn start(silence: Duration) -> Arc<Detector> {
         let detector = Arc::new(Detector::new());
-        tokio::spawn(tick(Arc::downgrade(&detector), silence / SILENT_TICKS));
+        tokio::spawn(tick(Arc::downgrade(&detector), period(silence)));
         detector
     }
 
@@ -58,11 +64,11 @@ impl Detector {
     }
 
     /// A stream from the node stands, until this is dropped.
-    pub fn opened(self: &Arc<Self>, node: u64) -> Standing {
+    pub fn opened(self: &Arc<Self>, node: u64) -> InboundStream {
         let signs = self.signs(node);
         signs.seen(|seen| seen.streams += 1);
         signs.heard();
-        Standing { detector: self.clone(), signs }
+        InboundStream { detector: self.clone(), signs }
     }
 
     /// The node did not take a connection.
@@ -78,7 +84,7 @@ impl Detector {
         self.signs(node).seen(|seen| seen.refused = false);
     }
 
-    pub(super) fn signs(&self, node: u64) -> Arc<Signs> {
+    pub(super) fn signs(&self, node: u64) -> Arc<Liveness> {
         self.nodes.lock().expect("no holder panics").entry(node).or_default().clone()
     }
 
@@ -101,16 +107,16 @@ async fn tick(detector: Weak<Detector>, every: Duration) {
     }
 }
 
-/// What this node sees of another.
+/// The liveness of one other node.
 #[derive(Default)]
-pub(super) struct Signs {
+pub(super) struct Liveness {
     /// Messages that came from it.
     heard: AtomicU64,
-    seen: Mutex<Seen>,
+    seen: Mutex<LivenessState>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct LivenessState {
     /// Streams from it that stand.
     streams: usize,
     /// Its address refused the last connection.
@@ -120,7 +126,7 @@ struct Seen {
     silent: u32,
 }
 
-impl Signs {
+impl Liveness {
     /// A message came from the node.
     pub(super) fn heard(&self) {
         self.heard.fetch_add(1, Ordering::Relaxed);
@@ -141,18 +147,18 @@ impl Signs {
         })
     }
 
-    fn seen<T>(&self, look: impl FnOnce(&mut Seen) -> T) -> T {
+    fn seen<T>(&self, look: impl FnOnce(&mut LivenessState) -> T) -> T {
         look(&mut self.seen.lock().expect("no holder panics"))
     }
 }
 
-/// A standing stream from another node.
-pub struct Standing {
+/// An open stream from another node.
+pub struct InboundStream {
     detector: Arc<Detector>,
-    signs: Arc<Signs>,
+    signs: Arc<Liveness>,
 }
 
-impl Standing {
+impl InboundStream {
     /// A message came over it.
     pub(super) fn heard(&self) {
         self.signs.heard();
@@ -163,14 +169,14 @@ impl Standing {
     }
 }
 
-impl Drop for Standing {
+impl Drop for InboundStream {
     fn drop(&mut self) {
         self.signs.seen(|seen| seen.streams -= 1);
         self.detector.changed.send_replace(());
     }
 }
 
-/// Whether nobody listens at the address: the process has ended, while its machine goes on.
+/// Whether nothing listens at the address: the process has ended, while its machine goes on.
 fn is_refused(error: &(dyn Error + 'static)) -> bool {
     let mut cause = Some(error);
     while let Some(error) = cause {

@@ -18,19 +18,21 @@ use openraft::raft::{
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 
-use super::admission::Admission;
-use super::entry::Entry;
-use super::heard::{Heard, Round};
-use super::node_info::Member;
-use super::peers::{Peer, PeerError, Peers, Pending};
-use super::pipeline::Pipeline;
-use super::send_snapshot::Sending;
-use super::shelf::Delivered;
-use super::snapshot::SnapshotHandle;
-use super::transfers::Transfers;
-use super::tuning::CLOSE;
-use super::types::{LogId, Snapshot, Types, Vote};
-use super::wire;
+use super::{
+    admission::Admission,
+    entry::Entry,
+    node_info::Member,
+    peers::{Peer, PeerError, Peers, Pending},
+    pipeline::Pipeline,
+    read_acks::{ReadAcks, Round},
+    send_snapshot::Sending,
+    snapshot::SnapshotHandle,
+    snapshot_cache::Delivered,
+    transfers::Transfers,
+    tuning::CLOSE,
+    types::{LogId, Snapshot, Types, Vote},
+    wire,
+};
 
 type AppendAnswers<'s> = BoxStream<'s, Result<StreamAppendResult<Types>, RPCError<Types>>>;
 
@@ -43,7 +45,7 @@ pub struct Network {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<Heard>,
+    heard: Arc<ReadAcks>,
 }
 
 impl Network {
@@ -61,7 +63,7 @@ impl Network {
     }
 
     /// What the other nodes answer.
-    pub fn heard(&self) -> Arc<Heard> {
+    pub fn heard(&self) -> Arc<ReadAcks> {
         self.heard.clone()
     }
 }
@@ -92,7 +94,7 @@ pub struct Client {
     within: Duration,
     admission: Admission,
     delivered: Arc<Delivered>,
-    heard: Arc<Heard>,
+    heard: Arc<ReadAcks>,
 }
 
 /// What is known of an append that is under way.
@@ -142,7 +144,8 @@ impl Client {
         Ok(answer)
     }
 
-    /// Asks for a vote, or whether there would be one. It is of no use after the election timeout, whatever openraft would wait.
+    /// Asks for a vote, or whether there would be one. It is of no use after the election timeout, whatever openraft
+    /// would wait.
     async fn ask(&self, call: Call, option: &RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
         if !self.admission.may_stand() {
             return Err(rpc_error(PeerError::NotAdmitted));

@@ -1,5 +1,5 @@
-//! Sends a shard's state to another node, chunk by chunk, over a connection of its own. Of chunks whose rows the other node has already,
-//! such as from a leader before this one, it only says which they are.
+//! Sends a shard's state to another node in chunks, over a connection of its own. Chunks whose rows the receiver
+//! already has, perhaps from an earlier leader, are only named.
 
 use std::time::Duration;
 
@@ -17,18 +17,21 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 use tonic::transport::Channel;
 
-use super::blocking::blocking;
-use super::peers::{MAX_MESSAGE_BYTES, Peer};
-use super::shelf::Outgoing;
-use super::transfers::Transfers;
-use super::types::{SnapshotMeta, Types, Vote};
-use super::wire as convert;
+use super::{
+    blocking::blocking,
+    peers::{MAX_MESSAGE_BYTES, Peer},
+    snapshot_cache::Outgoing,
+    transfers::Transfers,
+    types::{SnapshotMeta, Types, Vote},
+    wire as convert,
+};
 
 /// How long a peer may take to say what it has: a connection of its own over a link that others' entries fill.
 const OFFER: Duration = Duration::from_secs(15);
 /// Chunks read ahead of the network, at most 1 MiB each.
 const AHEAD: usize = 2;
-/// Chunks that a receiver compares with its rows at once: 4 MiB, which it reads in a few milliseconds, and one way there and back.
+/// Chunks that a receiver compares with its rows at once: 4 MiB, which it reads in a few milliseconds, and one way
+/// there and back.
 const COMPARED: usize = 32;
 
 /// A snapshot on its way to a peer, over one connection.
@@ -146,8 +149,8 @@ struct Feed<'s, 'a> {
 }
 
 impl Feed<'_, '_> {
-    /// Reads chunks as fast as they are taken, and no faster than is allowed. Ends early, and well, when the other side has stopped
-    /// taking them.
+    /// Reads chunks as fast as they are taken, and no faster than is allowed. Ends early, and well, when the other side
+    /// has stopped taking them.
     async fn run(
         mut self,
         head: wire::SnapshotHead,

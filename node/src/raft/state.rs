@@ -13,17 +13,19 @@ use hansard_storage::{AppliedMark, ShardRows, ShardStore};
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use tokio::sync::watch;
 
-use super::blocking::blocking;
-use super::log::invalid;
-use super::machine::{Machine, MachineError};
-use super::membership;
-use super::progress::Progress;
-use super::proposal::{Decoded, Outcomes};
-use super::shelf::Shelf;
-use super::sink::ApplySink;
-use super::snapshot::{SnapshotBuilder, SnapshotHandle, meta_of};
-use super::tuning::Tuning;
-use super::types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts};
+use super::{
+    blocking::blocking,
+    log::invalid,
+    machine::{Machine, MachineError},
+    membership,
+    progress::Progress,
+    proposal::{Decoded, Outcomes},
+    sink::ApplySink,
+    snapshot::{SnapshotBuilder, SnapshotHandle, meta_of},
+    snapshot_cache::SnapshotCache,
+    tuning::Tuning,
+    types::{LogId, Payload, Snapshot, SnapshotMeta, StoredMembership, Types, log_id, parts},
+};
 
 /// Entries that are committed together at most: bounds the memory of a long catch-up.
 const MAX_ENTRIES_PER_COMMIT: usize = 64;
@@ -42,7 +44,7 @@ pub struct StateMachine {
     view: watch::Sender<Arc<MetaView>>,
     sink: Arc<dyn ApplySink>,
     progress: Arc<Progress>,
-    shelf: Arc<Shelf>,
+    cache: Arc<SnapshotCache>,
     cache_bytes: usize,
 }
 
@@ -89,7 +91,7 @@ impl StateMachine {
             view,
             sink,
             progress,
-            shelf: Shelf::new(tuning.snapshot_keep, tuning.snapshot_chunk_bytes),
+            cache: SnapshotCache::new(tuning.snapshot_keep, tuning.snapshot_chunk_bytes),
             cache_bytes,
         };
         state.adopt_mark()?;
@@ -219,7 +221,7 @@ impl RaftStateMachine<Types> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        SnapshotBuilder::new(self.store.clone(), &self.shelf)
+        SnapshotBuilder::new(self.store.clone(), &self.cache)
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, snapshot: SnapshotHandle) -> Result<(), io::Error> {
@@ -239,7 +241,7 @@ impl RaftStateMachine<Types> for StateMachine {
         if self.applied.is_none() {
             return Ok(None);
         }
-        let outgoing = self.shelf.current(&self.store).map_err(io::Error::other)?;
+        let outgoing = self.cache.current(&self.store).map_err(io::Error::other)?;
         let meta = meta_of(Some(outgoing.source.mark()))?;
         Ok(Some(Snapshot { meta, snapshot: SnapshotHandle::Outgoing(outgoing) }))
     }

@@ -1,4 +1,4 @@
-//! Accounts, credentials, groups and acts of two people, in meta.
+//! Calls about accounts, credentials, groups and two-person acts, all kept in meta.
 
 use std::sync::Arc;
 
@@ -27,8 +27,8 @@ use hansard_storage::{ShardRows, StoreError};
 use super::{
     calls::{Principal, limit, nobody},
     people::{replica, view},
-    refused, reply,
-    sight::Sight,
+    refusals, reply,
+    visibility::Visibility,
 };
 use crate::{error::invalid, meta, state::Node};
 
@@ -46,7 +46,7 @@ pub(super) async fn change(
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
     let action = MetaAction::of_people(kind, &wanted.content).map_err(|error| invalid(error.to_string()))?;
     // Replicas of earlier releases could not read it.
-    if node.view().is_none_or(|view| view.level() < action.since()) {
+    if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     let who = match (principal, &action) {
@@ -61,12 +61,12 @@ pub(super) async fn change(
     let permit = match decide_meta(Some(&who), action.clone()) {
         Ok(permit) => permit,
         Err(refusal) => {
-            refused::note(node, who.person, refusal).await;
+            refusals::note(node, who.person, refusal).await;
             return Err(status::from_refusal(refusal));
         }
     };
     let rule = permit.rule().number();
-    let command = MetaCommand { rule, ..meta::command(node, permit.actor(), request, permit.into_action()) };
+    let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
@@ -117,7 +117,7 @@ pub(super) async fn find(
     who: Option<Principal>,
     wanted: &wire::FindAccounts,
 ) -> Result<wire::PersonPage, Status> {
-    let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Sight::of(node, who));
+    let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Visibility::of(node, who));
     let look = move |rows: &ShardRows| {
         if asked.user_name.is_empty() && asked.external_id.is_empty() {
             return search(rows, &asked, limit, &sight);
@@ -138,7 +138,7 @@ fn search(
     rows: &ShardRows,
     asked: &wire::FindAccounts,
     limit: usize,
-    sight: &Sight,
+    sight: &Visibility,
 ) -> Result<accounts::Found<domain::PersonView>, StoreError> {
     let (mut items, mut after) = (Vec::new(), asked.after.to_vec());
     for _ in 0..PARTS {
@@ -153,8 +153,8 @@ fn search(
     Ok(accounts::Found { items, next: Vec::new() })
 }
 
-/// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no principal yet; a list
-/// is for the person, a bot's owner, and operators.
+/// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no
+/// principal yet; a list is for the person, a bot's owner, and operators.
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -204,7 +204,8 @@ pub(super) async fn credentials(
             Ok(found)
         }
     };
-    // Whatever is known is known by any replica; of the rest none says that it is not there that may not have heard of it.
+    // Whatever is known is known by any replica; of the rest none says that it is not there that may not have heard of
+    // it.
     let mut found = match wanted.confirmed {
         true => Vec::new(),
         false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,
@@ -212,7 +213,7 @@ pub(super) async fn credentials(
     if found.len() < ids.len() {
         found = replica.read(look(ids)).await.map_err(reply::reading)?;
     }
-    let now_s = node.seams.clock.now_us().div_euclid(1_000_000);
+    let now_s = node.member.seams.clock.now_us().div_euclid(1_000_000);
     let credentials = found.into_iter().map(|(id, row, person)| {
         if is_first_use(&row, now_s) {
             note_use(node, id);
@@ -230,11 +231,12 @@ fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
 }
 
 /// Notes, beside all else, that somebody came by a credential: so its owner sees which ones are forgotten.
+#[expect(clippy::disallowed_methods, reason = "ends with one proposal")]
 fn note_use(node: &Arc<Node>, id: CredentialId) {
     let node = node.clone();
     tokio::spawn(async move {
         let used = MetaAction::Account(AccountAction::UseCredential(id));
-        if let Err(error) = meta::propose(&node, meta::by_system(&node, used)).await {
+        if let Err(error) = meta::propose(&node.member, meta::by_system(&node.member, used)).await {
             tracing::debug!(%error, "the use of a credential was not noted");
         }
     });
@@ -250,7 +252,7 @@ pub(super) async fn groups(
     if ids.len() > MAX_PAGE {
         return Err(invalid(format!("at most {MAX_PAGE} groups can be asked for at once")));
     }
-    let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Sight::of(node, Some(who)));
+    let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Visibility::of(node, Some(who)));
     if !asked.query.is_empty() {
         let look = move |rows: &ShardRows| match sight.is_from_outside()? {
             true => Ok(accounts::Found { items: Vec::new(), next: Vec::new() }),
@@ -295,7 +297,7 @@ pub(super) async fn memberships(
 ) -> Result<wire::MembershipPage, Status> {
     let of: PersonId = id_of_bytes("of", &wanted.of)?;
     let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (groups, limit, sight) = (wanted.groups, limit(wanted.limit), Sight::of(node, Some(who)));
+    let (groups, limit, sight) = (wanted.groups, limit(wanted.limit), Visibility::of(node, Some(who)));
     let look = move |rows: &ShardRows| {
         if sight.is_from_outside()? {
             return Ok(Listing { items: Vec::new(), more: false });
@@ -317,7 +319,7 @@ pub(super) async fn acts(
     principal: Principal,
     wanted: &wire::ScanActs,
 ) -> Result<wire::ActPage, Status> {
-    let (asked, limit, sight) = (*wanted, limit(wanted.limit), Sight::of(node, Some(principal)));
+    let (asked, limit, sight) = (*wanted, limit(wanted.limit), Visibility::of(node, Some(principal)));
     let look = move |rows: &ShardRows, before| match (asked.act, asked.only_open) {
         (0, true) => Ok(Listing { items: accounts::open_acts(rows)?, more: false }),
         (0, false) => accounts::acts(rows, before, limit),

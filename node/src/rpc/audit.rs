@@ -1,4 +1,4 @@
-//! Auditors' looks, and what those ask for who answer for the record.
+//! Auditors' looks at the record, and the calls of records officers.
 
 use std::sync::Arc;
 
@@ -30,22 +30,23 @@ use hansard_storage::ShardRows;
 use tokio::time::Instant;
 
 use super::{
+    audit_search,
     calls::{self, Principal, limit},
     people::replica,
-    refused, reply, scope, views,
+    refusals, reply, views,
 };
 use crate::{
     error::invalid,
     meta,
-    shard::{MetaShard, ReadError, ShardHandle, Wanted},
+    shard::{ErasureTarget, MetaShard, ReadError, ShardHandle},
     state::Node,
 };
 
 /// From here on seqs stand for a talk's end: it is the highest that browsers can say.
 const TALKS_END: u64 = (1 << 53) - 1;
 
-/// Rows of who answers for the record. Officers see all; auditors their own cases and scopes; everybody how long contents are kept, and
-/// the notice.
+/// Rows of who answers for the record. Officers see all; auditors their own cases and scopes; everybody how long
+/// contents are kept, and the notice.
 pub(super) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -59,7 +60,7 @@ pub(super) async fn scan(
     };
     let (case, person) = (wanted.case.clone(), optional_id_of_bytes("person", &wanted.person)?);
     let mut filter = RecordFilter { case, person, kind, id: wanted.id.to_vec(), in_force_us: None };
-    let (after, limit, now_us) = (wanted.after.clone(), limit(wanted.limit), node.seams.clock.now_us());
+    let (after, limit, now_us) = (wanted.after.clone(), limit(wanted.limit), node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| {
         let officer = principal.operator || audit::is_officer(rows, principal.person)?;
         match listed {
@@ -99,7 +100,8 @@ pub(super) async fn scan(
     Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
 }
 
-/// What an auditor may see of this shard. First the look is committed, and only if it may be; then its scopes are read, and then the shard.
+/// What an auditor may see of this shard. First the look is committed, and only if it may be; then its scopes are read,
+/// and then the shard.
 pub(super) async fn look(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -108,7 +110,7 @@ pub(super) async fn look(
 ) -> Result<wire::LookPage, Status> {
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let room: Option<RoomId> = optional_id_of_bytes("room", &wanted.room)?;
-    scope::check_seqs(&wanted.seqs)?;
+    audit_search::check_seqs(&wanted.seqs)?;
     let what = said(wanted);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
     check_vain(node, principal.person, &case, &reason).await?;
@@ -187,24 +189,26 @@ fn said(wanted: &wire::LookAtShard) -> String {
     said
 }
 
-/// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these are counted.
+/// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these
+/// are counted.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
-    if !node.soft.looks_in_vain(person, Instant::now()) {
+    if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
         return Ok(());
     }
-    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.seams.clock.now_us());
+    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
     // Any replica of meta will do: the one that leads is rarely here.
     let may = replica(node)?.read_applied(move |rows| audit::may_look(rows, person, &case, &reason, now_us)).await;
     match may.map_err(reply::reading)? {
         Ok(()) => Ok(()),
         Err(refusal) => {
-            refused::note(node, person, refusal).await;
+            refusals::note(node, person, refusal).await;
             Err(status::from_refusal(refusal))
         }
     }
 }
 
-/// Has a look committed, if it may be; then says what those of the auditor's scopes in its case show that are good for what is `wanted`.
+/// Has a look committed, if it may be; then says what those of the auditor's scopes in its case show that are good for
+/// what is `wanted`.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     principal: Principal,
@@ -214,7 +218,7 @@ pub(super) async fn reaches(
 ) -> Result<Vec<Reach>, Status> {
     let case = look.case().to_owned();
     let time_us = commit(node, principal, request, look).await?;
-    scope::reaches(node, principal.person, &case, time_us, wanted).await
+    audit_search::reaches(node, principal.person, &case, time_us, wanted).await
 }
 
 fn entry((entry, state): Shown) -> wire::LookEntry {
@@ -258,13 +262,14 @@ pub(super) async fn commit(
     match decide_meta(Some(&asks(principal)), action) {
         Ok(permit) => propose(node, request, permit).await,
         Err(refusal) => {
-            refused::note(node, principal.person, refusal).await;
+            refusals::note(node, principal.person, refusal).await;
             Err(status::from_refusal(refusal))
         }
     }
 }
 
-/// Has a look committed that somebody has by their role. Calls that say the same within a minute, such as one to each shard, are one entry.
+/// Has a look committed that somebody has by their role. Calls that say the same within a minute, such as one to each
+/// shard, are one entry.
 pub(super) async fn look_by_role(
     node: &Arc<Node>,
     principal: Principal,
@@ -273,13 +278,13 @@ pub(super) async fn look_by_role(
 ) -> Result<(), Status> {
     let permit = hansard_policy::look_by_role(&asks(principal), reason.to_owned(), what);
     check_readable(node, permit.action())?;
-    let request = RequestId::derive_minute(node.seams.clock.now_us(), &permit.action().content());
+    let request = RequestId::derive_minute(node.member.seams.clock.now_us(), &permit.action().content());
     propose(node, request, permit).await.map(drop)
 }
 
 /// The same of a list that there is at all feature levels: where no look can be on record there is nothing in it yet.
 pub(super) async fn note_look(node: &Arc<Node>, principal: Principal, what: String) -> Result<(), Status> {
-    match node.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
+    match node.member.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
         true => Ok(()),
         false => look_by_role(node, principal, "", what).await,
     }
@@ -291,7 +296,7 @@ fn asks(Principal { person, operator, provision }: Principal) -> hansard_policy:
 
 /// What replicas can't read must never get into the log. Those of earlier releases could not read any of it.
 fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
-    if node.view().is_none_or(|view| view.level() < action.since()) {
+    if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
     MetaAction::of_people(action.kind(), &action.content()).map(drop).map_err(|error| invalid(error.to_string()))
@@ -299,11 +304,11 @@ fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
 
 async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Result<i64, Status> {
     let (person, rule) = (permit.actor(), permit.rule().number());
-    let command = MetaCommand { rule, ..meta::command(node, permit.actor(), request, permit.into_action()) };
-    match meta::propose(node, command).await {
+    let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
+    match meta::propose(&node.member, command).await {
         Ok(MetaOutcome::Committed { time_us, .. }) => Ok(time_us),
         Ok(MetaOutcome::Refused(refusal)) => {
-            node.soft.looked_in_vain(person, Instant::now());
+            node.throttles.refused_looks.note(person, Instant::now());
             Err(status::from_refusal(refusal))
         }
         Ok(MetaOutcome::Enrolled { .. }) => Err(status::unknown_outcome("meta gave an answer of another kind")),
@@ -339,7 +344,7 @@ pub(super) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Res
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;
     if !principal.operator && !officer.map_err(reply::reading)? {
-        refused::note(node, who, Refusal::NotOfficer).await;
+        refusals::note(node, who, Refusal::NotOfficer).await;
         return Err(status::from_refusal(Refusal::NotOfficer));
     }
     Ok(())
@@ -356,20 +361,21 @@ pub(super) async fn erase(
     check_officer(node, principal).await?;
     let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
     let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
-    let now_us = node.seams.clock.now_us();
-    // Who leads the room need not lead meta. What two people have said to it, who looks for whom, and all rules of that time.
+    let now_us = node.member.seams.clock.now_us();
+    // The node that leads the room need not lead meta. What two people have said to it, who looks for whom, and all
+    // rules of that time.
     catch_up(&replica(node)?, wanted.time_us).await?;
     let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
     let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());
     let look = move |rows: &ShardRows| read::audit::is_own_case(rows, room, who, &found, (&seqs, of));
-    let takes_another = node.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
+    let takes_another = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
     if takes_another && shard.read(look).await.map_err(reply::reading)? {
-        refused::note(node, who, Refusal::AboutYou).await;
+        refusals::note(node, who, Refusal::AboutYou).await;
         return Err(status::from_refusal(Refusal::AboutYou));
     }
     let what = match of {
-        Some(person) => Wanted::Of(person, wanted.after_seq),
-        None => Wanted::Messages(wanted.seqs.clone()),
+        Some(person) => ErasureTarget::Of(person, wanted.after_seq),
+        None => ErasureTarget::Messages(wanted.seqs.clone()),
     };
     let done = shard.erase(who, request, room, what, wanted.ground.clone()).await.map_err(reply::proposing)?;
     let found = done.map_err(status::from_refusal)?;

@@ -1,4 +1,5 @@
-//! What waits in a shard for reviewers and for workers. These are numbers that name nobody, so reading them is no look.
+//! How much waits in a shard for reviewers and workers. The numbers name no person, so reading them is not recorded as
+//! a look.
 
 use std::sync::Arc;
 
@@ -12,11 +13,11 @@ use crate::{metrics::workers, raft::blocking::blocking, shard::ShardHandle, stat
 /// Reads of the queue for one answer, of 5,000 rows each.
 const READS: usize = 4;
 
-/// See the module.
+/// Reads a shard's backlog.
 pub(super) async fn read(node: &Arc<Node>, shard: &ShardHandle, principal: Principal) -> Result<wire::Backlog, Status> {
     audit::check_officer(node, principal).await?;
     let [held, passed] = shard.read(queued).await.map_err(reply::reading)?;
-    let keeper = node.host.replica(shard.id()).ok_or_else(|| reply::not_leader(None))?;
+    let keeper = node.member.host.replica(shard.id()).ok_or_else(|| reply::not_leader(None))?;
     let cursor = |(still_us, Cursor { name, moved_us, .. })| wire::CursorBacklog { worker: name, still_us, moved_us };
     // They are a few rows.
     let cursors = blocking(|| workers::standing(node, &keeper)).into_iter().map(cursor).collect();

@@ -1,4 +1,4 @@
-//! `BackupService`: what backups are made of.
+//! `BackupService`: the data that backups are made from.
 
 use std::{pin::Pin, sync::Arc, time::Duration};
 
@@ -26,8 +26,8 @@ const PAGE: usize = 1 << 20;
 /// How long a replica may take to apply what others have.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
-/// Whoever reads rows holds them as they were, and with them the space of all that goes meanwhile. So many bytes a second must be taken on
-/// the whole: the slowest backups take more.
+/// A reader of rows holds them as they were, and with them the space of all that goes meanwhile. So many bytes a second
+/// must be taken on the whole: the slowest backups take more.
 const SLOWEST: u64 = 256 << 10;
 
 /// By how much a reader may be behind that.
@@ -36,7 +36,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 /// Shards whose rows are read at a time: those of two backups.
 const READERS: usize = 8;
 
-/// See the module.
+/// Serves `BackupService`.
 pub(crate) struct Backup {
     node: Arc<Node>,
     readers: Arc<Semaphore>,
@@ -52,12 +52,12 @@ impl Backup {
     /// A worker's certificate reads all.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
-        self.node.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
+        self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
     }
 
     fn replica(&self, shard: &[u8]) -> Result<Replica, Status> {
         let shard = ShardId::from_slice(shard).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))?;
-        let replica = self.node.host.replica(shard).filter(|_| !self.node.is_draining());
+        let replica = self.node.member.host.replica(shard).filter(|_| !self.node.member.is_draining());
         replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))
     }
 }
@@ -73,7 +73,11 @@ impl BackupService for Backup {
     ) -> Result<Response<wire::HoldShardsResponse>, Status> {
         self.admit(&request)?;
         let node = &self.node;
-        let stands = node.standstill.hold(node, request.into_inner().hold).await.map_err(Status::unavailable)?;
+        let stands = node
+            .backup_barrier
+            .hold(&node.member.host, request.into_inner().hold)
+            .await
+            .map_err(Status::unavailable)?;
         let shards = stands.into_iter().map(|stand| wire::HeldShard {
             shard: bytes(stand.shard),
             term: stand.term,
@@ -83,8 +87,8 @@ impl BackupService for Backup {
         });
         Ok(Response::new(wire::HoldShardsResponse {
             shards: shards.collect(),
-            now_us: node.clocks.stamp().unwrap_or_default(),
-            level: node.store.level(),
+            now_us: node.member.clocks.stamp().unwrap_or_default(),
+            level: node.member.store.level(),
         }))
     }
 
@@ -93,10 +97,11 @@ impl BackupService for Backup {
         request: Request<wire::ReleaseShardsRequest>,
     ) -> Result<Response<wire::ReleaseShardsResponse>, Status> {
         self.admit(&request)?;
-        let held = self.node.standstill.release(request.into_inner().hold).await;
+        let held = self.node.backup_barrier.release(request.into_inner().hold).await;
         Ok(Response::new(wire::ReleaseShardsResponse { held }))
     }
 
+    #[expect(clippy::disallowed_methods, reason = "ends with the stream")]
     async fn read_rows(
         &self,
         request: Request<wire::ReadRowsRequest>,

@@ -1,4 +1,4 @@
-//! One call: who asks, where, what; then the shard does it.
+//! Dispatches a router's call: checks the principal and the placement's epoch, then passes the call to its handler.
 
 use std::{sync::Arc, time::Duration};
 
@@ -21,13 +21,14 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    accounts, audit, backlog, checkpoint, erasure, files, names, nearby, operate, operators, ownerless, people, policy,
-    provider_keys, quarantine, refused, rehearsal, reply, reviews, scope, soft, status_view, talk, views,
+    abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads,
+    name_history, operate, ownerless_bots, people, policy, quarantine, refusals, rehearsal, reply, reviews,
+    status_view, threads, views,
 };
 use crate::{
-    brake::{self, Held},
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
     state::Node,
+    throttles::brake::{self, HeldMessage},
 };
 
 /// Who asks, checked against meta's epochs.
@@ -48,7 +49,7 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
 }
 
 /// A proposal as a router asks for it.
-pub(super) struct Wanted {
+pub(super) struct RoutedProposal {
     shard: ShardId,
     /// Of the shard's placement, as the router knows it.
     epoch: u64,
@@ -57,9 +58,9 @@ pub(super) struct Wanted {
     pub(super) request: ProposeRequest,
 }
 
-impl Wanted {
+impl RoutedProposal {
     /// Of a message; its content is part of the bytes that it came in.
-    pub(super) fn message(call: &ProposeCall<'_>, from: &Bytes) -> Wanted {
+    pub(super) fn message(call: &ProposeCall<'_>, from: &Bytes) -> RoutedProposal {
         let request = ProposeRequest {
             request: call.request,
             actor: call.person,
@@ -67,11 +68,11 @@ impl Wanted {
             action: Action::SendMessage { room: call.room },
             content: from.slice_ref(call.content),
         };
-        Wanted { shard: call.shard, epoch: call.epoch, person_epoch: call.person_epoch, request }
+        RoutedProposal { shard: call.shard, epoch: call.epoch, person_epoch: call.person_epoch, request }
     }
 
     /// Of any action in a room.
-    pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<Wanted, Status> {
+    pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<RoutedProposal, Status> {
         let principal = call.principal.as_ref().ok_or_else(nobody)?;
         let request = ProposeRequest {
             request: id_of_bytes("request_id", &wanted.request_id)?,
@@ -81,12 +82,12 @@ impl Wanted {
             content: wanted.content.clone(),
         };
         let shard = id_of_bytes("shard", &call.shard)?;
-        Ok(Wanted { shard, epoch: call.epoch, person_epoch: principal.epoch, request })
+        Ok(RoutedProposal { shard, epoch: call.epoch, person_epoch: principal.epoch, request })
     }
 }
 
-/// What calls that came together are judged by: looked up once for all of them.
-pub(super) struct Desk {
+/// The cluster state that the calls of one batch are checked against, looked up once for all of them.
+pub(super) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
     shards: Vec<ShardHandle>,
@@ -94,14 +95,20 @@ pub(super) struct Desk {
     now_s: u32,
 }
 
-impl Desk {
-    /// By what is known now.
-    pub(super) fn new(node: &Arc<Node>) -> Desk {
-        Desk { node: node.clone(), view: node.view(), shards: Vec::new(), now_s: node.brake.now_s() }
+impl BatchContext {
+    /// Reads the current state.
+    pub(super) fn new(node: &Arc<Node>) -> BatchContext {
+        BatchContext {
+            node: node.clone(),
+            view: node.member.view(),
+            shards: Vec::new(),
+            now_s: node.throttles.brake.now_s(),
+        }
     }
 
-    /// The shard that a proposal is for, checked as far as the shard does not do it; and whether the brake holds what is said.
-    pub(super) fn shard_for(&mut self, wanted: &Wanted) -> Result<(&ShardHandle, Option<Held>), Status> {
+    /// Finds the shard for a proposal, after the checks that the shard does not make itself; and the message, if the
+    /// brake holds it.
+    pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
         check_person(wanted.request.actor, wanted.person_epoch, view)?;
         check_epoch(view, wanted.shard, wanted.epoch)?;
@@ -112,24 +119,27 @@ impl Desk {
         let at = match self.shards.iter().position(|shard| shard.id() == wanted.shard) {
             Some(at) => at,
             None => {
-                self.shards.push(self.node.host.get(wanted.shard).ok_or_else(|| reply::not_leader(None))?);
+                self.shards.push(self.node.member.host.get(wanted.shard).ok_or_else(|| reply::not_leader(None))?);
                 self.shards.len() - 1
             }
         };
-        Ok((&self.shards[at], brake::look(&self.node, view, self.now_s, &wanted.request)))
+        Ok((
+            &self.shards[at],
+            brake::check(&self.node.member, &self.node.throttles.brake, view, self.now_s, &wanted.request),
+        ))
     }
 }
 
 /// The answer to a proposal.
 pub(super) fn proposed(node: &Node, outcome: Result<hansard_domain::Outcome, ProposeError>) -> Result<Outcome, Status> {
     let proposed = convert::proposed(outcome.map_err(reply::proposing)?)?;
-    node.metrics.committed();
+    node.counters.committed();
     Ok(Outcome::Proposed(proposed))
 }
 
-/// Does what is asked; proposals are not asked for here.
+/// Answers any call that is not a proposal.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
-    let view = node.view().ok_or_else(|| reply::not_leader(None))?;
+    let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
     let principal = call.principal.as_ref().map(|principal| check(principal, &view)).transpose()?;
     let asked = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
     if let Call::ResolvePerson(wanted) = asked {
@@ -138,11 +148,11 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     match asked {
         Call::ChangeMeta(wanted) => return accounts::change(node, principal, wanted).await.map(Outcome::MetaChanged),
         Call::FindAccounts(wanted) => return accounts::find(node, principal, wanted).await.map(Outcome::People),
-        Call::TakeTurn(wanted) => return soft::take_turn(node, wanted).await.map(Outcome::Turn),
-        Call::ShareKeys(told) => return provider_keys::share(node, told).map(Outcome::ProviderKeys),
-        Call::CountGuess(tried) => return soft::count_guess(node, tried).await.map(Outcome::Guess),
+        Call::TakeTurn(wanted) => return coordination::take_turn(node, wanted).await.map(Outcome::Turn),
+        Call::ShareKeys(told) => return coordination::share_keys(node, told).map(Outcome::ProviderKeys),
+        Call::CountGuess(tried) => return coordination::count_guess(node, tried).await.map(Outcome::Guess),
         Call::CountLeavers(wanted) => {
-            return soft::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
+            return coordination::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
         }
         Call::ReadCredentials(wanted) => {
             return accounts::credentials(node, principal, wanted).await.map(Outcome::Credentials);
@@ -151,7 +161,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     }
     let principal = principal.ok_or_else(nobody)?;
     if let Some(who) = &call.principal
-        && let Some(answer) = ownerless::answer(node, who, asked).await?
+        && let Some(answer) = ownerless_bots::answer(node, who, asked).await?
     {
         return Ok(answer);
     }
@@ -167,22 +177,24 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
             return accounts::memberships(node, principal, wanted).await.map(Outcome::Memberships);
         }
         Call::ReadPolicy(wanted) => return policy::read_policy(node, principal, wanted).await.map(Outcome::Policy),
-        Call::ScanStopped(wanted) => return operators::stopped(node, principal, wanted).await.map(Outcome::Stopped),
+        Call::ScanStopped(wanted) => return abuse::stopped(node, principal, wanted).await.map(Outcome::Stopped),
         Call::ScanActs(wanted) => return accounts::acts(node, principal, wanted).await.map(Outcome::Acts),
         Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
         Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
         Call::Search(wanted) => {
-            let (site, within) = (&node.config.site, Duration::from_millis(call.deadline_ms.into()));
+            let (site, within) = (&node.member.config.site, Duration::from_millis(call.deadline_ms.into()));
             let person = convert::bytes(principal.person);
-            return node.searchers.ask(site, &person, wanted, None, within).await.map(Outcome::Found);
+            return node.search_workers.ask(site, &person, wanted, None, within).await.map(Outcome::Found);
         }
         Call::SearchRecord(wanted) => {
             let within = Duration::from_millis(call.deadline_ms.into());
-            return scope::search(node, principal, wanted, within).await.map(Outcome::Found);
+            return audit_search::search(node, principal, wanted, within).await.map(Outcome::Found);
         }
-        Call::ReadHashes(wanted) => return scope::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
-        Call::ReadSigners(wanted) => return scope::signers(node, principal, wanted).await.map(Outcome::RecordEntries),
-        Call::ReadNames(wanted) => return names::read(node, principal, wanted).await.map(Outcome::Names),
+        Call::ReadHashes(wanted) => return audit_search::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
+        Call::ReadSigners(wanted) => {
+            return audit_search::signers(node, principal, wanted).await.map(Outcome::RecordEntries);
+        }
+        Call::ReadNames(wanted) => return name_history::read(node, principal, wanted).await.map(Outcome::Names),
         Call::ReadRecordCheckpoint(wanted) => {
             return checkpoint::read(node, &call.shard, wanted).await.map(Outcome::RecordCheckpoint);
         }
@@ -194,7 +206,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     let shard = addressed(node, &view, &call)?;
     let mut told = in_shard(node, &shard, principal, asked).await?;
     if let Some(who) = &call.principal {
-        ownerless::hide_topics(node, who, &mut told).await?;
+        ownerless_bots::hide_topics(node, who, &mut told).await?;
     }
     Ok(told)
 }
@@ -203,7 +215,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
 fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
-    node.host.get(shard).ok_or_else(|| reply::not_leader(None))
+    node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
 }
 
 /// Refuses a call of a router whose placement of the shard is older than ours.
@@ -259,14 +271,18 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::ScanRooms(wanted) => rooms(shard, principal, wanted).await.map(Outcome::Rooms),
         Call::ScanMembers(wanted) => members(shard, principal, wanted).await.map(Outcome::Members),
         Call::ReadUnread(wanted) => unread(shard, principal, wanted).await.map(Outcome::Unread),
-        Call::ReadThread(_) | Call::ReadPins(_) | Call::ReadMentions(_) => talk::answer(shard, principal, call).await,
+        Call::ReadThread(_) | Call::ReadPins(_) | Call::ReadMentions(_) => {
+            threads::answer(shard, principal, call).await
+        }
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),
         Call::CheckRooms(wanted) => policy::check_rooms(node, shard, principal, wanted).await.map(Outcome::SplitRooms),
         Call::AskReview(wanted) => reviews::answer(node, shard, principal, wanted).await.map(Outcome::Reviews),
         Call::LookAtShard(wanted) => audit::look(node, shard, principal, wanted).await.map(Outcome::Look),
-        Call::ExportMessages(wanted) => scope::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries),
-        Call::LookAtSent(wanted) => operators::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
-        Call::FindBusiest(wanted) => operators::busiest(node, shard, principal, wanted).await.map(Outcome::Busiest),
+        Call::ExportMessages(wanted) => {
+            audit_search::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries)
+        }
+        Call::LookAtSent(wanted) => abuse::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
+        Call::FindBusiest(wanted) => abuse::busiest(node, shard, principal, wanted).await.map(Outcome::Busiest),
         Call::FollowHolds(wanted) => audit::follow_holds(node, shard, wanted).await.map(Outcome::Done),
         Call::Quarantine(wanted) => quarantine::answer(node, shard, principal, wanted).await.map(Outcome::Quarantine),
         Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
@@ -277,10 +293,10 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
     }
 }
 
-/// A public room of people whom the rule book keeps apart from who asks is none to them, whatever they ask.
+/// A public room of people whom the rule book keeps apart from the caller does not exist for that caller.
 async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
-        _ if node.host.rules().version() == 0 => return Ok(()),
+        _ if node.member.host.rules().version() == 0 => return Ok(()),
         Call::ReadHistory(wanted) => &wanted.room,
         Call::ReadRoom(wanted) => &wanted.room,
         Call::ScanMembers(wanted) => &wanted.room,
@@ -304,11 +320,11 @@ async fn report_refusals(
     report: &wire::ReportRefusals,
 ) -> Result<Outcome, Status> {
     let request = optional_id_of_bytes("request_id", &report.request_id)?;
-    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.draw()));
+    let request = request.unwrap_or_else(|| RequestId::from_bytes(node.member.random_bytes()));
     let counted = RefusalReport {
         person: principal.person,
         room: None,
-        reason: refused::of_reason(&report.reason),
+        reason: refusals::of_reason(&report.reason),
         count: report.count,
         first_us: report.first_us,
         last_us: report.last_us,
@@ -350,7 +366,7 @@ async fn history(
     let look = move |rows: &ShardRows| read::history(rows, principal.person, room, &request);
     let (page, age) = match max.is_zero() {
         true => (read(shard, look).await?, Duration::ZERO),
-        false => nearby::read(node, shard, max, look).await?,
+        false => follower_reads::read(node, shard, max, look).await?,
     };
     Ok(wire::HistoryPage {
         entries: page.entries.iter().map(Into::into).collect(),
@@ -401,7 +417,8 @@ async fn members(
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let mut after = optional_id_of_bytes("after", &wanted.after)?;
     let (limit, mut members) = (limit(wanted.limit), Vec::new());
-    // A read passes over a bounded number of people who have left; the next one goes on after them, when its turn comes.
+    // A read passes over a bounded number of people who have left; the next one goes on after them, when its turn
+    // comes.
     loop {
         let left = limit - members.len();
         let page = read(shard, move |rows| read::members(rows, principal.person, room, after, left)).await?;

@@ -1,4 +1,4 @@
-//! `EdgeService`: one stream per router.
+//! `EdgeService`: one stream for each router.
 
 use std::{
     convert::Infallible,
@@ -23,7 +23,7 @@ use tonic::{
 use tower::service_fn;
 
 use super::{handshake, link};
-use crate::{error::HandshakeError, links::Outbox, state::Node};
+use crate::{error::HandshakeError, outbox::Outbox, state::Node};
 
 /// How long a router may take for its hello.
 const HELLO: Duration = Duration::from_secs(5);
@@ -31,7 +31,7 @@ const HELLO: Duration = Duration::from_secs(5);
 /// The one method.
 const LINK: &str = "/hansard.cluster.v1.EdgeService/Link";
 
-/// See the module. What routers ask for is taken in as bytes, as most of it is read by hand.
+/// Serves `EdgeService`. Requests are taken in as bytes, because most of them are decoded by hand.
 #[derive(Clone)]
 pub(crate) struct Edge {
     pub(crate) node: Arc<Node>,
@@ -69,9 +69,10 @@ impl Service<http::Request<Body>> for Edge {
     }
 }
 
+#[expect(clippy::disallowed_methods, reason = "ends with the link")]
 fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response<Responses>, Status> {
     handshake::role(request.extensions(), Role::Router)?;
-    if node.binding.cluster().is_none() {
+    if node.member.binding.cluster().is_none() {
         return Err(HandshakeError::Homeless.into());
     }
     let mut requests = request.into_inner();

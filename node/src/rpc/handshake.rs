@@ -1,4 +1,4 @@
-//! Who may talk to us: roles by certificate, the cluster by its id, this node by its own.
+//! Admits callers: checks the role in the certificate, the cluster's id, and that this node is the one meant.
 
 use hansard_domain::ClusterId;
 use hansard_domain::bug::{self, Bug};
@@ -15,21 +15,21 @@ pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), Handshak
     }
 }
 
-/// Who speaks. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for another node that had our address
-/// before.
+/// Returns the calling node. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for
+/// another node that had our address before.
 pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, HandshakeError> {
     let cluster = headers.get(handshake::CLUSTER).and_then(|value| value.to_str().ok());
     let cluster: Option<ClusterId> = cluster.and_then(|hex| hex.parse().ok());
-    node.binding.admit(cluster.ok_or(HandshakeError::NoCluster)?.as_bytes())?;
+    node.member.binding.admit(cluster.ok_or(HandshakeError::NoCluster)?.as_bytes())?;
     match handshake::node(headers, handshake::TO) {
-        Some(wanted) if wanted != node.local.id => {
-            return Err(HandshakeError::WrongNode { ours: node.local.id, wanted });
+        Some(wanted) if wanted != node.member.local.id => {
+            return Err(HandshakeError::WrongNode { ours: node.member.local.id, wanted });
         }
         _ => {}
     }
     let from = handshake::node(headers, handshake::FROM).ok_or(HandshakeError::NoSender)?;
     // By its old membership it would stand for election for ever.
-    if node.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
+    if node.member.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
         Err(HandshakeError::Retired { node: from })
     } else {
         Ok(from)

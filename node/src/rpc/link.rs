@@ -1,4 +1,4 @@
-//! One router's link: its calls run beside each other, bounded; its subscriptions and signals are passed on.
+//! Serves one router's link: runs its calls concurrently within bounds, and passes its subscriptions and signals on.
 
 use std::{sync::Arc, time::Duration};
 
@@ -18,11 +18,12 @@ use tracing::Instrument;
 
 use super::{
     bounds::{Bounds, Page, kib},
-    calls::{self, Wanted},
+    calls::{self, RoutedProposal},
 };
 use crate::{
     fanout::{self, StoredRooms},
-    links::{Link, Outbox, Permit},
+    links::Link,
+    outbox::{Outbox, Permit},
     shard::ProposeError,
     state::Node,
 };
@@ -45,16 +46,17 @@ struct Reader<'a> {
 /// How long a router waits for a node that has just come to the cluster to know whose rooms it has.
 const KNOWING: Duration = Duration::from_secs(2);
 
-/// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found. `None`: it has not;
-/// the node names no cluster then, and the router comes again.
+/// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found.
+/// `None`: it has not; the node names no cluster then, and the router comes again.
 async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
-    let (cluster, meta) = (node.binding.cluster()?, node.host.meta()?);
+    let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
     let known = tokio::time::timeout(KNOWING, views.wait_for(|view| view.cluster == Some(cluster))).await;
     known.ok()?.ok().map(|view| view.clone())
 }
 
 /// Serves a link until either side ends it.
+#[expect(clippy::disallowed_methods, reason = "ends with the link")]
 pub(super) async fn serve(
     node: &Arc<Node>,
     hello: wire::LinkHello,
@@ -64,19 +66,19 @@ pub(super) async fn serve(
     let view = rooms_are_known(node).await;
     let before = view.iter().flat_map(|view| &view.before);
     let welcome = wire::LinkWelcome {
-        node: Some(node.local.clone().into()),
-        cluster: view.as_ref().map(|_| node.binding.to_wire()).unwrap_or_default(),
+        node: Some(node.member.local.clone().into()),
+        cluster: view.as_ref().map(|_| node.member.binding.to_wire()).unwrap_or_default(),
         protocol: PROTOCOL,
         rooms_of: before.flat_map(|cluster| cluster.as_bytes()).copied().collect(),
     };
     outbox.welcome(welcome, hello.protocol);
-    let Some(link) = node.directory.open(&hello, outbox.clone()) else {
+    let Some(link) = node.routers.directory.open(&hello, outbox.clone()) else {
         tracing::warn!("too many routers are linked; one was turned away");
         return;
     };
     tracing::info!(router = link.router, site = hello.site, "a router linked");
-    let rooms = Arc::new(StoredRooms(node.host.clone()));
-    let pump = tokio::spawn(fanout::pump(node.fanout.clone(), link.feed.clone(), rooms));
+    let rooms = Arc::new(StoredRooms(node.member.host.clone()));
+    let pump = tokio::spawn(fanout::pump(node.routers.fanout.clone(), link.feed.clone(), rooms));
     let mut reader = Reader { node, link: link.clone(), bounds: Bounds::new() };
     let closed = outbox.closed();
     tokio::pin!(closed);
@@ -97,8 +99,8 @@ pub(super) async fn serve(
             break;
         }
     }
-    node.directory.close(&link);
-    node.fanout.drop_link(&link.feed);
+    node.routers.directory.close(&link);
+    node.routers.fanout.drop_link(&link.feed);
     pump.abort();
     tracing::info!(router = link.router, "a router's link ended");
 }
@@ -106,11 +108,11 @@ pub(super) async fn serve(
 impl Reader<'_> {
     /// Does what a `LinkRequest` asks for. Messages are nearly all there is, and come first.
     async fn take(&mut self, request: Bytes) -> Result<(), DecodeError> {
-        let (mut desk, mut rest) = (calls::Desk::new(self.node), &request[..]);
+        let (mut batch, mut rest) = (calls::BatchContext::new(self.node), &request[..]);
         while let Some(call) = hot::take_message(&mut rest) {
-            self.make_room(&mut desk).await;
+            self.make_room(&mut batch).await;
             if let Some((asked, _)) = self.enter(call.id, call.shard, call.person, 0, call.traceparent).await {
-                asked.propose(Ok(Wanted::message(&call, &request)), call.deadline_ms, &mut desk);
+                asked.propose(Ok(RoutedProposal::message(&call, &request)), call.deadline_ms, &mut batch);
             }
         }
         if rest.is_empty() {
@@ -118,8 +120,8 @@ impl Reader<'_> {
         }
         let request = wire::LinkRequest::decode(request.slice_ref(rest))?;
         for call in request.calls {
-            self.make_room(&mut desk).await;
-            self.call(call, &mut desk).await;
+            self.make_room(&mut batch).await;
+            self.call(call, &mut batch).await;
         }
         if !request.subscribe.is_empty() {
             self.link.feed.listens().await;
@@ -128,37 +130,37 @@ impl Reader<'_> {
         for wanted in request.subscribe {
             if let (Ok(room), Ok(shard)) = (RoomId::from_slice(&wanted.room), ShardId::from_slice(&wanted.shard)) {
                 let after = (!wanted.from_now).then_some(wanted.after_seq);
-                self.node.fanout.subscribe(feed, shard, room, after);
+                self.node.routers.fanout.subscribe(feed, shard, room, after);
             }
         }
         for room in request.unsubscribe {
             if let Ok(room) = RoomId::from_slice(&room) {
-                self.node.fanout.unsubscribe(feed, &room);
+                self.node.routers.fanout.unsubscribe(feed, &room);
             }
         }
         for signal in request.signals {
-            self.node.links.signal(&self.link, signal);
+            self.node.routers.links.signal(&self.link, signal);
         }
         Ok(())
     }
 
-    /// Waits until the link has room for a call. Whoever waits for it must not go on by what was known before.
-    async fn make_room(&mut self, desk: &mut calls::Desk) {
+    /// Waits until the link has room for a call. The cluster may have changed meanwhile, so the context is read anew.
+    async fn make_room(&mut self, batch: &mut calls::BatchContext) {
         if self.bounds.is_full() {
             self.bounds.room().await;
-            *desk = calls::Desk::new(self.node);
+            *batch = calls::BatchContext::new(self.node);
         }
     }
 
     /// Starts a call, as soon as the link's bounds allow it.
-    async fn call(&mut self, call: wire::NodeCall, desk: &mut calls::Desk) {
+    async fn call(&mut self, call: wire::NodeCall, batch: &mut calls::BatchContext) {
         let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
         let person = call.principal.as_ref().and_then(|who| PersonId::from_slice(&who.person).ok());
         let person = person.unwrap_or(PersonId::SYSTEM);
         let entered = self.enter(call.id, shard, person, kib(&call), &call.traceparent).await;
         let Some((asked, page)) = entered else { return };
         match &call.call {
-            Some(Call::Propose(wanted)) => asked.propose(Wanted::read(&call, wanted), call.deadline_ms, desk),
+            Some(Call::Propose(wanted)) => asked.propose(RoutedProposal::read(&call, wanted), call.deadline_ms, batch),
             _ => begin(asked.span.clone(), asked.answer(call, page)),
         }
     }
@@ -171,16 +173,16 @@ impl Reader<'_> {
         person: PersonId,
         kib: u32,
         traceparent: &str,
-    ) -> Option<(Asked, Option<Page>)> {
+    ) -> Option<(PendingCall, Option<Page>)> {
         let outbox = self.link.outbox.clone();
         match self.bounds.enter(shard, person, kib).await {
             Ok((permit, page)) => {
-                self.node.metrics.called();
+                self.node.counters.called();
                 let span = calls::span(id, traceparent);
-                Some((Asked { node: self.node.clone(), outbox, id, permit, span }, page))
+                Some((PendingCall { node: self.node.clone(), outbox, id, permit, span }, page))
             }
             Err(permit) => {
-                self.node.metrics.refused(reason::OVERLOADED);
+                self.node.counters.refused(reason::OVERLOADED);
                 outbox.reply(refuse(id, overloaded()), Some(permit));
                 None
             }
@@ -188,7 +190,8 @@ impl Reader<'_> {
     }
 }
 
-/// Does work as far as it goes at once, so that proposals wait for their shard in the order in which they came; the rest beside others.
+/// Polls the work once in place, so that proposals reach their shard in the order of arrival; the rest runs in a task.
+#[expect(clippy::disallowed_methods, reason = "ends with the call")]
 fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
     let mut work = Box::pin(work.instrument(span));
     if work.as_mut().now_or_never().is_none() {
@@ -197,7 +200,7 @@ fn begin(span: tracing::Span, work: impl Future<Output = ()> + Send + 'static) {
 }
 
 /// A call that waits for its answer.
-struct Asked {
+struct PendingCall {
     node: Arc<Node>,
     outbox: Arc<Outbox>,
     id: u64,
@@ -206,12 +209,12 @@ struct Asked {
     span: tracing::Span,
 }
 
-impl Asked {
-    /// Proposes what is wanted, if it could be read.
-    fn propose(self, wanted: Result<Wanted, Status>, deadline_ms: u32, desk: &mut calls::Desk) {
+impl PendingCall {
+    /// Proposes the command, or replies with the error from decoding it.
+    fn propose(self, wanted: Result<RoutedProposal, Status>, deadline_ms: u32, batch: &mut calls::BatchContext) {
         let span = self.span.clone();
         let entered = span.enter();
-        let ((shard, held), request) = match wanted.and_then(|wanted| Ok((desk.shard_for(&wanted)?, wanted.request))) {
+        let ((shard, held), request) = match wanted.and_then(|wanted| Ok((batch.shard_for(&wanted)?, wanted.request))) {
             Ok(proposal) => proposal,
             Err(status) => return self.reply(Err(status)),
         };
@@ -222,7 +225,7 @@ impl Asked {
         // If the shard must look at its rows first, it takes a while.
         let (request, answer) = match held {
             Some(_) => (request, answer),
-            None => match shard.submit_known(request, answer) {
+            None => match shard.submit_cached(request, answer) {
                 Err(not_known) => not_known,
                 Ok(()) => return,
             },
@@ -241,7 +244,7 @@ impl Asked {
         });
     }
 
-    /// Does what else can be asked.
+    /// Answers any call that is not a proposal.
     async fn answer(mut self, call: wire::NodeCall, page: Option<Page>) {
         let deadline = deadline(call.deadline_ms);
         let answer = async {
@@ -260,7 +263,7 @@ impl Asked {
             Ok(Outcome::Proposed(proposed)) => return self.outbox.proposed(self.id, proposed, self.permit),
             Ok(outcome) => outcome,
             Err(status) => {
-                self.node.metrics.refused(&status::reason_of(&status).unwrap_or_default());
+                self.node.counters.refused(&status::reason_of(&status).unwrap_or_default());
                 Outcome::Status(status)
             }
         };

@@ -1,4 +1,4 @@
-//! People, as meta knows them.
+//! Resolves, reads and lists the people in meta.
 
 use std::sync::Arc;
 
@@ -25,19 +25,19 @@ use hansard_storage::ShardRows;
 use super::{
     calls::{Principal, limit},
     reply,
-    sight::Sight,
+    visibility::Visibility,
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
 
-/// A person for an issuer and a subject; drawn and recorded if there is none, unless only known ones are wanted. Whoever is known is
-/// known by any replica. `by`: who asks; none for a person who comes by themselves.
+/// A person for an issuer and a subject; drawn and recorded if there is none, unless only known ones are wanted.
+/// Whoever is known is known by any replica. `by`: who asks; none for a person who comes by themselves.
 pub(super) async fn resolve(
     node: &Arc<Node>,
     by: Option<Principal>,
     wanted: &wire::ResolvePerson,
 ) -> Result<wire::PersonView, Status> {
     let replica = replica(node)?;
-    let sight = Sight::of(node, by);
+    let sight = Visibility::of(node, by);
     if sight.is_limited() {
         // Whom the rule book hides is answered for as one whom nobody knows: so nobody gets an id by being asked for.
         let found = known(&replica, wanted).await?;
@@ -78,11 +78,11 @@ pub(super) async fn resolve(
     if wanted.only_known {
         return known(&replica, wanted).await;
     }
-    let person = PersonId::from_bytes(node.draw());
+    let person = PersonId::from_bytes(node.member.random_bytes());
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
-    let bounded = node.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
+    let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
     let actor = by.filter(|_| bounded).unwrap_or(PersonId::SYSTEM);
-    let command = meta::command(node, actor, RequestId::from_bytes(node.draw()), action);
+    let command = meta::command(&node.member, actor, RequestId::from_bytes(node.member.random_bytes()), action);
     let outcome = replica.propose(command).await.map_err(reply::proposing)?;
     match outcome {
         MetaOutcome::Enrolled { person, epoch, not_before_s, .. } => Ok(wire::PersonView {
@@ -105,7 +105,7 @@ async fn known_after(
     wanted: &wire::ResolvePerson,
     change: AccountAction,
 ) -> Result<wire::PersonView, Status> {
-    match replica.propose(meta::by_system(node, MetaAction::Account(change))).await.map_err(reply::proposing)? {
+    match replica.propose(meta::by_system(&node.member, MetaAction::Account(change))).await.map_err(reply::proposing)? {
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
         _ => known(replica, wanted).await,
     }
@@ -129,7 +129,7 @@ pub(super) async fn read(
     }
     let ids: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let replica = replica(node)?;
-    let (sight, only_open) = (Sight::of(node, Some(who)), wanted.only_open);
+    let (sight, only_open) = (Visibility::of(node, Some(who)), wanted.only_open);
     let read = replica.read(move |rows| {
         let mut people = Vec::with_capacity(ids.len());
         for id in ids {
@@ -153,7 +153,7 @@ pub(super) async fn scan(
     let after = optional_id_of_bytes("after", &wanted.after)?;
     let limit = limit(wanted.limit);
     let replica = replica(node)?;
-    let (sight, users) = (Sight::of(node, Some(who)), wanted.users);
+    let (sight, users) = (Visibility::of(node, Some(who)), wanted.users);
     let read = replica.read(move |rows| {
         let mut listing = domain::list_people(rows, after, limit)?;
         let last = listing.items.last().filter(|_| listing.more).map(|person| bytes(person.person));
@@ -177,7 +177,7 @@ pub(super) async fn scan(
 }
 
 pub(super) fn replica(node: &Node) -> Result<MetaShard, Status> {
-    node.host.meta().ok_or_else(|| reply::not_leader(None))
+    node.member.host.meta().ok_or_else(|| reply::not_leader(None))
 }
 
 pub(super) fn view(person: domain::PersonView) -> wire::PersonView {

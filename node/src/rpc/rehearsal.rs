@@ -1,5 +1,5 @@
-//! A rule book is tried on what was said lately, in the rooms as they are now. Whoever chooses what a rule looks for learns by its count what
-//! was said, so it is a look like an auditor's, and counts what their scopes show.
+//! A dry run of a rule book on recent messages, in the rooms as they are now. A rule's count of matches reveals what
+//! was said, so a rehearsal is a look like an auditor's, and counts only what the caller's scopes show.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -23,7 +23,7 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{audit, calls::Principal, people::replica, reply, scope};
+use super::{audit, audit_search, calls::Principal, people::replica, reply};
 use crate::{
     error::invalid,
     shard::{ShardHandle, leaving},
@@ -53,7 +53,7 @@ struct Rehearsal<'a> {
     found: wire::Rehearsal,
 }
 
-/// See the module.
+/// Rehearses a rule book in one shard.
 pub(super) async fn run(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -64,15 +64,15 @@ pub(super) async fn run(
         return Err(status::from_refusal(Refusal::NotOperator));
     }
     let book = Book::decode(&wanted.book).map_err(|error| invalid(error.to_string()))?;
-    let level = node.view().map_or(0, |view| view.level());
+    let level = node.member.view().map_or(0, |view| view.level());
     let book = if level >= SECOND_PEOPLE { book.with_contacts_in_rooms() } else { book };
     let screen = Screen::new(&book).map_err(|error| invalid(error.to_string()))?;
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (now_us, days) = (node.seams.clock.now_us(), wanted.days);
+    let (now_us, days) = (node.member.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new scope, which
-    // would otherwise be answered by the refusal of the call before it.
-    let scopes = scope::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
+    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new
+    // scope, which would otherwise be answered by the refusal of the call before it.
+    let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let what = format!("what a rule book would have stopped in the last {days} days");
     let (request, look) =
@@ -80,8 +80,9 @@ pub(super) async fn run(
     let looked_us = audit::commit(node, who, request, look).await?;
     audit::catch_up(&replica(node)?, looked_us).await?;
     // A scope may have ended since that entry was made.
-    let reaches = scope::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
-    let (rules, from_us) = (node.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
+    let reaches =
+        audit_search::known_reaches(node, who.person, &wanted.case, now_us.max(looked_us), Grant::Reading).await?;
+    let (rules, from_us) = (node.member.host.rules().clone(), now_us.saturating_sub(i64::from(days) * DAY_US));
     let look = move |rows: &ShardRows| {
         let Some(meta) = rules.meta()? else { return Ok(wire::Rehearsal::default()) };
         let (book, screen, reaches) = (&book, screen.as_ref(), &reaches[..]);

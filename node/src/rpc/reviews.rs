@@ -49,7 +49,8 @@ impl Reviewer {
         Ok(Self { reaches, voice: voice_of(&meta, who)?, meta })
     }
 
-    /// Whether their scopes speak of who wrote something, where and when. Nobody reviews what they wrote themselves, or a bot of theirs.
+    /// Whether their scopes speak of who wrote something, where and when. Nobody reviews what they wrote themselves, or
+    /// a bot of theirs.
     fn sees(&self, item: &ReviewItem) -> Result<bool, StoreError> {
         let in_scope = self.reaches.iter().any(|reach| read::is_about(reach, item));
         Ok(in_scope && voice_of(&self.meta, item.writer)? != self.voice)
@@ -106,7 +107,7 @@ pub(super) async fn unsaid(
     let people = asked.people.iter().map(|person| id("people", person));
     let (shard, people): (ShardId, BTreeSet<PersonId>) =
         (id("shard", &asked.shard)?, people.collect::<Result<_, _>>()?);
-    let Some(shard) = node.host.get(shard) else { return Ok(elsewhere(None)) };
+    let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
     let after = asked.after.map_or((false, 0), |after| (after.decided, after.item));
     let look = move |rows: &ShardRows| read::unsaid(rows, after, UNSAID, |item| people.contains(&item.writer));
     let (found, next) = match shard.read(look).await {

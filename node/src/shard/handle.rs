@@ -15,22 +15,24 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_policy::{Permit, check, decide};
 use hansard_storage::{Store, StoreError};
 
-use super::answer::Answer;
-use super::batch::{Permitted, Seams};
-use super::company::Company;
-use super::error::{MembershipError, ProposeError, ReadError};
-use super::judge::{Era, Judge, Now};
-use super::keeping::Expiry;
-use super::known::Known;
-use super::pacer::Pacer;
-use super::proposer::Proposals;
-use super::refusals::{Refusals, Verdict};
-use super::replica::Replica;
-use super::request::{ProposeRequest, RefusalReport};
-use super::rules::Rules;
+use super::{
+    batch::{Permitted, Seams},
+    erasure::Expiry,
+    error::{MembershipError, ProposeError, ReadError},
+    pacer::Pacer,
+    people::People,
+    permit_cache::PermitCache,
+    proposer::Proposals,
+    refusals::{Refusals, Verdict},
+    replica::Replica,
+    request::{ProposeRequest, RefusalReport},
+    responder::Responder,
+    room_policy::{PolicyEpoch, PolicyTime, RoomPolicy},
+    rules::Rules,
+};
 
 /// How often counted refusals are looked at; a count is recorded at most this long after its minute.
-const SWEEP: Duration = Duration::from_secs(5);
+pub(crate) const SWEEP_PERIOD: Duration = Duration::from_secs(5);
 /// How long the counts may take to be recorded before a leadership is handed over.
 const FAREWELL: Duration = Duration::from_secs(2);
 
@@ -42,10 +44,10 @@ pub struct ShardHandle {
     seams: Seams,
     store: Store,
     refusals: Arc<Mutex<Refusals>>,
-    known: Arc<Known>,
-    company: Company,
+    permits: Arc<PermitCache>,
+    people: People,
     pub(super) rules: Arc<Rules>,
-    pub(super) judge: Arc<Judge>,
+    pub(super) room_policy: Arc<RoomPolicy>,
     /// What is drawn for reviewers depends on it, and on the request: nobody can choose an id that is not.
     pub(super) dice: Arc<OnceLock<[u8; 16]>>,
 }
@@ -59,6 +61,7 @@ impl Deref for ShardHandle {
 }
 
 impl ShardHandle {
+    #[expect(clippy::disallowed_methods, reason = "the jobs `shard-sweep` and `rule-enforcement`")]
     pub(super) fn start(
         replica: Replica,
         seams: Seams,
@@ -67,30 +70,31 @@ impl ShardHandle {
         rules: Arc<Rules>,
     ) -> ShardHandle {
         let proposals = Proposals::start(&replica, seams.clone(), pacer);
-        let company = Company::new(store.clone());
-        let (refusals, known, judge) = (Arc::default(), Arc::default(), Arc::default());
+        let people = People::new(store.clone());
+        let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let dice = Arc::default();
-        let handle = ShardHandle { replica, proposals, seams, store, refusals, known, company, rules, judge, dice };
+        let handle =
+            ShardHandle { replica, proposals, seams, store, refusals, permits, people, rules, room_policy, dice };
         tokio::spawn(handle.clone().sweep());
-        tokio::spawn(handle.clone().keep_book());
+        tokio::spawn(handle.clone().enforce_rule_book());
         handle
     }
 
-    /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there is one. From all
-    /// others it takes nothing: they are for [`ShardHandle::submit`].
-    pub fn submit_known<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
+    /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there
+    /// is one. From all others it takes nothing: they are for [`ShardHandle::submit`].
+    pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     {
-        let (era, actor, action) = (self.era(), request.actor, request.action);
-        let Some(permit) = self.ready().ok().and_then(|()| self.known_permit(era, &request)) else {
+        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
+        let Some(permit) = self.ready().ok().and_then(|()| self.cached_permit(epoch, &request)) else {
             return Err((request, answer));
         };
-        let known = self.known.clone();
-        let answer = Answer::new(move |result| {
+        let permits = self.permits.clone();
+        let answer = Responder::new(move |result| {
             failpoint::pass(Point::RoomAnswer);
             if let Ok(outcome) = result {
-                known.learn(era, actor, &action, outcome);
+                permits.learn(epoch, actor, &action, outcome);
             }
             answer(result);
         });
@@ -98,8 +102,8 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Decides by the facts as applied here, then proposes; apply decides again. A refusal is recorded, within bounds, and
-    /// returned. A repeated request gets its first answer even when it would not be permitted any more.
+    /// Decides by the facts as applied here, then proposes; apply decides again. A refusal is recorded, within bounds,
+    /// and returned. A repeated request gets its first answer even when it would not be permitted any more.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -109,31 +113,31 @@ impl ShardHandle {
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
         };
-        let (era, actor, action) = (self.era(), request.actor, request.action);
-        if let Some(permit) = self.known_permit(era, &request) {
-            return self.propose_and_learn(era, permitted(&permit, request)).await;
+        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
+        if let Some(permit) = self.cached_permit(epoch, &request) {
+            return self.propose_and_learn(epoch, permitted(&permit, request)).await;
         }
-        self.make_whole(era, action.place()).await?;
+        self.make_compliant(epoch, action.place()).await?;
         let rows = self.rows();
         let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
-        let meeting = self.judge.meeting(&self.rules, &rows, era, (actor, &action), &facts, self.present());
+        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, self.present());
         let meeting = meeting.map_err(unreadable)?;
-        match decide(actor, &action, &content, &Facts { meeting, ..self.now(era, &request, &facts) }) {
+        match decide(actor, &action, &content, &Facts { meeting, ..self.now(epoch, &request, &facts) }) {
             Ok(permit) => {
                 let mut item = permitted(&permit, request);
-                let barred = self.bars_files(era, &rows, (actor, &action), &content).map_err(unreadable)?;
+                let barred = self.bars_files(epoch, &rows, (actor, &action), &content).map_err(unreadable)?;
                 if let Some(note) = barred {
                     item.rule = RuleId::FilesAreBarred.number();
                     return self.stop(item, note).await;
                 }
-                if let Some(note) = self.screen(era, &rows, &mut item, &content).map_err(unreadable)? {
+                if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
                     return self.stop(item, note).await;
                 }
                 // What a program says is no reason to look whether somebody is absent, who may answer the next message.
-                if self.add_besides(era, &rows, &mut item, &content, &facts).map_err(unreadable)? {
-                    self.known.keep(era, actor, &action, facts);
+                if self.add_message_effects(epoch, &rows, &mut item, &content, &facts).map_err(unreadable)? {
+                    self.permits.keep(epoch, actor, &action, facts);
                 }
-                self.propose_and_learn(era, item).await
+                self.propose_and_learn(epoch, item).await
             }
             Err(refusal) => {
                 let seen = read::first_answer(&rows, &unstamped(&request)).map_err(unreadable)?;
@@ -146,7 +150,7 @@ impl ShardHandle {
                     // No rule permits it; one may say what the rule book has against it, which apply can't know.
                     None => {
                         let outcome =
-                            self.deny(era, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
+                            self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
                         self.explain(actor, &action, outcome)
                     }
                 }
@@ -154,9 +158,10 @@ impl ShardHandle {
         }
     }
 
-    /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the shard's.
-    pub(super) fn now<'a>(&self, era: Era, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
-        Facts { level: self.level(), operator: request.operator, book: era.book, ..facts.facts() }
+    /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the
+    /// shard's.
+    pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
+        Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
     }
 
     /// The feature level in force, as this node knows it.
@@ -165,8 +170,8 @@ impl ShardHandle {
     }
 
     /// By when, and at which feature level, the rule book is asked.
-    fn present(&self) -> Now {
-        Now { us: self.now_us(), level: self.level() }
+    fn present(&self) -> PolicyTime {
+        PolicyTime { us: self.now_us(), level: self.level() }
     }
 
     /// The time of day.
@@ -184,9 +189,9 @@ impl ShardHandle {
         self.seams.clocks.surely_us()
     }
 
-    /// By the facts that somebody's last send here was permitted by.
-    fn known_permit(&self, era: Era, request: &ProposeRequest) -> Option<Permit> {
-        let facts = self.known.get(era, request.actor, &request.action)?;
+    /// A permit from the cached facts of the person's last send in this room.
+    fn cached_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
+        let facts = self.permits.get(epoch, request.actor, &request.action)?;
         // Whom a message mentions is looked up in the rows, and who gets its files.
         let content = Content::decode(&request.content)
             .ok()
@@ -194,13 +199,13 @@ impl ShardHandle {
         if content.is_released() || self.is_remarkable(request, &content) {
             return None;
         }
-        decide(request.actor, &request.action, &content, &self.now(era, request, &facts)).ok()
+        decide(request.actor, &request.action, &content, &self.now(epoch, request, &facts)).ok()
     }
 
-    pub(super) async fn propose_and_learn(&self, era: Era, item: Permitted) -> Result<Outcome, ProposeError> {
+    pub(super) async fn propose_and_learn(&self, epoch: PolicyEpoch, item: Permitted) -> Result<Outcome, ProposeError> {
         let (actor, action) = (item.actor, item.action);
         let outcome = self.put(item).await?;
-        self.known.learn(era, actor, &action, outcome);
+        self.permits.learn(epoch, actor, &action, outcome);
         Ok(outcome)
     }
 
@@ -240,7 +245,7 @@ impl ShardHandle {
             action: Action::Refused { room, reason: reason.number(), count, first_us, last_us },
             content: bytes::Bytes::new(),
         };
-        // Nobody asks for this: the shard keeps its own record, so there is nothing to permit.
+        // No person asks for this: the shard keeps its own record, so there is nothing to permit.
         let item = Permitted::new(request, self.store.level(), RuleId::RefusalsAreRecorded.number());
         self.proposals.propose(item, self.patience()).await.map(drop)
     }
@@ -347,7 +352,8 @@ impl ShardHandle {
         }
     }
 
-    /// Answers a refusal that no facts can change once it is recorded; or counted, and a quorum has confirmed who refuses.
+    /// Answers a refusal that no facts can change once it is recorded; or counted, and a quorum has confirmed who
+    /// refuses.
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
@@ -355,13 +361,14 @@ impl ShardHandle {
         Ok(Outcome::Refused(refusal))
     }
 
-    /// Refuses what the facts forbid, as they are applied here. Apply has the last word, and remembers it: an earlier try of the same
-    /// request may still be on its way, and would be permitted when it comes if the facts change until then. Of a person
-    /// with too many refusals in this minute they are counted, and only confirmed by a quorum: by the rows of a leader that was
-    /// deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why, where the rule book forbids it.
+    /// Refuses what the facts forbid, as they are applied here. Apply has the last word, and remembers it: an earlier
+    /// try of the same request may still be on its way, and would be permitted when it comes if the facts change until
+    /// then. Of a person with too many refusals in this minute they are counted, and only confirmed by a quorum: by the
+    /// rows of a leader that was deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why,
+    /// where the rule book forbids it.
     pub(super) async fn deny(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rule: u16,
         request: ProposeRequest,
         refusal: Refusal,
@@ -369,7 +376,7 @@ impl ShardHandle {
         let (person, room) = (request.actor, request.action.room());
         match self.count(person, room, refusal, self.seams.now_us()) {
             Verdict::Record => {
-                self.put(Permitted { book: era.book, ..Permitted::new(request, self.level(), rule) }).await
+                self.put(Permitted { book: epoch.book, ..Permitted::new(request, self.level(), rule) }).await
             }
             Verdict::Counted => {
                 self.read_index().await.map_err(unconfirmed)?;
@@ -385,7 +392,7 @@ impl ShardHandle {
         let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
             tokio::select! {
-                () = tokio::time::sleep(SWEEP) => {}
+                () = tokio::time::sleep(SWEEP_PERIOD) => {}
                 changed = leadership.changed() => if changed.is_err() { return } else { continue },
             }
             if self.store.level() > brought && self.leads().serving {
@@ -413,8 +420,8 @@ impl ShardHandle {
         self.proposals.propose(item, self.patience()).await
     }
 
-    pub(super) fn company(&self) -> &Company {
-        &self.company
+    pub(super) fn people(&self) -> &People {
+        &self.people
     }
 
     /// Puts the barrier of the feature level in force into a shard where nobody has said anything since it rose. One
@@ -469,7 +476,7 @@ pub(super) fn unreadable(error: StoreError) -> ProposeError {
 fn unconfirmed(error: ReadError) -> ProposeError {
     match error {
         ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },
-        ReadError::Overloaded => ProposeError::Overloaded { retry_after: SWEEP },
+        ReadError::Overloaded => ProposeError::Overloaded { retry_after: SWEEP_PERIOD },
         ReadError::NoQuorum | ReadError::Stopped | ReadError::Store(_) => ProposeError::NotLeader { leader: None },
     }
 }

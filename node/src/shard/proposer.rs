@@ -1,4 +1,5 @@
-//! The one task that proposes for a shard: everything that waits becomes one entry, and a few entries are under way at a time.
+//! The one task that proposes for a shard: everything that waits becomes one entry, and a few entries are under way at
+//! a time.
 //!
 //! While entries of the node are synced and replicated, the next ones fill (see [`super::pacer`]).
 
@@ -12,15 +13,19 @@ use openraft::raft::ClientWriteResult;
 use tokio::sync::{OwnedRwLockReadGuard, OwnedSemaphorePermit, RwLock, Semaphore, oneshot, watch};
 use tokio::time::Instant;
 
-use super::answer::Answer;
-use super::batch::{Item, Seams};
-use super::error::ProposeError;
-use super::leadership::Leadership;
-use super::pacer::{Pacer, UnderWay};
-use super::queue::{Handle, Queue, Waiting, queue};
-use super::replica::Replica;
-use crate::raft::types::{Group, Types};
-use crate::raft::{Proposal, Timings};
+use super::{
+    batch::{Item, Seams},
+    error::ProposeError,
+    leadership::Leadership,
+    pacer::{Pacer, UnderWay},
+    queue::{Handle, Queue, Waiting, queue},
+    replica::Replica,
+    responder::Responder,
+};
+use crate::raft::{
+    Proposal, Timings,
+    types::{Group, Types},
+};
 
 /// Entries under way. Three hide the round trip and the sync; more would make entries small.
 const IN_FLIGHT: usize = 3;
@@ -38,6 +43,7 @@ impl<T: Item> Clone for Proposals<T> {
 
 impl<T: Item> Proposals<T> {
     /// Starts the proposer of `replica`; it ends with its last handle.
+    #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
     pub(super) fn start(replica: &Replica, seams: Seams, pacer: Arc<Pacer>) -> Proposals<T> {
         let (handle, queue) = queue();
         let proposer = Proposer {
@@ -55,7 +61,7 @@ impl<T: Item> Proposals<T> {
     }
 
     /// Proposes. The answer is the outcome, or why there is none.
-    pub(super) fn put(&self, item: T, answer: Answer<T::Outcome>) {
+    pub(super) fn put(&self, item: T, answer: Responder<T::Outcome>) {
         let waiting = Waiting { item, answer, span: tracing::debug_span!("commit") };
         match self.0.put(waiting) {
             Ok(too_many) => too_many.into_iter().for_each(|waiting| waiting.answer.send(Err(OVERLOADED))),
@@ -66,8 +72,8 @@ impl<T: Item> Proposals<T> {
     /// Proposes and waits for the outcome, at most `within`.
     pub(super) async fn propose(&self, item: T, within: Duration) -> Result<T::Outcome, ProposeError> {
         let (answer, outcome) = oneshot::channel();
-        // Whoever asked may have given up.
-        self.put(item, Answer::new(|result| drop(answer.send(result))));
+        // The caller may have given up.
+        self.put(item, Responder::new(|result| drop(answer.send(result))));
         match tokio::time::timeout(within, outcome).await {
             Ok(Ok(outcome)) => outcome,
             Ok(Err(_)) => Err(ProposeError::Unknown { reason: "the shard stopped" }),
@@ -129,6 +135,7 @@ impl Proposer {
         }
     }
 
+    #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
     async fn propose<T: Item>(&self, batch: Gathered<T>, pass: Pass, under_way: UnderWay) {
         let Gathered { items, answers, spans } = batch;
         // The last look before the entry has its time for good.
@@ -156,7 +163,7 @@ impl Proposer {
 /// What goes into one entry, who waits for it, and the spans of those that are traced.
 struct Gathered<T: Item> {
     items: Vec<T>,
-    answers: Vec<Answer<T::Outcome>>,
+    answers: Vec<Responder<T::Outcome>>,
     spans: Vec<tracing::Span>,
 }
 
@@ -173,10 +180,11 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
     Gathered { items, answers, spans }
 }
 
-/// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done with.
+/// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done
+/// with.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
-    answers: Vec<Answer<T::Outcome>>,
+    answers: Vec<Responder<T::Outcome>>,
     patience: Duration,
 ) {
     let mut result = std::pin::pin!(result);
@@ -211,7 +219,7 @@ fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {
     }
 }
 
-fn answer_all<T: Item>(answers: Vec<Answer<T::Outcome>>, error: &ProposeError) {
+fn answer_all<T: Item>(answers: Vec<Responder<T::Outcome>>, error: &ProposeError) {
     for answer in answers {
         answer.send(Err(error.clone()));
     }

@@ -1,4 +1,4 @@
-//! What waits for a shard's next entry: fair among the people who want something, and bounded.
+//! The commands that wait for a shard's next entry: bounded, and fair among people.
 
 use std::sync::Arc;
 
@@ -7,9 +7,8 @@ use hansard_domain::limits::MAX_BATCH_BYTES;
 use hansard_runtime::FairQueue;
 use tokio::sync::Notify;
 
-use super::answer::Answer;
-use super::batch::Item;
-use crate::lock::Mutex;
+use super::{batch::Item, responder::Responder};
+use crate::sync::Mutex;
 
 /// Bytes of commands that may wait: eight full entries. Beyond it whoever has more than an equal part is told to come
 /// back.
@@ -18,7 +17,7 @@ const QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 /// A command and who waits for its outcome.
 pub(super) struct Waiting<T: Item> {
     pub(super) item: T,
-    pub(super) answer: Answer<T::Outcome>,
+    pub(super) answer: Responder<T::Outcome>,
     /// From here until it is applied; disabled while nothing is traced.
     pub(super) span: tracing::Span,
 }
@@ -48,7 +47,7 @@ pub(super) fn queue<T: Item>() -> (Handle<T>, Queue<T>) {
 }
 
 impl<T: Item> Handle<T> {
-    /// Adds a command; returns those that there is no room for. `Err`: nobody makes entries any more.
+    /// Adds a command; returns those that there is no room for. `Err`: the proposer has stopped.
     pub(super) fn put(&self, waiting: Waiting<T>) -> Result<Vec<Waiting<T>>, Waiting<T>> {
         let (actor, size) = (waiting.item.actor(), waiting.item.size());
         let mut state = self.0.state.lock();

@@ -1,7 +1,7 @@
-//! Content rules at work: what somebody wrote is looked at before it is proposed, so that nobody sees it before its answer; and what
-//! reviewers decide.
+//! Applies content rules to a text before it is proposed, so that it is not visible before the decision; and carries
+//! out reviewers' decisions.
 //!
-//! Which rule has found something goes into the log with the command, and so does a refusal: the request has one answer for good.
+//! The rule that matched goes into the log with the command, and so does a refusal: a request has one answer for good.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
@@ -13,11 +13,13 @@ use hansard_policy::book::Screen;
 use hansard_policy::decide;
 use hansard_storage::{ShardRows, StoreError};
 
-use super::batch::Permitted;
-use super::error::ProposeError;
-use super::handle::{ShardHandle, permitted, unreadable};
-use super::judge::Era;
-use super::request::ProposeRequest;
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, permitted, unreadable},
+    request::ProposeRequest,
+    room_policy::PolicyEpoch,
+};
 
 impl ShardHandle {
     /// Whether rules or reviewers may have to do with a message: then it takes the longer way.
@@ -28,11 +30,11 @@ impl ShardHandle {
             || !matches!(self.drawn(&screen, request.actor, request.request, &request.action), Ok(None))
     }
 
-    /// Looks at what somebody wrote, and adds to the command what reviewers have to do with it. What the writer is to be told, if it
-    /// must not pass.
+    /// Looks at what somebody wrote, and adds to the command what reviewers have to do with it. What the writer is to
+    /// be told, if it must not pass.
     pub(super) fn screen(
         &self,
-        era: Era,
+        epoch: PolicyEpoch,
         rows: &ShardRows,
         item: &mut Permitted,
         content: &Content,
@@ -45,7 +47,7 @@ impl ShardHandle {
             let matters = |readers| screen.judge(&found, writer, readers).is_some();
             let readers = match Screen::is_for_anybody(&item.action) {
                 true => Segments::ANYBODY,
-                false => self.judge.ground_now(&self.rules, rows, era, room, matters)?,
+                false => self.room_policy.current_occupancy(&self.rules, rows, epoch, room, matters)?,
             };
             if let Some(found) = screen.judge(&found, writer, readers) {
                 item.review = Some(Box::new(Review::Found(found.rules)));
@@ -65,7 +67,8 @@ impl ShardHandle {
         Ok(None)
     }
 
-    /// By which share of the rule book a message is drawn for reviewers, if it is. A request is drawn whenever it comes, or never.
+    /// By which share of the rule book a message is drawn for reviewers, if it is. A request is drawn whenever it
+    /// comes, or never.
     fn drawn(
         &self,
         screen: &Screen,
@@ -83,8 +86,9 @@ impl ShardHandle {
         Ok(screen.draw(writer, dice.finish()).map(str::to_owned))
     }
 
-    /// Refuses what the rule book does not let pass, as the command's rule says. Apply has the last word, and remembers it: an earlier try
-    /// may have passed by another book, or while others were in the room, and one may still be on its way.
+    /// Refuses what the rule book does not let pass, as the command's rule says. Apply has the last word, and remembers
+    /// it: an earlier try may have passed by another book, or while others were in the room, and one may still be on
+    /// its way.
     pub(super) async fn stop(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
         match self.put(item).await? {
             Outcome::Refused(
@@ -114,37 +118,38 @@ impl ShardHandle {
             let repeated = Outcome::Committed { seq: held.seq, time_us, repeated: true };
             return Ok(if first == request { repeated } else { Outcome::Refused(Refusal::ReviewDecided) });
         }
-        if self.company().has_gone(held.writer).map_err(unreadable)? {
+        if self.people().has_gone(held.writer).map_err(unreadable)? {
             // Nothing more is said in their name; the reviewer is told, and can reject it.
             return Ok(Outcome::Refused(Refusal::PersonInactive));
         }
         let Ok(content) = Content::decode(&held.held) else { return Ok(Outcome::Refused(Refusal::InvalidContent)) };
         let (written, reviewer) = (Some(held.written_us.to_string()), Some(by.to_string()));
         let content = Content { written, reviewer, ..content };
-        let (writer, action, era) = (held.writer, held.action, self.era());
-        self.make_whole(era, action.place()).await?;
+        let (writer, action, epoch) = (held.writer, held.action, self.epoch());
+        self.make_compliant(epoch, action.place()).await?;
         let facts = read::facts(&rows, writer, &action).map_err(unreadable)?;
-        let facts = Facts { level: self.level(), book: era.book, ..facts.facts() };
+        let facts = Facts { level: self.level(), book: epoch.book, ..facts.facts() };
         let permit = match decide(writer, &action, &content, &facts) {
             Ok(permit) => permit,
-            // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays where it is.
+            // The writer has left the room, or the message that it edits is gone: the reviewer is told, and it stays
+            // where it is.
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
         // Others may have come into the room since it was held, or another book.
-        if let Some(note) = self.bars_files(era, &rows, (writer, &action), &content).map_err(unreadable)? {
+        if let Some(note) = self.bars_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
             return Err(ProposeError::Told { refusal: Refusal::FileBarred, note });
         }
         let wanted = ProposeRequest { actor: writer, operator: false, request, action, content: content.encode() };
         let mut item = permitted(&permit, wanted);
         // A reviewer overrules what holds a text, and not what refuses it for those who would read it now.
-        let told = self.screen(era, &rows, &mut item, &content).map_err(unreadable)?;
+        let told = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)?;
         if let Some(note) = told.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
             return Err(ProposeError::Told { refusal: Refusal::ContentRefused, note });
         }
         item.rule = permit.rule().number();
         item.review = Some(Box::new(Review::Release { item: number, by, note }));
         if let Some(room) = action.place().filter(|_| content.mentions_somebody()) {
-            item.mentioned = self.company().mentioned(&rows, room, &content).map_err(unreadable)?;
+            item.mentioned = self.people().mentioned(&rows, room, &content).map_err(unreadable)?;
         }
         self.put(item).await
     }

@@ -1,8 +1,9 @@
 //! Who stands for election when a leader is lost.
 //!
-//! openraft's followers wait for the leader's lease and then for their own election timeout, which bounds the silence when
-//! nothing better is known. Here the voters stand as soon as they hold the leader's node lost, one after the other, so that
-//! they do not split the votes. A majority must hold it lost: the others deny their pre-votes, and nothing has happened.
+//! openraft's followers wait for the leader's lease and then for their own election timeout, which bounds the silence
+//! when nothing better is known. Here the voters stand as soon as they hold the leader's node lost, one after the
+//! other, so that they do not split the votes. A majority must hold it lost: the others deny their pre-votes, and
+//! nothing has happened.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -11,8 +12,10 @@ use hansard_domain::ShardId;
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::Fatal;
 
-use crate::raft::types::{Group, Types, Vote};
-use crate::raft::{Detector, heirs, lease};
+use crate::raft::{
+    Detector, candidate_order, lease,
+    types::{Group, Types, Vote},
+};
 
 /// The pause before the second try; doubled up to the turn. The others may notice a little later, and deny the first.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
@@ -84,7 +87,7 @@ fn place(shard: ShardId, voters: &[u64], lost: u64, me: u64) -> Option<u32> {
     heirs.sort_unstable();
     heirs.dedup();
     heirs.contains(&me).then_some(())?;
-    u32::try_from(heirs.iter().filter(|heir| heirs::precedes(shard, **heir, me)).count()).ok()
+    u32::try_from(heirs.iter().filter(|heir| candidate_order::precedes(shard, **heir, me)).count()).ok()
 }
 
 #[cfg(test)]

@@ -1,0 +1,131 @@
+//! Pauses all shards that this node leads at once, so that a backup captures them at a single moment.
+
+use std::sync::{Arc, Weak};
+use std::time::Duration;
+
+use futures_util::future::{join_all, try_join_all};
+use hansard_domain::ShardId;
+use tokio::sync::OwnedRwLockWriteGuard;
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use crate::{
+    raft::RecordHead,
+    shard::{Replica, ShardHost},
+    sync::Mutex,
+};
+
+/// The longest pause, even if its caller disappears: two round trips between distant offices, and a commit.
+const MOST: Duration = Duration::from_secs(1);
+
+/// After a pause, shards run for this many times as long, so that pauses cannot stop a cluster.
+const GO_ON: u32 = 3;
+
+/// Holds at most one pause at a time, and enforces a rest between two.
+#[derive(Default)]
+pub(crate) struct BackupBarrier(Mutex<State>);
+
+#[derive(Default)]
+struct State {
+    holding: Option<Pause>,
+    /// Not to be asked for again before.
+    not_before: Option<Instant>,
+}
+
+struct Pause {
+    id: u64,
+    since: Instant,
+    shards: Vec<PausedShard>,
+}
+
+/// A shard that is paused until this is dropped.
+struct PausedShard {
+    replica: Replica,
+    term: u64,
+    _gate: OwnedRwLockWriteGuard<()>,
+}
+
+/// The position at which a shard is paused.
+pub(crate) struct ShardPosition {
+    pub(crate) shard: ShardId,
+    pub(crate) term: u64,
+    pub(crate) index: u64,
+    pub(crate) record: RecordHead,
+}
+
+impl BackupBarrier {
+    /// Holds all shards that this node leads, under a name by which they are released.
+    ///
+    /// # Errors
+    /// Why they can't stand still; ask again.
+    #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
+    pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
+        let since = Instant::now();
+        let until = since + MOST;
+        {
+            let mut state = self.0.lock();
+            if state.not_before.is_some_and(|at| at > since) {
+                return Err("the shards have stood still a moment ago".to_owned());
+            }
+            // Waiting for a shard already holds it up. This counts if the call is given up.
+            state.not_before = Some(until + MOST * GO_ON);
+        }
+        let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
+        let led = led.filter(|replica| replica.leadership().borrow().serving);
+        let held = timeout_at(until, try_join_all(led.map(hold))).await;
+        let held = held.unwrap_or_else(|_| Err("what is under way takes too long".to_owned()));
+        let shards = held.inspect_err(|_| self.0.lock().go_on(since))?;
+        let stands = shards.iter().map(|held| {
+            let (term, index) = *held.replica.progress().applied().borrow();
+            ShardPosition { shard: held.replica.id(), term, index, record: held.replica.progress().record() }
+        });
+        let stands = stands.collect();
+        self.0.lock().holding = Some(Pause { id, since, shards });
+        tokio::spawn(end(Arc::downgrade(self), id, until));
+        Ok(stands)
+    }
+
+    /// Lets the shards go on. Whether they have stood still until now: no other node has led them either.
+    pub(crate) async fn release(&self, id: u64) -> bool {
+        let Some(shards) = self.let_go(id) else { return false };
+        // A quorum that follows this term now has followed no later one.
+        let led = shards.into_iter().map(|(replica, term)| async move {
+            let confirmed = replica.read_index().await.is_ok();
+            let leads = *replica.leadership().borrow();
+            confirmed && leads.serving && leads.term == term
+        });
+        join_all(led).await.into_iter().all(|led| led)
+    }
+
+    /// The shards that stood still under this name, and the terms in which they were led; none if they went on before.
+    fn let_go(&self, id: u64) -> Option<Vec<(Replica, u64)>> {
+        let mut state = self.0.lock();
+        let holding = state.holding.take_if(|holding| holding.id == id)?;
+        state.go_on(holding.since);
+        Some(holding.shards.into_iter().map(|held| (held.replica, held.term)).collect())
+    }
+}
+
+impl State {
+    /// Shards that stood still since then go on for a while.
+    fn go_on(&mut self, since: Instant) {
+        let now = Instant::now();
+        self.not_before = Some(now + (now - since) * GO_ON);
+    }
+}
+
+async fn hold(replica: Replica) -> Result<PausedShard, String> {
+    let term = replica.leadership().borrow().term;
+    let gate = replica.stand_still().await;
+    // A quorum says that no other node leads, and all that was committed is applied here.
+    replica.read_index().await.map_err(|error| error.to_string())?;
+    Ok(PausedShard { replica, term, _gate: gate })
+}
+
+async fn end(barrier: Weak<BackupBarrier>, id: u64, at: Instant) {
+    sleep_until(at).await;
+    if let Some(barrier) = barrier.upgrade()
+        && barrier.let_go(id).is_some()
+    {
+        tracing::warn!("nobody let the shards go on in time; they do by themselves");
+    }
+}

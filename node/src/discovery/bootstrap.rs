@@ -1,0 +1,100 @@
+//! Takes a node from an empty disk into a cluster: founds one with the other seeds, or registers with the existing one.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures_util::future::join_all;
+use hansard_domain::{ClusterId, ShardId};
+use hansard_failpoint::{self as failpoint, Point};
+use hansard_proto::cluster::v1 as wire;
+
+use super::{
+    decision::{Decision, Situation, decide},
+    greeting::greet,
+};
+use crate::{member::ClusterMember, meta::register, raft::NodeInfo};
+
+/// The time between two rounds of greetings.
+pub(crate) const PERIOD: Duration = Duration::from_millis(300);
+
+/// Runs until this node takes part in a cluster's meta group.
+pub(crate) async fn run(node: &ClusterMember) {
+    let mut said = String::new();
+    while !node.is_founded() {
+        let situation = situation(node).await;
+        if node.lifecycle.fatal_error.borrow().is_some() {
+            // The node is about to end, and must not join first.
+            return;
+        }
+        match decide(&situation) {
+            Decision::Found(nodes) => {
+                if let Err(error) = found(node, nodes).await {
+                    tracing::warn!(%error, "the founding did not succeed yet");
+                }
+            }
+            Decision::Join(cluster, members) => {
+                if let Err(error) = join(node, cluster, &members).await {
+                    tracing::warn!(%error, "joining did not succeed yet");
+                }
+            }
+            Decision::Wait(why) => {
+                let why = unless_expired(node, why);
+                node.lifecycle.health.set_ready(Err(format!("it waits for the cluster: {why}")));
+                if why != said {
+                    tracing::info!(why, "waiting for the cluster");
+                    said = why;
+                }
+            }
+        }
+        tokio::time::sleep(PERIOD).await;
+    }
+    tracing::info!(node = node.local.id, "part of the cluster");
+}
+
+/// What a node waits for, or that its certificate has expired: who refuses that says so in one word or another, or says
+/// nothing.
+pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
+    match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
+        true => "this node's own certificate has expired, so the others refuse it: renew it".to_owned(),
+        false => why,
+    }
+}
+
+async fn situation(node: &ClusterMember) -> Situation {
+    let greetings = node.config.seeds.iter().map(|address| greet(node, address));
+    Situation {
+        id: node.local.id,
+        bound: node.binding.cluster(),
+        expect: node.config.bootstrap_expect,
+        seeds: join_all(greetings).await,
+    }
+}
+
+async fn found(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String> {
+    let cluster = node.binding.cluster().unwrap_or_else(|| ClusterId::from_bytes(node.random_bytes()));
+    for other in nodes.iter().filter(|other| other.id != node.local.id) {
+        let request = wire::HostShardRequest {
+            shard: Bytes::copy_from_slice(ShardId::META.as_bytes()),
+            cluster: Bytes::copy_from_slice(cluster.as_bytes()),
+        };
+        node.peer_clients.host_shard(other, request).await?;
+    }
+    failpoint::pass(Point::FoundingAsked);
+    // From here on this node insists on this cluster, also after a restart; the others follow its first word in meta.
+    node.binding.bind(cluster).map_err(|error| error.to_string())?;
+    failpoint::pass(Point::FoundingBound);
+    let meta = node.start_meta().await?;
+    meta.initialize(nodes).await.map_err(|error| error.to_string())?;
+    failpoint::pass(Point::Founded);
+    tracing::info!(%cluster, "founded a cluster");
+    Ok(())
+}
+
+async fn join(node: &ClusterMember, cluster: ClusterId, members: &[NodeInfo]) -> Result<(), String> {
+    node.binding.bind(cluster).map_err(|error| error.to_string())?;
+    failpoint::pass(Point::JoinBound);
+    for member in members {
+        node.note_identity(member.clone());
+    }
+    register(node).await.map_err(|error| error.to_string())
+}

@@ -1,0 +1,73 @@
+//! Greets the other nodes periodically, to learn which are reachable, at what address, and what their clocks say.
+
+use std::{collections::BTreeSet, time::Duration};
+
+use futures_util::future::join_all;
+use hansard_domain::meta::MetaView;
+
+use super::greeting::greet;
+use crate::{
+    clocks::WrongClock,
+    member::{ClusterMember, info_of},
+    meta::{is_present, register},
+};
+
+/// The time between two greetings of a node, and how long an answer may take: a dead node must not delay the news of
+/// others.
+pub(crate) const PERIOD: Duration = Duration::from_millis(700);
+
+/// Greets all nodes that meta knows, to know which are reachable, where, and what time it is there; says so to meta
+/// when this node's address has changed. Runs until it is aborted.
+pub(crate) async fn run(node: &ClusterMember) {
+    let mut wrong = None;
+    loop {
+        if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
+            let greetings = addresses(node, &view)
+                .into_iter()
+                .map(|address| async move { tokio::time::timeout(PERIOD, greet(node, &address)).await });
+            join_all(greetings).await;
+            log_clock_change(node, &mut wrong);
+            if let Some(row) = view.nodes.get(&node.local.id) {
+                let listed = &row.info;
+                let moved = listed.address != node.local.address || listed.site != node.local.site;
+                if moved && let Err(error) = register(node).await {
+                    tracing::warn!(%error, "meta did not take this node's new address yet");
+                }
+            }
+        }
+        tokio::time::sleep(PERIOD).await;
+    }
+}
+
+/// Where the other nodes are. While one of them does not answer there, it and all that could know of it are asked at
+/// every address that was reported for them, and wherever the configuration says: the node that answers identifies
+/// itself.
+fn addresses(node: &ClusterMember, view: &MetaView) -> BTreeSet<String> {
+    let mut addresses = BTreeSet::new();
+    for (id, row) in view.nodes.iter().filter(|(id, _)| **id != node.local.id) {
+        addresses.insert(node.lookup(*id).unwrap_or_else(|| info_of(row)).address);
+        if is_present(row) && !node.reachable(*id) {
+            addresses.insert(row.info.address.clone());
+            addresses.extend(node.registry.other_addresses(*id));
+            addresses.extend(node.config.seeds.iter().cloned());
+        }
+    }
+    addresses.remove(&node.local.address);
+    addresses
+}
+
+/// Says in the log when the clock turns out to be wrong, and when it is right again.
+fn log_clock_change(node: &ClusterMember, told: &mut Option<WrongClock>) {
+    let wrong = node.clocks.wrong();
+    match (wrong, &told) {
+        (Some(wrong), None) => {
+            tracing::error!(
+                ahead_s = wrong.ahead_us / 1_000_000,
+                "{wrong}: it leads nothing until the clock is set right"
+            );
+        }
+        (None, Some(_)) => tracing::info!("this node's clock agrees with that of most nodes again"),
+        _ => return,
+    }
+    *told = wrong;
+}

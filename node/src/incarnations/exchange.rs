@@ -1,0 +1,169 @@
+//! Announces this node's incarnation to the other nodes, and answers their announcements.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
+
+use futures_util::future::join_all;
+use hansard_domain::ShardId;
+use hansard_proto::cluster::v1 as wire;
+use tokio::time::Instant;
+use tonic::{Code, Status};
+
+use super::{
+    Ledger, admission,
+    claim::{Claim, Objection, from_life, from_objection, to_life, to_objection},
+    preflight::ANSWER,
+};
+use crate::{error::RunError, member::ClusterMember, raft::NodeInfo};
+
+/// The time between two rounds while a replica waits to be admitted.
+const HASTE: Duration = Duration::from_millis(100);
+
+/// The time between two rounds otherwise. A copy of a running node that is put in its place lacks at most what was
+/// synced in the last of them, which goes undetected.
+pub(crate) const PERIOD: Duration = Duration::from_secs(3);
+
+/// Runs until it is aborted, or another node objects to this one.
+pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
+    while !node.host.holds() && !node.is_founded() {
+        tokio::time::sleep(HASTE).await;
+    }
+    if let Err(error) = announce_and_admit(node, ledger).await {
+        tracing::error!(%error, "this node must not go on");
+        node.host.hold();
+        node.lifecycle.fatal_error.send_replace(Some(error));
+    }
+}
+
+/// The nodes that had no objection to this incarnation.
+#[derive(Default)]
+struct Witnesses {
+    nodes: BTreeSet<u64>,
+    /// Shards of whose voters one of them knows more than this node, and has found a majority among them.
+    admitted_shards: BTreeSet<ShardId>,
+}
+
+/// First all are asked, so that a node which is refused was recorded by none. Then they note it, and as soon as a
+/// majority of a shard's voters has, and all have answered that are within reach, the replica is admitted.
+async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
+    let mut asked = Witnesses::default();
+    ask(node, ledger, others(node, ledger), true, &mut asked).await?;
+    let mut within_reach = Some(asked.nodes);
+    let begun = ledger.begin(u64::from_be_bytes(node.random_bytes())).await;
+    // A failure to write has ended the process, or is about to.
+    begun.map_err(|error| RunError::Host(error.to_string()))?;
+    let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
+    loop {
+        let mut others = others(node, ledger);
+        // A node that has noted the life is told again once a round: of how far the log has grown, and of who else has
+        // noted it.
+        if all_told_at.elapsed() >= PERIOD {
+            all_told_at = Instant::now();
+        } else {
+            others.retain(|other| !noted.nodes.contains(&other.id));
+        }
+        if let Some(within_reach) = within_reach.take() {
+            others.retain(|other| within_reach.contains(&other.id));
+        }
+        ask(node, ledger, others, false, &mut noted).await?;
+        let counts = |id| id == node.local.id || noted.nodes.contains(&id);
+        let current = |shard| noted.admitted_shards.contains(&shard) || admission::is_current(node, shard, counts);
+        let all = node.host.admit(counts, current).await;
+        if all && !noted.nodes.is_empty() {
+            ledger.confirmed().await.map_err(|error| RunError::Host(error.to_string()))?;
+        }
+        tokio::time::sleep(if all { PERIOD } else { HASTE }).await;
+    }
+}
+
+/// All nodes that this one may share a shard with.
+fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
+    let mut others: BTreeMap<u64, NodeInfo> = BTreeMap::new();
+    for (id, address) in ledger.addresses() {
+        others.insert(id, NodeInfo { id, address, ..NodeInfo::default() });
+    }
+    for replica in node.host.shards().into_iter().filter_map(|shard| node.host.replica(shard)) {
+        let status = replica.status();
+        others.extend(status.voters.into_iter().chain(status.learners).map(|member| (member.id, member)));
+    }
+    others.extend(node.registry.all().into_iter().map(|known| (known.id, known)));
+    if let Some(view) = node.view() {
+        others.extend(view.nodes.iter().map(|(id, row)| (*id, crate::member::info_of(row))));
+    }
+    others.retain(|id, _| *id != node.local.id && !node.has_retired(*id));
+    // Memberships and meta may have older addresses than the nodes themselves have told.
+    others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
+}
+
+/// Tells these nodes, or only asks them. Each that has no objection joins the witnesses.
+async fn ask(
+    node: &ClusterMember,
+    ledger: &Ledger,
+    others: Vec<NodeInfo>,
+    only_ask: bool,
+    witnesses: &mut Witnesses,
+) -> Result<(), RunError> {
+    let claim = ledger.claim();
+    let request = wire::NoteLifeRequest {
+        node: Some(node.local.clone().into()),
+        cluster: node.binding.to_wire(),
+        lives: claim.lives.iter().copied().map(from_life).collect(),
+        found: claim.found,
+        synced: claim.synced,
+        only_ask,
+        waiting: if only_ask { Vec::new() } else { admission::waiting(node).await },
+        noted_by: witnesses.nodes.iter().copied().collect(),
+    };
+    let (claim, request) = (&claim, &request);
+    let asked = others.into_iter().map(|other| async move {
+        let mut client = node.peer_clients.client(&other.address).ok()?;
+        match tokio::time::timeout(ANSWER, client.note_life(request.clone())).await.ok()? {
+            Ok(answer) => {
+                let wire::NoteLifeResponse { node: answerer, objection, admitted_shards } = answer.into_inner();
+                let answerer = NodeInfo::from(answerer?);
+                let refused = |objection| claim.refused(node.local.id, answerer.to_string(), to_objection(objection));
+                // Another node may have got its address.
+                let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
+                objection.map(refused).map(Err).or(agreed)
+            }
+            // It is of a release that notes nothing.
+            Err(status) if status.code() == Code::Unimplemented => Some(Ok((other.id, Vec::new()))),
+            Err(_) => None,
+        }
+    });
+    for answer in join_all(asked).await.into_iter().flatten() {
+        let (witness, admitted_shards) = answer?;
+        witnesses.nodes.insert(witness);
+        witnesses.admitted_shards.extend(admitted_shards.iter().filter_map(|shard| ShardId::from_slice(shard).ok()));
+    }
+    Ok(())
+}
+
+/// Answers a node that tells of its life.
+pub(crate) async fn answer(
+    node: &ClusterMember,
+    ledger: &Ledger,
+    request: wire::NoteLifeRequest,
+) -> Result<wire::NoteLifeResponse, Status> {
+    let wire::NoteLifeRequest { node: asker, lives, found, synced, only_ask, waiting, noted_by, .. } = request;
+    let asker = asker.ok_or_else(|| Status::invalid_argument("the asker does not say who it is"))?;
+    let claim = Claim { lives: lives.into_iter().map(to_life).collect(), found, synced };
+    let objection = if node.has_retired(asker.id) {
+        Some(Objection::Retired)
+    } else if asker.id == node.local.id {
+        ledger.against_double(&claim)
+    } else {
+        let gone = |id| node.has_retired(id);
+        let noted = ledger.note(asker.id, &asker.address, &claim, only_ask, gone).await;
+        noted.map_err(|error| Status::unavailable(error.to_string()))?
+    };
+    let has_noted = |id| id == asker.id || id == node.local.id || noted_by.contains(&id);
+    let admitted_shards = match objection.is_none() && !only_ask {
+        true => admission::admitted_by_later_voters(node, waiting, has_noted).await,
+        false => Vec::new(),
+    };
+    let (node, objection) = (Some(node.local.clone().into()), objection.map(from_objection));
+    Ok(wire::NoteLifeResponse { node, objection, admitted_shards })
+}

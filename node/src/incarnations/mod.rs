@@ -1,0 +1,16 @@
+//! Detects a node that was started from an older copy of its data.
+//!
+//! Each start of a node is a new incarnation (a `Life` on disk and on the wire), which names those before it. Before
+//! the node takes part in any group again, other nodes record the incarnation and how far its log was synced. A start
+//! from data that a later incarnation has already continued contradicts that record, and is refused.
+
+mod admission;
+mod claim;
+pub(crate) mod exchange;
+mod ledger;
+mod preflight;
+
+pub(crate) use claim::Claim;
+pub(crate) use exchange::answer;
+pub(crate) use ledger::Ledger;
+pub(crate) use preflight::ask_before_opening;

@@ -1,0 +1,75 @@
+//! A running node's status for local tools, available with or without a cluster around it.
+
+use std::sync::{Arc, Weak};
+
+use hansard_proto::cluster::v1::Status;
+use hansard_runtime::{Metrics, metrics::Format};
+use hansard_storage::disk_bytes;
+
+use crate::{
+    jobs::{Job, jobs},
+    rpc::known_status,
+    state::Node,
+};
+
+/// Looks at a running node. Does not keep it running.
+#[derive(Clone)]
+pub struct Looker {
+    node: Weak<Node>,
+    metrics: Metrics,
+}
+
+/// A node at a moment.
+#[derive(Clone, Debug)]
+pub struct Look {
+    /// Its id.
+    pub id: u64,
+    /// Its name.
+    pub name: String,
+    /// Its site.
+    pub site: String,
+    /// Why it is not ready; none if it is.
+    pub lacks: Option<String>,
+    /// Free bytes of its disk.
+    pub free_bytes: u64,
+    /// Bytes of its disk.
+    pub disk_bytes: u64,
+    /// The cluster as this node knows it; none before it is part of one.
+    pub cluster: Option<Status>,
+}
+
+impl Looker {
+    pub(crate) fn new(node: &Arc<Node>, metrics: Metrics) -> Self {
+        Self { node: Arc::downgrade(node), metrics }
+    }
+
+    /// The node now; none once it has ended.
+    pub fn look(&self) -> Option<Look> {
+        let node = self.node.upgrade()?;
+        Some(Look {
+            id: node.member.local.id,
+            name: node.member.local.name.clone(),
+            site: node.member.local.site.clone(),
+            lacks: node.member.lifecycle.health.lacks(),
+            free_bytes: node.member.store.pressure().free_bytes,
+            disk_bytes: disk_bytes(&node.member.config.data).unwrap_or(0),
+            cluster: known_status(&node),
+        })
+    }
+
+    /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has
+    /// ended.
+    pub fn jobs(&self) -> Vec<Job> {
+        self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
+    }
+
+    /// What its metrics are registered with, for what runs beside it.
+    pub fn registry(&self) -> Metrics {
+        self.metrics.clone()
+    }
+
+    /// Its metrics, as text.
+    pub fn metrics(&self) -> String {
+        self.metrics.encode(Format::OpenMetrics)
+    }
+}

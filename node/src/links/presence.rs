@@ -1,0 +1,140 @@
+//! People's presence as this node's links reported it. It is kept in memory, ends with the link, and expires sooner
+//! unless it is renewed.
+
+use std::{collections::HashMap, time::Duration};
+
+use bytes::Bytes;
+use hansard_domain::RoomId;
+use hansard_proto::cluster::v1::Signal;
+use tokio::time::Instant;
+
+/// People whose presence is kept for routers that link later.
+const PRESENCES: usize = 131_072;
+
+/// `hansard.v1.Availability`: the person is gone.
+const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
+
+/// What was last said of a person.
+struct Presence {
+    /// The link that told it.
+    link: u64,
+    /// Until when it holds if it is not told again; `None` from routers that tell it once.
+    until: Option<Instant>,
+    signal: Signal,
+}
+
+impl Presence {
+    fn holds(&self, now: Instant) -> bool {
+        self.until.is_none_or(|until| now < until)
+    }
+}
+
+/// The latest presence of each person.
+#[derive(Default)]
+pub(super) struct Presences(HashMap<Bytes, Presence>);
+
+/// The room of typing or of a read mark, `Some(None)` for presence, `None` for a signal that is neither.
+pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
+    if signal.person.len() != 16 {
+        return None;
+    }
+    if signal.room.is_empty() {
+        // A read mark is of a room: without one it is no presence.
+        return (signal.read_seq == 0).then_some(None);
+    }
+    let room: [u8; 16] = signal.room.as_ref().try_into().ok()?;
+    Some(Some(RoomId::from_bytes(room)))
+}
+
+impl Presences {
+    /// Keeps what was last said of a person. False: there are too many, and it is dropped.
+    pub(super) fn note(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
+        if signal.availability == OFFLINE {
+            let told = self.0.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
+            if told == Some(link) {
+                self.0.remove(&signal.person);
+            }
+            return told.is_none_or(|owner| owner == link);
+        }
+        if self.0.len() >= PRESENCES && !self.0.contains_key(&signal.person) {
+            self.0.retain(|_, told| told.holds(now));
+            if self.0.len() >= PRESENCES {
+                return false;
+            }
+        }
+        // A copy, so that the frame it came in is not kept alive; without the rooms, which are said again soon and are
+        // most of it.
+        let person = Bytes::copy_from_slice(&signal.person);
+        let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
+        let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };
+        let until = (holds_s > 0).then(|| now + Duration::from_secs(holds_s.into()));
+        self.0.insert(person, Presence { link, until, signal: kept });
+        true
+    }
+
+    /// What is known of everybody.
+    pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {
+        self.0.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
+    }
+
+    /// Forgets what a link told, and says who is offline by that.
+    pub(super) fn drop_link(&mut self, link: u64, now: Instant) -> Vec<Signal> {
+        let mut gone = Vec::new();
+        self.0.retain(|person, told| {
+            if told.link == link && told.holds(now) {
+                gone.push(Signal { person: person.clone(), availability: OFFLINE, ..Signal::default() });
+            }
+            told.link != link
+        });
+        gone
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn presence(person: u8, availability: u32) -> Signal {
+        Signal { person: vec![person; 16].into(), availability, ..Signal::default() }
+    }
+
+    #[test]
+    fn presence_dies_with_the_link_that_told_it() {
+        let (mut presences, now) = (Presences::default(), Instant::now());
+        assert!(presences.note(1, &presence(7, 1), now));
+        assert!(presences.note(2, &presence(8, 1), now));
+        assert_eq!(presences.drop_link(1, now), [presence(7, OFFLINE)]);
+        assert_eq!(presences.all(now).collect::<Vec<_>>(), [presence(8, 1)]);
+    }
+
+    #[test]
+    fn presence_that_is_not_told_again_is_told_to_nobody() {
+        let (mut presences, now) = (Presences::default(), Instant::now());
+        let rooms = vec![Bytes::copy_from_slice(&[2; 16])];
+        let for_a_while = Signal { holds_s: 15, ..presence(7, 1) };
+        assert!(presences.note(1, &Signal { rooms, ..for_a_while.clone() }, now));
+        assert_eq!(presences.all(now).collect::<Vec<_>>(), [for_a_while], "without the rooms");
+        let later = now + Duration::from_secs(15);
+        assert_eq!((presences.all(later).count(), presences.drop_link(1, later)), (0, vec![]));
+        assert!(presences.0.is_empty());
+    }
+
+    #[test]
+    fn a_router_that_lost_a_person_to_another_does_not_say_offline() {
+        let (mut presences, now) = (Presences::default(), Instant::now());
+        assert!(presences.note(1, &presence(7, 1), now));
+        assert!(presences.note(2, &presence(7, 1), now));
+        assert!(!presences.note(1, &presence(7, OFFLINE), now));
+        assert!(presences.note(2, &presence(7, OFFLINE), now));
+    }
+
+    #[test]
+    fn takes_typing_presence_and_nothing_else() {
+        assert_eq!(check(&presence(1, 1)), Some(None));
+        let typing = Signal { room: vec![2; 16].into(), ..presence(1, 0) };
+        assert_eq!(check(&typing), Some(Some(RoomId::from_bytes([2; 16]))));
+        assert_eq!(check(&Signal::default()), None);
+        assert_eq!(check(&Signal { room: vec![2; 3].into(), ..presence(1, 0) }), None);
+        assert_eq!(check(&Signal { read_seq: 7, ..presence(1, 1) }), None);
+    }
+}

@@ -1,0 +1,41 @@
+//! Whether this node's disk is nearly full, with hysteresis: a disk that hovers at its threshold must not make
+//! leaderships move back and forth.
+
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::sync::Mutex;
+
+/// How long a disk must have had room again before its node leads anything new. It takes messages meanwhile.
+const RELIEF: Duration = Duration::from_secs(60);
+
+/// When the store last refused messages for lack of space.
+#[derive(Default)]
+pub(crate) struct DiskPressure(Mutex<Option<Instant>>);
+
+impl DiskPressure {
+    /// Whether the node counts as full, given whether its store takes messages now. To be looked at every second or so.
+    pub(crate) fn is_full(&self, accepting: bool, now: Instant) -> bool {
+        let mut last = self.0.lock();
+        if !accepting {
+            *last = Some(now);
+        }
+        last.is_some_and(|last| now.saturating_duration_since(last) < RELIEF)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_is_full_until_it_has_had_room_for_a_minute() {
+        let (pressure, start) = (DiskPressure::default(), Instant::now());
+        let at = |s| start + Duration::from_secs(s);
+        assert!(!pressure.is_full(true, at(0)));
+        assert!(pressure.is_full(false, at(1)) && pressure.is_full(true, at(60)));
+        assert!(pressure.is_full(false, at(60)) && pressure.is_full(true, at(119)), "once more");
+        assert!(!pressure.is_full(true, at(120)) && !pressure.is_full(true, at(1_000)));
+    }
+}

@@ -1,0 +1,256 @@
+//! The other nodes: their addresses, when they were last heard from, and what they report about themselves.
+//!
+//! Only a node's own report of its address is authoritative. Addresses from memberships, from meta's rows or from other
+//! nodes may be out of date, and are merely tried while it does not answer. The node that answers at an address
+//! identifies itself.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use hansard_domain::ShardId;
+use tokio::time::Instant;
+
+use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
+use crate::{raft::NodeInfo, sync::Mutex};
+
+/// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
+const MAX_NODES: usize = 1_024;
+
+/// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to
+/// spare.
+const HEARSAY: usize = 4;
+
+/// Every node that this one has heard of, by id.
+pub(crate) struct NodeRegistry {
+    nodes: Mutex<BTreeMap<u64, NodeEntry>>,
+    /// A node that was silent for so long may be somewhere else.
+    silence: Duration,
+}
+
+/// A node that was heard of.
+struct NodeEntry {
+    info: NodeInfo,
+    /// `info` was reported by the node itself, since this process began.
+    own: bool,
+    /// When it was last heard from there.
+    heard: Option<Instant>,
+    /// Addresses that others have for it, the newest last.
+    hearsay: Vec<String>,
+    leadership: LeadershipReport,
+    replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
+    disk_free: Option<u64>,
+    serves: Option<LevelSupport>,
+    round_trip: Option<Duration>,
+}
+
+impl NodeRegistry {
+    /// An empty registry. A node is unreachable once it has been silent for `silence`.
+    pub(crate) fn new(silence: Duration) -> Self {
+        Self { nodes: Mutex::default(), silence }
+    }
+
+    /// Records a node's own report of its identity and address. Returns false if another process with the same id was
+    /// heard from a moment ago at another address, and is not `lost`. One of the two is a copy; the first is believed
+    /// until it falls silent.
+    pub(crate) fn note_identity(&self, node: NodeInfo, lost: impl FnOnce() -> bool) -> bool {
+        let mut nodes = self.nodes.lock();
+        let Some(one) = entry(&mut nodes, &node) else { return false };
+        let moved = one.info.address != node.address;
+        if moved && one.own && one.heard.is_some_and(|heard| heard.elapsed() <= self.silence) && !lost() {
+            one.hear_of(node.address);
+            return false;
+        }
+        if moved && one.own {
+            tracing::info!(
+                node = node.id,
+                name = node.name,
+                from = one.info.address,
+                to = node.address,
+                "a node has moved"
+            );
+        }
+        (one.info, one.own, one.heard) = (node, true, Some(Instant::now()));
+        true
+    }
+
+    /// Records an address of a node from a third party.
+    pub(crate) fn hear_of(&self, node: NodeInfo) {
+        let mut nodes = self.nodes.lock();
+        let Some(one) = entry(&mut nodes, &node) else { return };
+        one.hear_of(node.address.clone());
+        if !one.own {
+            one.info = node;
+        }
+    }
+
+    /// Records what a node leads, and whether it may.
+    pub(crate) fn note_leadership(&self, id: u64, leadership: LeadershipReport) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.leadership = leadership;
+        }
+    }
+
+    /// Records which feature levels a node can serve.
+    pub(crate) fn note_levels(&self, id: u64, serves: LevelSupport) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.serves = Some(serves);
+        }
+    }
+
+    /// Which feature levels a node can serve, by its last answer.
+    pub(crate) fn level_support(&self, id: u64) -> Option<LevelSupport> {
+        self.nodes.lock().get(&id).and_then(|one| one.serves.clone())
+    }
+
+    /// Records the round trip of a greeting.
+    pub(crate) fn note_round_trip(&self, id: u64, time: Duration) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            one.round_trip = Some(time);
+        }
+    }
+
+    /// How long its last answer took.
+    pub(crate) fn round_trip(&self, id: u64) -> Option<Duration> {
+        self.nodes.lock().get(&id).and_then(|one| one.round_trip)
+    }
+
+    /// Records a node's replicas, and the free bytes of its disk.
+    pub(crate) fn note_replicas(&self, id: u64, held: BTreeMap<ShardId, ReplicaReport>, disk_free: Option<u64>) {
+        if let Some(one) = self.nodes.lock().get_mut(&id) {
+            (one.replicas, one.disk_free) = (Some((Instant::now(), held)), disk_free);
+        }
+    }
+
+    /// Free bytes of a node's disk, if it said so within that time.
+    pub(crate) fn disk_free(&self, id: u64, within: Duration) -> Option<u64> {
+        let nodes = self.nodes.lock();
+        let one = nodes.get(&id)?;
+        one.disk_free.filter(|_| one.replicas.as_ref().is_some_and(|(at, _)| at.elapsed() <= within))
+    }
+
+    /// What other nodes have of a shard, if they said so within that time.
+    pub(crate) fn replica_reports(&self, shard: ShardId, within: Duration) -> BTreeMap<u64, ReplicaReport> {
+        let nodes = self.nodes.lock();
+        let held = |(id, one): (&u64, &NodeEntry)| {
+            let (at, held) = one.replicas.as_ref()?;
+            (at.elapsed() <= within).then(|| held.get(&shard).cloned()).flatten().map(|held| (*id, held))
+        };
+        nodes.iter().filter_map(held).collect()
+    }
+
+    /// Whether a node should lead nothing, by its last answer.
+    pub(crate) fn must_not_lead(&self, id: u64) -> bool {
+        self.nodes.lock().get(&id).is_some_and(|one| one.leadership.full)
+    }
+
+    /// What a node leads, by its last answer.
+    pub(crate) fn leads(&self, id: u64) -> Vec<(ShardId, u64)> {
+        self.nodes.lock().get(&id).map(|one| one.leadership.leads.clone()).unwrap_or_default()
+    }
+
+    /// Whether a node was heard from lately.
+    pub(crate) fn is_heard(&self, id: u64) -> bool {
+        self.heard_within(id, self.silence)
+    }
+
+    /// Whether a node was heard from so recently.
+    pub(crate) fn heard_within(&self, id: u64, time: Duration) -> bool {
+        let heard = self.nodes.lock().get(&id).and_then(|one| one.heard);
+        heard.is_some_and(|heard| heard.elapsed() <= time)
+    }
+
+    /// A node's identity, if it reported that itself.
+    pub(crate) fn self_reported(&self, id: u64) -> Option<NodeInfo> {
+        self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())
+    }
+
+    /// A node's identity, from any source.
+    pub(crate) fn get(&self, id: u64) -> Option<NodeInfo> {
+        self.nodes.lock().get(&id).map(|one| one.info.clone())
+    }
+
+    /// Other addresses at which a node may be found.
+    pub(crate) fn other_addresses(&self, id: u64) -> Vec<String> {
+        self.nodes.lock().get(&id).map(|one| one.hearsay.clone()).unwrap_or_default()
+    }
+
+    /// All of them.
+    pub(crate) fn all(&self) -> Vec<NodeInfo> {
+        self.nodes.lock().values().map(|one| one.info.clone()).collect()
+    }
+}
+
+/// What is known of a node, from now on; `None` if it cannot be one, or there are too many.
+fn entry<'a>(nodes: &'a mut BTreeMap<u64, NodeEntry>, node: &NodeInfo) -> Option<&'a mut NodeEntry> {
+    if node.id == 0 || (nodes.len() >= MAX_NODES && !nodes.contains_key(&node.id)) {
+        return None;
+    }
+    Some(nodes.entry(node.id).or_insert_with(|| NodeEntry {
+        info: node.clone(),
+        own: false,
+        heard: None,
+        hearsay: Vec::new(),
+        leadership: LeadershipReport::default(),
+        serves: None,
+        replicas: None,
+        disk_free: None,
+        round_trip: None,
+    }))
+}
+
+impl NodeEntry {
+    fn hear_of(&mut self, address: String) {
+        self.hearsay.retain(|known| *known != address);
+        self.hearsay.push(address);
+        if self.hearsay.len() > HEARSAY {
+            self.hearsay.remove(0);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const SILENCE: Duration = Duration::from_secs(3);
+
+    fn at(address: &str) -> NodeInfo {
+        NodeInfo { id: 7, name: "n7".into(), site: "s".into(), address: address.into() }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_nodes_own_newest_word_counts_whatever_others_say() {
+        let registry = NodeRegistry::new(SILENCE);
+        registry.hear_of(at("old:1"));
+        assert_eq!((registry.self_reported(7), registry.get(7)), (None, Some(at("old:1"))));
+        assert!(registry.note_identity(at("new:1"), || false), "nobody has heard from it there");
+        registry.hear_of(at("old:1"));
+        assert_eq!(registry.self_reported(7), Some(at("new:1")));
+        assert_eq!(registry.other_addresses(7), ["old:1"]);
+        assert!(registry.note_identity(at("newer:1"), || true), "it has ended where it was");
+        assert_eq!(registry.get(7), Some(at("newer:1")));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn of_two_that_say_to_be_one_node_the_first_is_believed_until_it_is_silent() {
+        let registry = NodeRegistry::new(SILENCE);
+        assert!(registry.note_identity(at("here:1"), || false) && !registry.note_identity(at("copy:1"), || false));
+        tokio::time::advance(SILENCE).await;
+        assert!(registry.note_identity(at("here:1"), || false) && !registry.note_identity(at("copy:1"), || false));
+        assert_eq!(registry.self_reported(7), Some(at("here:1")));
+        tokio::time::advance(SILENCE + Duration::from_millis(1)).await;
+        assert!(!registry.is_heard(7) && registry.note_identity(at("copy:1"), || false) && registry.is_heard(7));
+    }
+
+    #[test]
+    fn what_is_remembered_is_bounded() {
+        let registry = NodeRegistry::new(SILENCE);
+        for port in 0..10 {
+            registry.hear_of(at(&format!("n:{port}")));
+        }
+        assert_eq!(registry.other_addresses(7), ["n:6", "n:7", "n:8", "n:9"]);
+        for id in 1..=2 * MAX_NODES as u64 {
+            registry.hear_of(NodeInfo { id, ..at("n:1") });
+        }
+        assert_eq!(registry.all().len(), MAX_NODES);
+    }
+}

@@ -1,0 +1,75 @@
+//! Carries out what falls due in meta: two-person acts for which there is no second person, and the end of contacts and
+//! accounts that have an expiry date.
+
+use std::time::Duration;
+
+use hansard_domain::{
+    limits::MAX_PAGE,
+    meta::{
+        MetaAction, MetaOutcome,
+        accounts::{AccountAction, Attribute, Attributes, open_acts, overdue_accounts},
+        book::{self, BookAction},
+    },
+};
+
+use super::commands::by_system;
+use crate::{member::ClusterMember, shard::MetaShard};
+
+/// The time between two checks: what was a day in sight may be a minute late.
+pub(crate) const PERIOD: Duration = Duration::from_secs(30);
+
+/// Runs until it is aborted; idles while another node leads meta.
+pub(crate) async fn run(node: &ClusterMember) {
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
+        let Ok(open) = meta.read_applied(open_acts).await else { continue };
+        // Whoever may object has all of that day, whatever a clock says.
+        let Some(now_us) = node.clocks.surely_us() else { continue };
+        for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
+            let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
+            match meta.propose(confirm).await {
+                Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(act, %refusal, "an act did not take effect"),
+                Ok(_) => tracing::info!(act, "an act took effect: its day is over, and nobody refused it"),
+                Err(error) => tracing::debug!(act, %error, "an act waits a little longer"),
+            }
+        }
+        end_contacts(node, &meta, now_us).await;
+        end_accounts(node, &meta, now_us).await;
+    }
+}
+
+/// Locks out those whose accounts have come to their end; if there are many, the others a round later.
+async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
+    let Ok(over) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
+    for (person, revision) in over {
+        // By the revision it is refused if somebody has given the account more time meanwhile.
+        let changes = Attributes::default().with(Attribute::Inactive, [1]);
+        let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
+        match meta.propose(by_system(node, lock)).await {
+            Ok(MetaOutcome::Refused(refusal)) => tracing::debug!(%person, %refusal, "an account is looked at again"),
+            Ok(_) => tracing::info!(%person, "an account has come to its end, and is locked"),
+            Err(error) => tracing::debug!(%error, "an account ends a little later"),
+        }
+    }
+}
+
+/// Ends contacts whose time is over, so that the record's followers learn of it; if there are many, the others a round
+/// later. Those of before the index are brought into it first.
+async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
+    let has_book = meta.view().borrow().book_version > 0;
+    while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {
+        let index = by_system(node, MetaAction::Book(BookAction::IndexContacts));
+        if !matches!(meta.propose(index).await, Ok(MetaOutcome::Committed { .. })) {
+            return;
+        }
+    }
+    let Ok(over) = meta.read_applied(move |rows| book::overdue(rows, MAX_PAGE, now_us)).await else { return };
+    for pair in over {
+        match meta.propose(by_system(node, MetaAction::Book(BookAction::EndContact(pair)))).await {
+            Ok(MetaOutcome::Refused(refusal)) => tracing::warn!(%refusal, "a contact did not end with its time"),
+            Ok(_) => {}
+            Err(error) => tracing::debug!(%error, "a contact ends a little later"),
+        }
+    }
+}

@@ -1,0 +1,98 @@
+//! Converts meta's state into directory updates for routers: all of it, or what has changed.
+
+use hansard_domain::{
+    PersonId,
+    meta::{self as domain, MetaView, PersonEpoch},
+};
+use hansard_proto::{
+    cluster::v1::{Directory, Moved, NodeInfo, NoticeHead, Placement, Revocation, ShardPlace},
+    convert::bytes,
+};
+
+/// All that a router must know, but for what was revoked.
+pub(crate) fn all(view: &MetaView) -> Directory {
+    let (placement, notice) = (view.cluster.map(|_| placement(view)), view.notice.as_ref().map(notice));
+    Directory { revision: view.revision, placement, notice, ..Directory::default() }
+}
+
+/// What is new, if anything is.
+pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directory> {
+    let Some(before) = before else {
+        return Some(Directory { revoked: revoked_since(&MetaView::default(), now), ..all(now) });
+    };
+    if before.revision == now.revision {
+        return None;
+    }
+    let moved = before.nodes != now.nodes
+        || before.shards != now.shards
+        || before.slots != now.slots
+        || before.moved != now.moved
+        || before.cluster != now.cluster;
+    Some(Directory {
+        revision: now.revision,
+        placement: moved.then(|| placement(now)),
+        revoked: revoked_since(before, now),
+        notice: now.notice.as_ref().filter(|_| before.notice != now.notice).map(notice),
+        ..Directory::default()
+    })
+}
+
+fn notice(head: &domain::NoticeHead) -> NoticeHead {
+    let domain::NoticeHead { version, address, published_by, published_us, programs_until_us } = head.clone();
+    NoticeHead { version, address, published_us, programs_until_us, published_by: bytes(published_by) }
+}
+
+fn placement(view: &MetaView) -> Placement {
+    let node = |row: &hansard_domain::meta::Node| NodeInfo::from(crate::member::info_of(row));
+    let shard = |place: &hansard_domain::meta::ShardPlace| ShardPlace {
+        shard: bytes(place.shard),
+        epoch: place.epoch,
+        voters: place.voters.clone(),
+    };
+    let moved =
+        view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });
+    let present = view.nodes.values().filter(|row| row.state != hansard_domain::meta::NodeState::Decommissioned);
+    Placement {
+        nodes: present.map(node).collect(),
+        shards: view.shards.iter().map(shard).collect(),
+        slots: view.slots.iter().map(|slot| u32::from(*slot)).collect(),
+        moved: moved.collect(),
+    }
+}
+
+fn revoked_since(before: &MetaView, now: &MetaView) -> Vec<Revocation> {
+    let tokens = now.tokens.iter().filter(|(token, expires_s)| before.tokens.get(*token) != Some(expires_s));
+    let tokens = tokens.map(|(token, expires_s)| revoked_token(token, *expires_s));
+    let people = now.people.iter().filter(|(person, epoch)| before.people.get(person) != Some(epoch));
+    tokens.chain(people.map(|(person, epoch)| revoked_person(*person, *epoch))).collect()
+}
+
+pub(super) fn revoked_token(token: &str, expires_s: i64) -> Revocation {
+    Revocation { token_id: token.to_owned(), expires_s, ..Revocation::default() }
+}
+
+pub(super) fn revoked_person(person: PersonId, epoch: PersonEpoch) -> Revocation {
+    let PersonEpoch { epoch, not_before_s } = epoch;
+    Revocation { person: bytes(person), not_before_s, epoch, ..Revocation::default() }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::ClusterId;
+
+    use super::*;
+
+    #[test]
+    fn tells_only_what_is_new() {
+        let mut before = MetaView { cluster: Some(ClusterId::from_bytes([1; 16])), revision: 3, ..MetaView::default() };
+        before.tokens.insert("old".into(), 9);
+        let mut now = MetaView { revision: 4, ..before.clone() };
+        now.tokens.insert("new".into(), 9);
+        now.people.insert(PersonId::from_bytes([5; 16]), PersonEpoch { epoch: 1, not_before_s: 7 });
+        assert_eq!(since(Some(&before), &before), None);
+        let news = since(Some(&before), &now).unwrap();
+        assert_eq!((news.revision, news.placement.is_none(), news.revoked.len()), (4, true, 2));
+        assert_eq!(news.revoked[0].token_id, "new");
+        assert_eq!(since(None, &now).unwrap().revoked.len(), 3);
+    }
+}

@@ -1,0 +1,83 @@
+//! Moves leaderships to the nodes that placement prefers: one at a time, and only after leaders have been stable for a
+//! while. A node whose disk is nearly full or whose clock is wrong hands over all that others can take, because
+//! messages to the shards that it leads are refused.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use hansard_domain::{
+    NodeId, ShardId,
+    meta::{MetaView, NodeState},
+    placement::next_handover,
+};
+
+use super::leaders;
+use crate::{links::DirectoryHub, member::ClusterMember};
+
+/// The time between two checks.
+pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
+
+/// So many rounds without any change of leaders make a cluster stable.
+const STABLE: u32 = 5;
+
+/// Between two leaderships that a node hands over since it may lead nothing.
+const BREATH: Duration = Duration::from_millis(20);
+
+/// For so many rounds the clock must have been wrong: where all are set at once, each sees the others change at another
+/// moment.
+const CERTAIN: u32 = 2;
+
+/// Runs until it is aborted.
+pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
+    let me = node.local.id;
+    let mut before = BTreeMap::new();
+    let (mut stable, mut tries, mut wrong, mut pause) = (0, 0, 0, PERIOD);
+    loop {
+        tokio::time::sleep(pause).await;
+        pause = PERIOD;
+        wrong = if node.clocks.wrong().is_some() { wrong + 1 } else { 0 };
+        let leaves = node.is_full() || wrong >= CERTAIN;
+        let Some(view) = node.view().filter(|view| view.cluster.is_some()) else { continue };
+        let now: BTreeMap<ShardId, NodeId> =
+            leaders(node, directory).into_iter().map(|(shard, (_, leader))| (shard, leader)).collect();
+        stable = if now == before { stable + 1 } else { 0 };
+        before = now;
+        if node.is_draining() || !(leaves || stable >= STABLE) {
+            continue;
+        }
+        let may_lead = |id| node.reachable(id) && node.may_lead(id);
+        let next = match leaves {
+            true => next_evacuation(&view, &before, me, tries, may_lead),
+            // Every node comes to the same answer; the one that leads the shard acts.
+            false => next_handover(&view, &before, may_lead).filter(|(shard, _)| before.get(shard) == Some(&me)),
+        };
+        let Some((shard, heir)) = next else { continue };
+        match node.host.transfer_leader(shard, heir).await {
+            Ok(()) => {
+                tracing::info!(%shard, heir, leaves, "handed a leadership over");
+                pause = if leaves { BREATH } else { PERIOD };
+            }
+            Err(error) => tracing::debug!(%shard, heir, leaves, %error, "a leadership was not handed over"),
+        }
+        (stable, tries) = (0, tries + 1);
+    }
+}
+
+/// What a node that should lead nothing hands over next, and to whom; another in each try, as one may fail again and
+/// again.
+fn next_evacuation(
+    view: &MetaView,
+    leaders: &BTreeMap<ShardId, NodeId>,
+    me: NodeId,
+    tries: usize,
+    may_lead: impl Fn(NodeId) -> bool,
+) -> Option<(ShardId, NodeId)> {
+    let is_heir = |id: NodeId| {
+        let active = view.nodes.get(&id).is_some_and(|node| node.state == NodeState::Active);
+        id != me && active && may_lead(id)
+    };
+    let mut ways = Vec::new();
+    for place in view.places().filter(|place| leaders.get(&place.shard) == Some(&me)) {
+        ways.extend(place.voters.iter().filter(|voter| is_heir(**voter)).map(|voter| (place.shard, *voter)));
+    }
+    ways.get(tries % ways.len().max(1)).copied()
+}

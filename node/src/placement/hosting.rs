@@ -1,0 +1,182 @@
+//! Opens and removes replicas as meta's placement says, and passes changes of their leaders on to the routers.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+    time::Duration,
+};
+
+use hansard_domain::{
+    ShardId,
+    meta::{MetaView, ShardPlace},
+};
+use hansard_failpoint::{self as failpoint, Point};
+use tokio::{sync::watch, task::JoinHandle, time::Instant};
+
+use super::{leader_calls, steps::FIRST_EPOCH};
+use crate::{
+    counters::Counters,
+    links::Routers,
+    member::{ClusterMember, info_of},
+    shard::{Replica, ShardHost},
+    sync::Mutex,
+};
+
+/// How often placement is compared with what is open, besides whenever either changes.
+pub(crate) const PERIOD: Duration = Duration::from_secs(2);
+
+/// When each replica was last requested by a node that is moving it here.
+pub(crate) struct Hosting {
+    /// How long a replica that placement does not know is kept after it was requested.
+    keep: Duration,
+    started: Instant,
+    asked: Mutex<HashMap<ShardId, Instant>>,
+}
+
+impl Hosting {
+    /// Nothing was asked for yet.
+    pub(crate) fn new(keep: Duration) -> Self {
+        Self { keep, started: Instant::now(), asked: Mutex::default() }
+    }
+
+    /// Another node wants this replica here.
+    pub(crate) fn ask(&self, shard: ShardId) {
+        self.asked.lock().insert(shard, Instant::now());
+    }
+
+    /// The replica is gone; a request that came meanwhile gets a new one, which stays.
+    fn forget(&self, shard: ShardId) {
+        self.asked.lock().retain(|other, asked| *other != shard || asked.elapsed() <= self.keep);
+    }
+
+    fn may_remove(&self, shard: ShardId) -> bool {
+        let asked = self.asked.lock().get(&shard).copied().unwrap_or(self.started);
+        asked.elapsed() > self.keep
+    }
+}
+
+/// Runs until it is aborted.
+pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<Routers>, counters: &Counters) {
+    let mut watchers: HashMap<ShardId, JoinHandle<()>> = HashMap::new();
+    let mut hosted = node.host.changed();
+    let mut views: Option<watch::Receiver<Arc<MetaView>>> = None;
+    loop {
+        if views.is_none() {
+            views = node.host.meta().map(|meta| meta.view());
+        }
+        let view = views.as_mut().map(|views| views.borrow_and_update().clone());
+        if let Some(view) = view {
+            reconcile(node, hosting, routers, &view).await;
+        }
+        watch_leaders(&node.host, routers, counters, &mut watchers);
+        let changed = async {
+            match &mut views {
+                Some(views) => views.changed().await.is_ok(),
+                None => std::future::pending().await,
+            }
+        };
+        tokio::select! {
+            alive = changed => if !alive {
+                // The replica of meta has stopped. It may be opened again; there is nothing to hear of before.
+                views = None;
+                tokio::time::sleep(PERIOD).await;
+            },
+            _ = hosted.changed() => {}
+            () = tokio::time::sleep(PERIOD) => {}
+        }
+    }
+}
+
+async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView) {
+    for (id, row) in &view.nodes {
+        node.peers.update(node.lookup(*id).unwrap_or_else(|| info_of(row)));
+    }
+    for place in &view.shards {
+        let shard = place.shard;
+        if !place.voters.contains(&node.local.id) {
+            continue;
+        }
+        match node.host.start(shard).await {
+            Ok(replica) => found_group(node, view, place, &replica).await,
+            Err(error) => tracing::error!(%shard, %error, "a replica cannot be opened"),
+        }
+    }
+    let open: BTreeSet<ShardId> = node.host.shards().into_iter().filter(|shard| *shard != ShardId::META).collect();
+    for shard in open {
+        let placed = view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
+        if !placed && view.cluster.is_some() && hosting.may_remove(shard) {
+            remove(node, hosting, routers, view, shard).await;
+        }
+    }
+}
+
+/// The first voter of a shard that was never moved begins its group. No other node does, and none does later: from the
+/// second epoch on the group has a membership of its own that replicates.
+async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
+    let shard = place.shard;
+    if place.epoch != FIRST_EPOCH || place.voters.first() != Some(&node.local.id) || !replica.status().voters.is_empty()
+    {
+        return;
+    }
+    let voters = place.voters.iter().filter_map(|id| view.nodes.get(id).map(info_of)).collect();
+    match replica.initialize(voters).await {
+        Ok(()) => {
+            failpoint::pass(Point::ShardBegan);
+            tracing::info!(%shard, "began a shard");
+        }
+        Err(error) => tracing::warn!(%shard, %error, "a shard cannot be begun yet"),
+    }
+}
+
+/// A group counts on each voter's replica, whatever the placement says: so the shard is asked.
+async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView, shard: ShardId) {
+    match leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await {
+        Ok(false) if hosting.may_remove(shard) => {}
+        Ok(_) => return,
+        Err(why) => {
+            return tracing::debug!(%shard, why, "a replica that is placed elsewhere stays until its shard can be asked");
+        }
+    }
+    // It may have been requested since.
+    match node.host.remove_unless(shard, || !hosting.may_remove(shard)).await {
+        Ok(true) => tracing::info!(%shard, "removed a replica that has moved away"),
+        Ok(false) => return,
+        Err(error) => tracing::warn!(%shard, %error, "a replica that has moved away cannot be removed yet"),
+    }
+    routers.fanout.forget(shard);
+    hosting.forget(shard);
+}
+
+#[expect(clippy::disallowed_methods, reason = "ends with the replica")]
+fn watch_leaders(
+    host: &ShardHost,
+    routers: &Arc<Routers>,
+    counters: &Counters,
+    watchers: &mut HashMap<ShardId, JoinHandle<()>>,
+) {
+    watchers.retain(|_, watcher| !watcher.is_finished());
+    for shard in host.shards() {
+        if let Some(replica) = host.replica(shard) {
+            watchers.entry(shard).or_insert_with(|| tokio::spawn(watch(routers.clone(), counters.clone(), replica)));
+        }
+    }
+}
+
+/// Follows one replica's leader until the replica stops.
+async fn watch(routers: Arc<Routers>, counters: Counters, replica: Replica) {
+    let shard = replica.id();
+    let mut leadership = replica.leadership();
+    let mut term = leadership.borrow().term;
+    loop {
+        let now = *leadership.borrow_and_update();
+        counters.terms_begun(now.term.saturating_sub(term));
+        term = now.term;
+        tracing::debug!(%shard, term = now.term, leader = now.leader, serving = now.serving, "leadership");
+        routers.fanout.set_serving(shard, now.serving, now.leader);
+        routers.directory.lead(shard, now.term, now.leader.filter(|_| now.heard));
+        if leadership.changed().await.is_err() {
+            break;
+        }
+    }
+    routers.fanout.set_serving(shard, false, None);
+}

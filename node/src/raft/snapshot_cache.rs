@@ -1,0 +1,224 @@
+//! Keeps the snapshot of a shard that is being sent, or whose interrupted transfer may resume.
+//!
+//! All followers that need a snapshot get the same one while it is still useful. After an interruption it is kept for a
+//! while, so that the next attempt resumes where the last stopped. The log after it is not purged while the transfer
+//! makes progress, nor until the receiver has that log; otherwise the snapshot would be useless on arrival. Only disk
+//! space limits how long that may take.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::time::Duration;
+
+use hansard_domain::bug::{self, Bug};
+use hansard_storage::{ShardStore, SnapshotError, SnapshotSource};
+use tokio::sync::watch;
+use tokio::time::Instant;
+
+/// How often it is asked whether the log is still to be kept. A log of 100 MB/s takes that much meanwhile.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// One shard's snapshot, if there is one. It goes with the shard's state machine, even if tasks still wait for it.
+pub(super) struct SnapshotCache {
+    /// The newest; a sender or `kept` holds it.
+    current: Mutex<Weak<Outgoing>>,
+    kept: Mutex<Interrupted>,
+    held: watch::Sender<usize>,
+    /// When a follower last made progress with a snapshot, or with the log that follows it.
+    moved: Mutex<Instant>,
+    /// How long the log waits for who does not get on.
+    keep: Duration,
+    chunk_bytes: usize,
+}
+
+/// One that was interrupted, and how many times one was: a timer clears only what it was set for.
+#[derive(Default)]
+struct Interrupted {
+    outgoing: Option<Arc<Outgoing>>,
+    interruptions: u64,
+}
+
+/// A snapshot that is sent, or could be.
+pub struct Outgoing {
+    pub(super) source: Arc<SnapshotSource>,
+    /// The feature level of its rows.
+    pub(super) level: u64,
+    cache: Weak<SnapshotCache>,
+    /// From the first node on that takes it.
+    hold: OnceLock<Arc<Hold>>,
+}
+
+/// The log that follows a snapshot is kept until this is dropped.
+pub(super) struct Hold(Weak<SnapshotCache>);
+
+impl Hold {
+    /// For how long no follower has made progress.
+    fn stands_for(&self) -> Duration {
+        self.0.upgrade().map_or(Duration::MAX, |cache| cache.stands_for())
+    }
+}
+
+impl Drop for Hold {
+    fn drop(&mut self) {
+        if let Some(cache) = self.0.upgrade() {
+            cache.held.send_modify(|held| *held -= 1);
+        }
+    }
+}
+
+/// The nodes that have taken a snapshot of a shard, and not yet the log that follows it.
+#[derive(Default)]
+pub(super) struct Delivered(Mutex<HashMap<u64, Arc<Hold>>>);
+
+impl Delivered {
+    /// A node has taken one, and is to take the log, too; until it gets on no more for so long.
+    #[expect(clippy::disallowed_methods, reason = "ends with the hold on the log")]
+    pub(super) fn to(self: &Arc<Self>, node: u64, outgoing: &Outgoing, keep: Duration) {
+        let hold = outgoing.hold();
+        let (delivered, this) = (Arc::downgrade(self), Arc::downgrade(&hold));
+        tokio::spawn(async move {
+            while let Some(stands) = this.upgrade().map(|hold| hold.stands_for()).filter(|stands| *stands < keep) {
+                tokio::time::sleep(keep - stands).await;
+            }
+            if let Some(delivered) = delivered.upgrade() {
+                delivered.forget(node, |hold| Weak::as_ptr(&this) == Arc::as_ptr(hold));
+            }
+        });
+        let before = lock(&self.0).insert(node, hold);
+        drop(before);
+    }
+
+    /// A node that has taken one gets on with the log.
+    pub(super) fn gets_on(&self, node: u64) {
+        let cache = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
+        if let Some(cache) = cache {
+            cache.gets_on();
+        }
+    }
+
+    /// A node has the log.
+    pub(super) fn caught_up(&self, node: u64) {
+        self.forget(node, |_| true);
+    }
+
+    fn forget(&self, node: u64, which: impl Fn(&Arc<Hold>) -> bool) {
+        let mut all = lock(&self.0);
+        let gone = if all.get(&node).is_some_and(which) { all.remove(&node) } else { None };
+        drop(all);
+        drop(gone);
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl SnapshotCache {
+    /// The log waits so long for who does not get on; snapshots are cut into chunks of so many bytes.
+    pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<SnapshotCache> {
+        let (held, moved) = (watch::Sender::new(0), Mutex::new(Instant::now()));
+        Arc::new(SnapshotCache { current: Mutex::default(), kept: Mutex::default(), held, moved, keep, chunk_bytes })
+    }
+
+    /// The snapshot that is here, if the log still goes on from it; else one of the rows as they are now.
+    pub(super) fn current(self: &Arc<Self>, store: &ShardStore) -> Result<Arc<Outgoing>, SnapshotError> {
+        let mut current = lock(&self.current);
+        let purged = store.log().bounds().purged.map(|(_, index)| index);
+        if let Some(outgoing) = current.upgrade().filter(|outgoing| Some(outgoing.source.mark().index) >= purged) {
+            return Ok(outgoing);
+        }
+        let source = store.snapshot_in(self.chunk_bytes)?;
+        let outgoing =
+            Arc::new(Outgoing { source, level: store.level(), cache: Arc::downgrade(self), hold: OnceLock::new() });
+        *current = Arc::downgrade(&outgoing);
+        Ok(outgoing)
+    }
+
+    fn gets_on(&self) {
+        *lock(&self.moved) = Instant::now();
+    }
+
+    fn stands_for(&self) -> Duration {
+        lock(&self.moved).elapsed()
+    }
+}
+
+/// Waits as long as the log has to be kept for a snapshot: until no follower needs one, or those who do have not got on
+/// for long, or the disk has no room for it. A follower that is cut off by that is told by later rows what has changed;
+/// see [`ShardStore::same_chunk`].
+pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
+    let begun = Instant::now();
+    loop {
+        // It goes with the shard's state machine.
+        let Some((mut held, stands, keep)) =
+            cache.upgrade().map(|cache| (cache.held.subscribe(), cache.stands_for(), cache.keep))
+        else {
+            return;
+        };
+        let waited = if bug::is(Bug::LogLeavesCopy) { begun.elapsed() } else { stands };
+        if *held.borrow() == 0 || waited >= keep {
+            return;
+        }
+        if !store.has_room_for_log() {
+            tracing::warn!(shard = %store.id(), "the disk lacks the room to keep the log for a replica that catches up");
+            return;
+        }
+        if let Ok(Err(_)) = tokio::time::timeout(LOOK.min(keep - waited), held.wait_for(|held| *held == 0)).await {
+            return;
+        }
+    }
+}
+
+impl Outgoing {
+    /// A follower is receiving it: the log that follows it is kept from now on. Not before: nodes that are away are
+    /// tried again and again.
+    pub(super) fn hold(&self) -> Arc<Hold> {
+        let hold = || {
+            if let Some(cache) = self.cache.upgrade() {
+                cache.gets_on();
+                cache.held.send_modify(|held| *held += 1);
+            }
+            Arc::new(Hold(self.cache.clone()))
+        };
+        self.hold.get_or_init(hold).clone()
+    }
+
+    /// A chunk of it was taken.
+    pub(super) fn gets_on(&self) {
+        if let Some(cache) = self.cache.upgrade() {
+            cache.gets_on();
+        }
+    }
+
+    /// It was sent: it is no longer needed.
+    pub(super) fn sent(self: &Arc<Self>) {
+        let Some(cache) = self.cache.upgrade() else { return };
+        let mut kept = lock(&cache.kept);
+        if kept.outgoing.as_ref().is_some_and(|kept| Arc::ptr_eq(kept, self)) {
+            let gone = kept.outgoing.take();
+            drop(kept);
+            drop(gone);
+        }
+    }
+
+    /// Its sending, which a follower had begun to receive, was interrupted: it is kept for a while.
+    #[expect(clippy::disallowed_methods, reason = "a timer")]
+    pub(super) fn interrupted(self: Arc<Self>, keep: Duration) {
+        let Some(cache) = self.cache.upgrade() else { return };
+        let before = {
+            let mut kept = lock(&cache.kept);
+            kept.interruptions += 1;
+            let (weak, interruption) = (Arc::downgrade(&cache), kept.interruptions);
+            tokio::spawn(async move {
+                tokio::time::sleep(keep).await;
+                if let Some(cache) = weak.upgrade() {
+                    let mut kept = lock(&cache.kept);
+                    let gone = if kept.interruptions == interruption { kept.outgoing.take() } else { None };
+                    drop(kept);
+                    drop(gone);
+                }
+            });
+            kept.outgoing.replace(self)
+        };
+        drop(before);
+    }
+}

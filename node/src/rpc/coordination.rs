@@ -1,0 +1,99 @@
+//! Calls by which routers coordinate through a node: turns, counts of wrong passwords and of lockouts, and the identity
+//! provider's keys. The state behind them is in memory. All but the keys is kept by the leader of meta alone, and
+//! starts anew when the leader changes.
+
+use std::sync::Arc;
+
+use hansard_domain::PersonId;
+use hansard_proto::{cluster::v1 as wire, convert::id_of_bytes, rpc::Status};
+use tokio::time::Instant;
+
+use super::{
+    calls::{Principal, nobody},
+    people::replica,
+    reply,
+};
+use crate::{
+    error::invalid,
+    state::Node,
+    throttles::{Throttles, mass_lockout},
+};
+
+/// People of one call who are to be locked out.
+const LEAVERS: usize = 10_000;
+/// Bytes of a place's name.
+const ORIGIN_BYTES: usize = 2_048;
+/// Bytes of a key set, as routers take them.
+const KEYS_BYTES: usize = 256 << 10;
+/// Bytes of a text in these calls.
+const TEXT_BYTES: usize = 1_024;
+
+/// Whose turn something is.
+pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wire::Turn, Status> {
+    if wanted.router.len() != 16 || wanted.what.len() > TEXT_BYTES {
+        return Err(invalid("a turn is for a router that names itself by 16 bytes"));
+    }
+    confirm(node).await?;
+    Ok(wire::Turn { own: node.routers.turns.take(wanted, Instant::now()) })
+}
+
+/// Whether a password may be looked at.
+pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result<wire::Guess, Status> {
+    let wire::CountGuess { account, address, right, most } = tried;
+    if account.len() > TEXT_BYTES || address.len() > TEXT_BYTES {
+        return Err(invalid("nobody has so long a name"));
+    }
+    confirm(node).await?;
+    let (Throttles { password_attempts: guesses, directory_lockouts: lockouts, .. }, now) =
+        (&node.throttles, Instant::now());
+    let told = match (*most > 0, *right) {
+        (false, false) => guesses.begin(account, address, now),
+        (false, true) => {
+            guesses.was_right(account, address, now);
+            Ok(())
+        }
+        (true, false) => lockouts.begin(account, address, *most, now),
+        (true, true) => {
+            lockouts.was_right(account, address);
+            Ok(())
+        }
+    };
+    let wait = told.err().unwrap_or_default();
+    Ok(wire::Guess { wait_ms: u32::try_from(wait.as_millis()).unwrap_or(u32::MAX) })
+}
+
+/// Whether so many people are locked out at once that it is held to be a mistake.
+pub(super) async fn count_leavers(
+    node: &Arc<Node>,
+    principal: Option<Principal>,
+    wanted: &wire::CountLeavers,
+) -> Result<wire::Leavers, Status> {
+    let who = principal.filter(|who| who.provision).ok_or_else(nobody)?;
+    if wanted.people.len() > LEAVERS {
+        return Err(invalid("say whether so many people may leave in parts"));
+    }
+    let people = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<Vec<PersonId>, _>>()?;
+    let held = mass_lockout::is_suspect(
+        &node.member,
+        &node.throttles.mass_lockout,
+        &replica(node)?,
+        who.person,
+        &people,
+        wanted.most as usize,
+    )
+    .await;
+    Ok(wire::Leavers { held: held.map_err(reply::reading)? })
+}
+
+/// Only one node remembers: the one that leads meta, as a quorum confirms.
+async fn confirm(node: &Node) -> Result<(), Status> {
+    replica(node)?.read(|_| Ok(())).await.map_err(reply::reading)
+}
+
+/// A router tells what it knows, and asks for what is newer.
+pub(super) fn share_keys(node: &Node, told: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
+    if told.origin.len() > ORIGIN_BYTES || told.keys.len() > KEYS_BYTES {
+        return Err(invalid("no provider has so many keys"));
+    }
+    Ok(node.routers.provider_keys.share(told, node.member.seams.clock.now_us()))
+}

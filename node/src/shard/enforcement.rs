@@ -1,0 +1,214 @@
+//! Enforces the rule book in a shard: removes from rooms the people whom it keeps apart. Each removal is an entry, like
+//! any other.
+//!
+//! After a new book or a new leader, all rooms are checked one by one. A room that is written to before its turn is
+//! checked first, so that nothing new passes. When only people have moved, their rooms are checked at once, and again
+//! later to catch those who were just joining.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use futures_util::{StreamExt, stream};
+use hansard_domain::limits::MAX_PAGE;
+use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RoomId, RuleId, Visibility, read};
+use hansard_storage::{ShardRows, StoreError};
+use tokio::sync::broadcast::error::RecvError;
+use tokio::time::Instant;
+
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, unreadable},
+    request::ProposeRequest,
+    room_policy::{PolicyEpoch, SETTLED, leaving},
+    rules::Concerned,
+};
+
+/// Removals under way at once.
+const AT_ONCE: usize = 256;
+/// Before what did not succeed is tried again.
+const AGAIN: Duration = Duration::from_millis(500);
+/// What is given as the reason of a removal.
+const REASON: &str = "the company's rules";
+
+impl ShardHandle {
+    /// The term, and the book's version, by which is judged now.
+    pub(super) fn epoch(&self) -> PolicyEpoch {
+        PolicyEpoch { term: self.leads().term, book: self.rules.version() }
+    }
+
+    /// Looks at a room before anything is said in it, unless that was done.
+    pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
+        let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
+        self.part(epoch, vec![room]).await?;
+        self.room_policy.mark_compliant(epoch, room);
+        Ok(())
+    }
+
+    /// Removes from rooms whoever must not be in them.
+    async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
+        let Some(book) = self.rules.book() else { return Ok(()) };
+        // Who is removed does not come back by themselves: a contact ends when that is sure.
+        let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
+        let look = move |rows: &ShardRows| {
+            let mut leave = Vec::new();
+            for room in rooms {
+                let may_talk = |pair| rules.may_share(room, pair, now_us);
+                let people = leaving(rows, &book, room, |people| rules.standings(people), may_talk)?;
+                leave.extend(people.into_iter().map(|person| (room, person)));
+            }
+            Ok(leave)
+        };
+        let unread = |error| {
+            tracing::warn!(%error, "rooms could not be looked at for the rule book");
+            ProposeError::Unknown { reason: "rows cannot be read" }
+        };
+        let leave = self.read_applied(look).await.map_err(unread)?;
+        let removals = leave.into_iter().map(|(room, person)| self.remove_by_book(epoch, room, person));
+        stream::iter(removals).buffer_unordered(AT_ONCE).fold(Ok(()), async |all, one| all.and(one)).await
+    }
+
+    async fn remove_by_book(&self, epoch: PolicyEpoch, room: RoomId, person: PersonId) -> Result<(), ProposeError> {
+        let content = Content { reason: Some(REASON.to_owned()), ..Content::default() }.encode();
+        let action = Action::Remove { room, person };
+        let request =
+            ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+        // No person asks for this: the book in force does.
+        let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
+        // Who has left by then is no member any more, which is all that was wanted.
+        self.propose_and_learn(epoch, item).await.map(drop)
+    }
+
+    /// Says more of a refusal where it is not between the two whom it names, but about somebody else in the room.
+    pub(super) fn explain(&self, actor: PersonId, action: &Action, outcome: Outcome) -> Result<Outcome, ProposeError> {
+        let told = matches!(outcome, Outcome::Refused(Refusal::KeptApart | Refusal::ContactNeeded));
+        let note = match (*action, outcome) {
+            (Action::Invite { person, .. }, Outcome::Refused(refusal)) if told => {
+                let between = self.rules.may_meet([actor, person], self.now_us()).map_err(unreadable)?;
+                (!between.bars()).then_some((
+                    refusal,
+                    match refusal {
+                        Refusal::ContactNeeded => "Somebody in this room needs an approved contact with this person",
+                        _ => "Somebody in this room must not meet this person",
+                    },
+                ))
+            }
+            (Action::Join { .. }, Outcome::Refused(refusal)) if told => Some((
+                refusal,
+                match refusal {
+                    Refusal::ContactNeeded => "You need an approved contact with somebody who is in this room",
+                    _ => "Somebody is in this room whom you must not meet",
+                },
+            )),
+            _ => None,
+        };
+        match note {
+            Some((refusal, note)) => Err(ProposeError::Told { refusal, note: note.to_owned() }),
+            None => Ok(outcome),
+        }
+    }
+
+    /// Whether somebody may know of a room: public ones are hidden from whom the book keeps apart from those in them.
+    /// `now`: as it is now, of which whoever left it sees what strangers do; else what the person has seen of it.
+    pub(crate) fn shows(
+        &self,
+        rows: &ShardRows,
+        person: PersonId,
+        room: RoomId,
+        now: bool,
+    ) -> Result<bool, StoreError> {
+        let Some(book) = self.rules.book() else { return Ok(true) };
+        let public = read::room_state(rows, room)?.is_some_and(|state| state.visibility == Visibility::Public);
+        if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
+            return Ok(true);
+        }
+        self.room_policy.is_open(&self.rules, rows, self.epoch(), (&book, room), person)
+    }
+
+    /// Whether somebody from outside the company is in a room.
+    pub(crate) fn has_outsiders(&self, rows: &ShardRows, room: RoomId) -> Result<bool, StoreError> {
+        self.room_policy.has_outsiders(&self.rules, rows, (self.epoch(), self.leads().serving), room)
+    }
+
+    /// Does all that the book asks for while this replica leads, until the shard stops.
+    pub(super) async fn enforce_rule_book(self) {
+        let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), PolicyEpoch::default());
+        let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
+        loop {
+            let epoch = self.epoch();
+            if epoch.book > 0 && epoch != done && self.leads().serving {
+                match self.look_at_all(epoch).await {
+                    Ok(()) => done = epoch,
+                    Err(error) => {
+                        tracing::debug!(%error, "the rule book is not in force in all rooms yet");
+                        tokio::time::sleep(AGAIN).await;
+                    }
+                }
+                continue;
+            }
+            let due = moved.front().map(|(due, _)| *due);
+            tokio::select! {
+                changed = leadership.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {
+                    let people = moved.pop_front().map(|(_, people)| people).unwrap_or_default();
+                    if epoch == done && self.look_at_rooms_of(epoch, &people).await.is_err() {
+                        done = PolicyEpoch::default();
+                    }
+                }
+                told = news.recv() => match told {
+                    Ok(people) if epoch.book > 0 && self.leads().serving => {
+                        self.room_policy.invalidate_occupancy();
+                        if let Err(error) = self.look_at_rooms_of(epoch, &people).await {
+                            tracing::debug!(%error, "people who have moved are not parted from others yet");
+                            done = PolicyEpoch::default();
+                        }
+                        moved.push_back((Instant::now() + SETTLED, people));
+                    }
+                    Err(RecvError::Lagged(_)) => done = PolicyEpoch::default(),
+                    Ok(_) => {}
+                    Err(RecvError::Closed) => return,
+                },
+            }
+        }
+    }
+
+    /// Puts the barrier in, and looks at every room.
+    async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
+        let unread = |_| ProposeError::Unknown { reason: "rows cannot be read" };
+        if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
+            let (action, content) = (Action::TakeBook { version: epoch.book }, bytes::Bytes::new());
+            let barrier =
+                ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
+            let rule = RuleId::ClusterKeepsItself.number();
+            let barrier = Permitted { book: epoch.book, ..Permitted::new(barrier, self.level(), rule) };
+            self.propose_and_learn(epoch, barrier).await?;
+        }
+        self.look_at(epoch, None).await?;
+        self.room_policy.mark_all_compliant(epoch);
+        Ok(())
+    }
+
+    async fn look_at_rooms_of(&self, epoch: PolicyEpoch, people: &[PersonId]) -> Result<(), ProposeError> {
+        for person in people {
+            self.look_at(epoch, Some(*person)).await?;
+        }
+        Ok(())
+    }
+
+    /// Looks at the rooms that a person is in, or at all.
+    async fn look_at(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
+        let mut after = None;
+        loop {
+            let rooms = self.read_applied(move |rows| read::room_ids(rows, of, after, MAX_PAGE)).await;
+            let rooms = rooms.map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })?;
+            if self.epoch() != epoch {
+                return Err(ProposeError::Unknown { reason: "another book or leader" });
+            }
+            after = rooms.items.last().copied();
+            self.part(epoch, rooms.items).await?;
+            if !rooms.more {
+                return Ok(());
+            }
+        }
+    }
+}

@@ -1,0 +1,58 @@
+//! Attaches to a message what it triggers: mentions, and an absent recipient's auto-reply.
+
+use hansard_domain::{Action, Content, LoadedFacts, PersonId, RoomId, read};
+use hansard_policy::decide;
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{
+    batch::Permitted,
+    handle::{ShardHandle, permitted, unstamped},
+    request::ProposeRequest,
+    room_policy::PolicyEpoch,
+};
+
+impl ShardHandle {
+    /// Attaches mentions and the auto-reply. Returns false if the auto-reply was not looked up.
+    pub(super) fn add_message_effects(
+        &self,
+        epoch: PolicyEpoch,
+        rows: &ShardRows,
+        item: &mut Permitted,
+        content: &Content,
+        facts: &LoadedFacts,
+    ) -> Result<bool, StoreError> {
+        let Some(room) = item.action.place() else { return Ok(true) };
+        if content.mentions_somebody() {
+            item.mentioned = self.people().mentioned(rows, room, content)?;
+        }
+        let said = matches!(item.action, Action::SendMessage { .. } | Action::Reply { .. });
+        let other = facts.room.as_ref().and_then(|state| state.peer(item.actor));
+        let Some(other) = other.filter(|_| said) else { return Ok(true) };
+        if content.automatic.is_none() {
+            item.answer = self.answer_of(epoch, rows, room, other)?.map(Box::new);
+        }
+        Ok(content.automatic.is_none())
+    }
+
+    /// The auto-reply of the absent partner in a direct room, unless it was sent there already.
+    fn answer_of(
+        &self,
+        epoch: PolicyEpoch,
+        rows: &ShardRows,
+        room: RoomId,
+        absent: PersonId,
+    ) -> Result<Option<Permitted>, StoreError> {
+        let Some((request, content)) = self.people().answer(absent, self.now_us())? else { return Ok(None) };
+        let action = Action::SendMessage { room };
+        let answer = ProposeRequest { actor: absent, operator: false, request, action, content: content.encode() };
+        if read::first_answer(rows, &unstamped(&answer))?.is_some() {
+            return Ok(None);
+        }
+        let facts = read::facts(rows, absent, &action)?;
+        let Ok(permit) = decide(absent, &action, &content, &self.now(epoch, &answer, &facts)) else { return Ok(None) };
+        let mut item = permitted(&permit, answer);
+        // An absent person cannot be asked or warned, so a reply that a content rule stops is not sent.
+        let stopped = self.screen(epoch, rows, &mut item, &content)?.is_some();
+        Ok((!stopped).then_some(item))
+    }
+}

@@ -1,0 +1,134 @@
+//! Caches the facts that recently permitted a person to send in a room, so that most sends read no rows.
+//!
+//! The cache holds for one term of leadership and one version of the rule book. Within them every change of membership
+//! is proposed here, and evicts what it touches. A stale entry can only let through what apply then refuses, never
+//! refuse what apply would accept: a refusal from the cache is checked against the rows, and a refusal by apply evicts
+//! the entry.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use hansard_domain::{Action, LoadedFacts, Outcome, PersonId, RoomId};
+use tokio::time::Instant;
+
+use super::room_policy::PolicyEpoch;
+
+/// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of
+/// each reads the rows once.
+const KEPT: usize = 8_192;
+/// In a direct talk the other may be absent, which only a look at the rows tells: it is taken so often.
+const LOOK_AGAIN: Duration = Duration::from_secs(5);
+
+/// The cached facts of one shard, by person and room.
+#[derive(Default)]
+pub(super) struct PermitCache(Mutex<CacheState>);
+
+#[derive(Default)]
+struct CacheState {
+    epoch: PolicyEpoch,
+    facts: HashMap<(PersonId, RoomId), CachedFacts>,
+}
+
+/// Cached facts, and their expiry if they have one.
+#[derive(Clone)]
+struct CachedFacts {
+    facts: Arc<LoadedFacts>,
+    until: Option<Instant>,
+}
+
+impl PermitCache {
+    /// What was true when the person last spoke there.
+    pub(super) fn get(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action) -> Option<Arc<LoadedFacts>> {
+        let room = said_in(action)?;
+        let known = self.with(epoch, |facts| facts.get(&(actor, room)).cloned())?;
+        let holds = known.until.is_none_or(|until| Instant::now() < until);
+        holds.then_some(known.facts)
+    }
+
+    /// Keeps what permitted the action.
+    pub(super) fn keep(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, facts: LoadedFacts) {
+        let Some(room) = said_in(action) else { return };
+        self.with(epoch, |known| {
+            if known.len() >= KEPT {
+                known.clear();
+            }
+            let direct = facts.room.as_ref().is_some_and(|room| room.pair.is_some());
+            let until = direct.then(|| Instant::now() + LOOK_AGAIN);
+            known.insert((actor, room), CachedFacts { facts: Arc::new(facts), until });
+        });
+    }
+
+    /// Forgets what an outcome shows to be old.
+    pub(super) fn learn(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, outcome: Outcome) {
+        let touched = match (*action, outcome) {
+            (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),
+            (Action::Remove { room, person } | Action::SetRole { room, person, .. }, _) => (person, room),
+            _ => return,
+        };
+        self.with(epoch, |facts| facts.remove(&touched));
+    }
+
+    fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut HashMap<(PersonId, RoomId), CachedFacts>) -> T) -> T {
+        let mut kept = self.0.lock().expect("no holder panics");
+        if kept.epoch != epoch {
+            *kept = CacheState { epoch, facts: HashMap::new() };
+        }
+        work(&mut kept.facts)
+    }
+}
+
+fn said_in(action: &Action) -> Option<RoomId> {
+    match action {
+        Action::SendMessage { room } => Some(*room),
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::{Refusal, Role};
+
+    use super::*;
+
+    const ROOM: RoomId = RoomId::from_bytes([1; 16]);
+    const ANN: PersonId = PersonId::from_bytes([2; 16]);
+    const BEN: PersonId = PersonId::from_bytes([3; 16]);
+    const SEND: Action = Action::SendMessage { room: ROOM };
+    const DONE: Outcome = Outcome::Committed { seq: 2, time_us: 3, repeated: false };
+
+    #[test]
+    fn is_forgotten_by_what_changes_it_by_a_refusal_and_by_the_next_term_or_book() {
+        let known = PermitCache::default();
+        let kept = |epoch| known.get(epoch, BEN, &SEND).is_some();
+        let now = PolicyEpoch { term: 7, book: 2 };
+        let changes: [(PolicyEpoch, PersonId, Action, Outcome); 6] = [
+            (now, ANN, Action::Remove { room: ROOM, person: BEN }, DONE),
+            (now, ANN, Action::SetRole { room: ROOM, person: BEN, role: Role::Guest }, DONE),
+            (now, BEN, Action::Leave { room: ROOM }, DONE),
+            (now, BEN, SEND, Outcome::Refused(Refusal::NotMember)),
+            (PolicyEpoch { term: 8, ..now }, ANN, SEND, DONE),
+            (PolicyEpoch { book: 3, ..now }, ANN, SEND, DONE),
+        ];
+        for (epoch, actor, action, outcome) in changes {
+            known.keep(now, BEN, &SEND, LoadedFacts::default());
+            known.learn(now, BEN, &SEND, DONE);
+            known.learn(now, ANN, &Action::Remove { room: ROOM, person: ANN }, DONE);
+            assert!(kept(now));
+            known.learn(epoch, actor, &action, outcome);
+            assert!(!kept(epoch), "{action:?}");
+        }
+    }
+
+    #[test]
+    fn is_bounded() {
+        let known = PermitCache::default();
+        for n in 0..=KEPT as u64 {
+            let mut room = [0; 16];
+            room[..8].copy_from_slice(&n.to_be_bytes());
+            let send = Action::SendMessage { room: RoomId::from_bytes(room) };
+            known.keep(PolicyEpoch::default(), BEN, &send, LoadedFacts::default());
+        }
+        assert_eq!(known.0.lock().unwrap().facts.len(), 1);
+    }
+}

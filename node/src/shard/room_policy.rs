@@ -1,0 +1,473 @@
+//! Evaluates the rule book for rooms and for people who want to enter them, on the replica that proposes.
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use hansard_domain::level::SECOND_PEOPLE;
+use hansard_domain::meta::book::{Book, Segments, Zone};
+use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility, read};
+use hansard_policy::book::{Present, finds_public, who_leaves};
+use hansard_storage::{ShardRows, StoreError};
+use tokio::time::Instant;
+
+use super::rules::Rules;
+
+/// Rooms that are remembered, about 100 bytes each. Beyond it all are forgotten, and looked at again.
+const KEPT: usize = 65_536;
+/// After so long whoever was let into a room is in its rows, or never will be.
+pub(super) const SETTLED: Duration = Duration::from_secs(15);
+
+/// A leader's term and the version of the rule book. Cached decisions hold within one epoch only.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub(super) struct PolicyEpoch {
+    pub(super) term: u64,
+    pub(super) book: u64,
+}
+
+/// The time and the feature level at which rules are evaluated.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct PolicyTime {
+    pub(super) us: i64,
+    pub(super) level: u64,
+}
+
+/// What one shard has evaluated in the current [`PolicyEpoch`].
+#[derive(Default)]
+pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
+
+#[derive(Default)]
+struct RoomPolicyState {
+    epoch: PolicyEpoch,
+    /// All rooms have been looked at, and nobody is in any who must not be.
+    all: bool,
+    /// Rooms of which that is so, until then.
+    whole: HashSet<RoomId>,
+    occupancies: HashMap<RoomId, Occupancy>,
+    /// Who was let in lately, and may be in no row yet.
+    entrants: HashMap<RoomId, Vec<(PersonId, Instant)>>,
+    /// How often people have moved.
+    moves: u64,
+}
+
+/// The union of the segments of a room's members. It may include people who have left, but misses none.
+#[derive(Clone, Copy)]
+struct Occupancy {
+    segments: Segments,
+    /// When somebody was last let in.
+    grown: Instant,
+    /// People have moved since: it is to be looked at again, for more than is known of it.
+    old: bool,
+}
+
+impl RoomPolicy {
+    /// Whether the room is known to have no member whom the rule book excludes.
+    pub(super) fn is_compliant(&self, epoch: PolicyEpoch, room: RoomId) -> bool {
+        epoch.book == 0 || self.with(epoch, |judged| judged.all || judged.whole.contains(&room))
+    }
+
+    /// Records that the room was checked, and that all excluded members have left.
+    pub(super) fn mark_compliant(&self, epoch: PolicyEpoch, room: RoomId) {
+        self.with(epoch, |judged| {
+            if judged.whole.len() >= KEPT {
+                judged.whole.clear();
+            }
+            judged.whole.insert(room);
+        });
+    }
+
+    /// All rooms were.
+    pub(super) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
+        self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
+    }
+
+    /// People belong elsewhere: what was known of rooms may be too little. Whoever was let in lately may be in no row
+    /// yet, and still counts.
+    pub(super) fn invalidate_occupancy(&self) {
+        let mut judged = self.lock();
+        judged.moves += 1;
+        judged.occupancies.retain(|_, occupancy| occupancy.grown.elapsed() <= SETTLED);
+        judged.occupancies.values_mut().for_each(|occupancy| occupancy.old = true);
+    }
+
+    /// What the book says of those whom an action would bring together.
+    pub(super) fn meeting(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        (actor, action): (PersonId, &Action),
+        facts: &LoadedFacts,
+        now: PolicyTime,
+    ) -> Result<Meeting, StoreError> {
+        let Some(book) = rules.book() else { return Ok(Meeting::Free) };
+        let is_in = facts.actor.as_ref().is_some_and(Member::is_current);
+        let is_public = facts.room.as_ref().is_some_and(|state| state.visibility == Visibility::Public);
+        match *action {
+            Action::CreateRoom { room, peer: Some(peer), .. } => {
+                let meeting = rules.may_meet([actor, peer], now.us)?;
+                if !meeting.bars() {
+                    // A talk that the book had ended was empty until now.
+                    for person in [actor, peer] {
+                        self.comes_in(rules, rows, epoch, room, person, Segments::NONE)?;
+                    }
+                }
+                Ok(meeting)
+            }
+            Action::Invite { room, person, .. } if is_in => {
+                let meeting = rules.may_meet([actor, person], now.us)?;
+                if meeting.bars() && !rules.may_share(room, [actor, person], now.us)? {
+                    return Ok(meeting);
+                }
+                let entering = self.enters(rules, rows, epoch, (&book, room, is_public), person, now)?;
+                Ok(if entering.bars() || meeting == Meeting::Free { entering } else { Meeting::Contact })
+            }
+            Action::Join { room } if !is_in && facts.actor.as_ref().is_some_and(|member| member.invited.is_some()) => {
+                self.enters(rules, rows, epoch, (&book, room, is_public), actor, now)
+            }
+            Action::Join { room } if !is_in && is_public => match rules.standings(&[actor])?[0].has(Zone::Outside) {
+                true => Ok(Meeting::Never),
+                false => self.enters(rules, rows, epoch, (&book, room, true), actor, now),
+            },
+            _ => match action.place().filter(|_| !is_in && is_public) {
+                Some(room) => {
+                    let open = self.is_open(rules, rows, epoch, (&book, room), actor)?;
+                    Ok(if open { Meeting::Free } else { Meeting::Never })
+                }
+                _ => Ok(Meeting::Free),
+            },
+        }
+    }
+
+    /// Whether somebody may come into a room, by what the book says of them and everybody in it; and whether what was
+    /// said there before is for them.
+    fn enters(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        (book, room, is_public): (&Book, RoomId, bool),
+        person: PersonId,
+        now: PolicyTime,
+    ) -> Result<Meeting, StoreError> {
+        let own = rules.standings(&[person])?[0];
+        let walled = book.walled_from(own);
+        if !book.is_common(room)
+            && walled.meets(self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?)
+        {
+            return Ok(Meeting::Never);
+        }
+        // Mostly nobody is there whom it could be about.
+        let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
+        let present = if asks { read::present(rows, room)? } else { Vec::new() };
+        let present = present.into_iter().map(|member| member.person);
+        if self.needs_approval(rules, epoch, (book, room), person, (present, now.us))? {
+            return Ok(Meeting::Ask);
+        }
+        if !self.lets_in(rules, rows, epoch, (book, room), person)? {
+            return Ok(Meeting::Never);
+        }
+        // Two may have come at the same time.
+        if self.needs_approval(rules, epoch, (book, room), person, (std::iter::empty(), now.us))? {
+            return Ok(Meeting::Ask);
+        }
+        let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, (book, room), person, now.us)?;
+        Ok(if all { Meeting::Free } else { Meeting::FromNow })
+    }
+
+    /// Whether the book asks for an approval that a person does not have, between them and somebody who is `present` or
+    /// on the way in.
+    fn needs_approval(
+        &self,
+        rules: &Rules,
+        epoch: PolicyEpoch,
+        (book, room): (&Book, RoomId),
+        person: PersonId,
+        (present, now_us): (impl Iterator<Item = PersonId>, i64),
+    ) -> Result<bool, StoreError> {
+        let asks_for = book.asks_for(rules.standings(&[person])?[0]);
+        if book.is_common(room) {
+            return Ok(false);
+        }
+        let coming = self.with(epoch, |judged| judged.entrants.get(&room).cloned().unwrap_or_default());
+        let coming = coming.into_iter().filter(|(_, at)| at.elapsed() <= SETTLED).map(|(person, _)| person);
+        let others: Vec<PersonId> = present.chain(coming).filter(|other| *other != person).collect();
+        for (other, theirs) in others.iter().zip(rules.standings(&others)?) {
+            if asks_for.meets(theirs) && !rules.may_share(room, [person, *other], now_us)? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    /// Whether a stranger finds a public room: nobody in it is behind a wall, and those from outside find none.
+    pub(super) fn is_open(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        (book, room): (&Book, RoomId),
+        person: PersonId,
+    ) -> Result<bool, StoreError> {
+        let segments = rules.standings(&[person])?[0];
+        if segments.has(Zone::Outside) {
+            return Ok(false);
+        }
+        if book.is_common(room) || book.walled_from(segments).is_none() {
+            return Ok(true);
+        }
+        let hides = |all| !finds_public(book, segments, all);
+        Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
+    }
+
+    /// Whether no wall is between a person and anybody in the room; from then on the person counts as in it, so that
+    /// two who must not meet are not let in at the same time.
+    fn lets_in(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        (book, room): (&Book, RoomId),
+        person: PersonId,
+    ) -> Result<bool, StoreError> {
+        let walled = match book.is_common(room) {
+            true => Segments::NONE,
+            false => book.walled_from(rules.standings(&[person])?[0]),
+        };
+        self.comes_in(rules, rows, epoch, room, person, walled)
+    }
+
+    /// The same, where it is known whom the person must not meet.
+    fn comes_in(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        room: RoomId,
+        person: PersonId,
+        walled: Segments,
+    ) -> Result<bool, StoreError> {
+        let segments = rules.standings(&[person])?[0];
+        loop {
+            self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?;
+            let let_in = self.with(epoch, |judged| {
+                // What was forgotten meanwhile is looked at again.
+                let occupancy = judged.occupancies.get_mut(&room).filter(|occupancy| !occupancy.old)?;
+                let free = !walled.meets(occupancy.segments);
+                if free {
+                    let now = Instant::now();
+                    *occupancy = Occupancy { segments: occupancy.segments.and(segments), grown: now, old: false };
+                    if judged.entrants.len() >= KEPT {
+                        judged.entrants.clear();
+                    }
+                    let entrants = judged.entrants.entry(room).or_default();
+                    entrants.retain(|(entrant, at)| *entrant != person && at.elapsed() <= SETTLED);
+                    entrants.push((person, now));
+                }
+                Some(free)
+            });
+            if let Some(let_in) = let_in {
+                return Ok(let_in);
+            }
+        }
+    }
+
+    /// Everybody in a room, all together; looked at again if that `matters`, since somebody may have left.
+    pub(super) fn current_occupancy(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        room: RoomId,
+        matters: impl Fn(Segments) -> bool,
+    ) -> Result<Segments, StoreError> {
+        let known = self.occupancy(rules, rows, epoch, room)?;
+        if !matters(known.segments) || known.grown.elapsed() <= SETTLED {
+            return Ok(known.segments);
+        }
+        self.with(epoch, |judged| {
+            // Unless somebody was let in meanwhile.
+            if judged.occupancies.get(&room).is_some_and(|occupancy| occupancy.grown == known.grown) {
+                judged.occupancies.remove(&room);
+            }
+        });
+        Ok(self.occupancy(rules, rows, epoch, room)?.segments)
+    }
+
+    /// Where all who are in a room belong, and perhaps some who have left.
+    pub(super) fn everybody(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        room: RoomId,
+    ) -> Result<Segments, StoreError> {
+        self.occupancy(rules, rows, epoch, room).map(|occupancy| occupancy.segments)
+    }
+
+    /// Everybody in a room, all together, and perhaps some who have left.
+    fn occupancy(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        epoch: PolicyEpoch,
+        room: RoomId,
+    ) -> Result<Occupancy, StoreError> {
+        let (known, moves) = self.with(epoch, |judged| (judged.occupancies.get(&room).copied(), judged.moves));
+        if let Some(known) = known.filter(|known| !known.old) {
+            return Ok(known);
+        }
+        let people: Vec<PersonId> = read::present(rows, room)?.into_iter().map(|member| member.person).collect();
+        let segments = rules.standings(&people)?.into_iter().fold(Segments::NONE, Segments::and);
+        let found = Occupancy { segments, grown: Instant::now(), old: false };
+        Ok(self.with(epoch, |judged| {
+            if judged.occupancies.len() >= KEPT {
+                judged.occupancies.clear();
+            }
+            let occupancy = judged.occupancies.entry(room).or_insert(found);
+            // Whoever was let in meanwhile stays in it.
+            occupancy.segments = occupancy.segments.and(segments);
+            // Whoever has moved meanwhile may count for too little.
+            occupancy.old = judged.moves != moves;
+            *occupancy
+        }))
+    }
+
+    /// Whether somebody from outside is in the room, for the banner that all in it see. A replica that does not lead
+    /// does not hear of whoever enters, and looks from time to time.
+    pub(super) fn has_outsiders(
+        &self,
+        rules: &Rules,
+        rows: &ShardRows,
+        (epoch, leads): (PolicyEpoch, bool),
+        room: RoomId,
+    ) -> Result<bool, StoreError> {
+        if epoch.book == 0 {
+            return Ok(false);
+        }
+        let matters = |all: Segments| !leads || all.has(Zone::Outside);
+        Ok(self.current_occupancy(rules, rows, epoch, room, matters)?.has(Zone::Outside))
+    }
+
+    fn with<T>(&self, epoch: PolicyEpoch, work: impl FnOnce(&mut RoomPolicyState) -> T) -> T {
+        let mut judged = self.lock();
+        if judged.epoch != epoch {
+            *judged = RoomPolicyState { epoch, ..RoomPolicyState::default() };
+        }
+        work(&mut judged)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, RoomPolicyState> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Whether what was said in a public room is for somebody who comes in now: by the book they could have read all of it
+/// when it was said.
+fn reads_back(
+    rules: &Rules,
+    rows: &ShardRows,
+    (book, room): (&Book, RoomId),
+    person: PersonId,
+    now_us: i64,
+) -> Result<bool, StoreError> {
+    let own = rules.standings(&[person])?[0];
+    if own.has(Zone::Outside) {
+        return Ok(false);
+    }
+    let writers: Vec<PersonId> = read::ever_present(rows, room)?.into_iter().filter(|other| *other != person).collect();
+    // Large rooms have few kinds of people.
+    let mut free: Vec<Segments> = Vec::new();
+    for (writer, theirs) in writers.iter().zip(rules.standings(&writers)?) {
+        if free.contains(&theirs) {
+            continue;
+        }
+        if book.screens_for(theirs, own) {
+            return Ok(false);
+        }
+        if book.is_common(room) || book.may_meet(theirs, own, false).meeting == Meeting::Free {
+            free.push(theirs);
+        } else if rules.may_meet([*writer, person], now_us)?.bars() {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Who must leave a room by a book; of a direct talk both or neither. `standings` says where people belong by it,
+/// `may_talk` whether two may talk.
+pub(crate) fn leaving(
+    rows: &ShardRows,
+    book: &Book,
+    room: RoomId,
+    standings: impl FnOnce(&[PersonId]) -> Result<Vec<Segments>, StoreError>,
+    mut may_talk: impl FnMut([PersonId; 2]) -> Result<bool, StoreError>,
+) -> Result<Vec<PersonId>, StoreError> {
+    let Some(state) = read::room_state(rows, room)?.filter(|state| state.open && !state.closed) else {
+        return Ok(Vec::new());
+    };
+    let members = read::present(rows, room)?;
+    let people: Vec<PersonId> = members.iter().map(|member| member.person).collect();
+    if let Some(pair) = state.pair {
+        return Ok(if people.is_empty() || may_talk(pair)? { Vec::new() } else { people });
+    }
+    if people.len() < 2 || book.is_common(room) {
+        return Ok(Vec::new());
+    }
+    let present = members.iter().zip(standings(&people)?);
+    let present = present.map(|(member, segments)| Present {
+        person: member.person,
+        role: member.role,
+        since: member.since,
+        segments,
+    });
+    who_leaves(book, present.collect(), may_talk)
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::ShardId;
+    use hansard_domain::meta::book::{Chapters, Effect, Rule, Segment};
+
+    use super::*;
+    use crate::raft::test_store::{Kind, TestStore};
+
+    #[test]
+    fn two_whom_a_wall_keeps_apart_do_not_enter_a_room_at_the_same_time() {
+        let [one, other] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
+        let sides = [Segments::of(0), Segments::of(1)];
+        let rules = vec![Rule { name: "wall".into(), effect: Effect::Wall, between: sides, note: String::new() }];
+        let segments = ["one", "other"].map(|name| Segment { name: name.into(), ..Segment::default() }).into();
+        let book = Book::new(Chapters { segments, rules, ..Chapters::default() }).expect("a book");
+        let place = TestStore::new(Kind::Simulated);
+        let store = place.open();
+        let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
+        let rules = Rules::of(store, book.clone(), [(one, sides[0]), (other, sides[1])]);
+        let (judge, room) = (RoomPolicy::default(), RoomId::from_bytes([9; 16]));
+        let enters = |term, person| {
+            judge.lets_in(&rules, &rows, PolicyEpoch { term, book: 1 }, (&book, room), person).expect("rows are read")
+        };
+        assert!(enters(1, one) && enters(1, one));
+        assert!(!enters(1, other), "the first is on the way in, though in no row yet");
+        judge.invalidate_occupancy();
+        assert!(!enters(1, other), "also when people have moved");
+        assert!(enters(2, other), "the next leader has the rows of whoever came in");
+        assert!(!enters(2, one));
+    }
+
+    #[test]
+    fn whoever_comes_into_a_common_room_counts_for_what_is_said_there() {
+        let [one, guest] = [1, 2].map(|number| PersonId::from_bytes([number; 16]));
+        let (room, outside) = (RoomId::from_bytes([9; 16]), Segments::zone(Zone::Outside));
+        let book = Book::new(Chapters { common_rooms: vec![room], ..Chapters::default() }).expect("a book");
+        let place = TestStore::new(Kind::Simulated);
+        let store = place.open();
+        let rows = store.shard(ShardId::from_bytes([7; 16])).expect("a shard").rows();
+        let rules = Rules::of(store, book.clone(), [(one, Segments::zone(Zone::Inside)), (guest, outside)]);
+        let (judge, epoch) = (RoomPolicy::default(), PolicyEpoch { term: 1, book: 1 });
+        let is_outside = || judge.everybody(&rules, &rows, epoch, room).expect("rows are read").meets(outside);
+        assert!(!is_outside());
+        assert!(judge.lets_in(&rules, &rows, epoch, (&book, room), guest).expect("rows are read"));
+        assert!(is_outside(), "a rule about files or texts for people from outside holds at once");
+    }
+}
