@@ -7,7 +7,7 @@ use hansard_runtime::{Metrics, metrics::Format};
 use hansard_storage::disk_bytes;
 
 use crate::{
-    jobs::{Job, jobs},
+    jobs::jobs,
     rpc::known_status,
     state::Node,
 };
@@ -59,7 +59,7 @@ impl Looker {
 
     /// The loops that the node runs by itself, with the periods that its configuration gives them; none once it has
     /// ended.
-    pub fn jobs(&self) -> Vec<Job> {
+    pub fn jobs(&self) -> Vec<hansard_runtime::Job> {
         self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
     }
 

@@ -7,6 +7,7 @@
 use std::{sync::Arc, time::Duration};
 
 use futures_util::future::BoxFuture;
+use hansard_runtime::Job;
 use tokio::task::JoinHandle;
 
 use crate::{
@@ -22,19 +23,8 @@ use crate::{
     state::Node,
 };
 
-/// A loop that a node runs by itself.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Job {
-    /// Unique among the jobs.
-    pub name: &'static str,
-    /// What it does, for operators.
-    pub purpose: &'static str,
-    /// The usual time between two rounds; `None` if only events drive it.
-    pub period: Option<Duration>,
-}
-
 /// The jobs of a node. A few periods follow from its configuration.
-pub fn jobs(config: &NodeConfig) -> Vec<Job> {
+pub(crate) fn jobs(config: &NodeConfig) -> Vec<Job> {
     TABLE.iter().map(|row| Job { name: row.name, purpose: row.purpose, period: (row.period)(config) }).collect()
 }
 

@@ -38,5 +38,4 @@ pub use clocks::{Clocks, DoubtedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
 pub use inspect::{Look, Looker};
-pub use jobs::{Job, jobs};
 pub use run::{NodeHandle, run};

@@ -35,7 +35,7 @@ use crate::{
     fanout::Fanout,
     incarnations::{self, Ledger},
     inspect::Looker,
-    jobs::RunningJobs,
+    jobs::{RunningJobs, jobs},
     links::Routers,
     member::{Binding, ClusterMember, DiskPressure, Lifecycle, NodeRegistry, PeerClients},
     meta, metrics,
@@ -204,6 +204,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     let node = assemble(config, seams, store, calls, tls.clone(), &addr, &metrics)?;
     metrics::register_state(&metrics, &node);
     let looker = Looker::new(&node, metrics.clone());
+    node.member.lifecycle.health.set_jobs(jobs(&node.member.config));
     let (probing, probe_drain) = drain();
     let probes = serve_health(
         &*node.member.seams.transport,

@@ -12,6 +12,7 @@ use anyhow::{Context, Result, bail};
 use hansard_node::{Look, Looker};
 use hansard_proto::json;
 use hansard_proto::v1::GetClusterStatusResponse;
+use hansard_runtime::Job;
 use hansard_storage::{Preview, RealDisk};
 use serde_json::{Value, json};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -96,8 +97,13 @@ fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
         },
         "cluster": cluster.and_then(|text| serde_json::from_str::<Value>(&text).ok()),
         "settings": settings,
+        "jobs": looker.jobs().iter().map(job_json).collect::<Vec<_>>(),
         "metrics": looker.metrics(),
     })
+}
+
+fn job_json(job: &Job) -> Value {
+    json!({ "name": job.name, "purpose": job.purpose, "periodSeconds": job.period.map(|period| period.as_secs_f64()) })
 }
 
 /// Asks the node that runs on this directory for its status.

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use clap::{Args, Subcommand};
 use hansard_client::v1::GetClusterStatusResponse;
 use serde_json::Value;
@@ -10,7 +10,7 @@ use serde_json::Value;
 use crate::client::show_status;
 use crate::exit::Exit;
 use crate::local_node::{requests, status};
-use crate::output::{Output, print};
+use crate::output::{Output, print, render};
 
 /// What to ask a node on this machine.
 #[derive(Debug, Subcommand)]
@@ -40,6 +40,9 @@ pub(crate) struct StatusArgs {
     /// How to write it.
     #[arg(long, env = "HANSARD_OUTPUT", value_enum, default_value_t)]
     output: Output,
+    /// List the loops that the node runs by itself, instead of the cluster. JSON has them anyway.
+    #[arg(long)]
+    jobs: bool,
 }
 
 pub(super) async fn run(command: NodeCommand) -> Result<Exit> {
@@ -59,6 +62,11 @@ async fn status(args: StatusArgs) -> Result<Exit> {
         return Ok(Exit::Ok);
     }
     print::line(&headline(&answer["node"]))?;
+    if args.jobs {
+        let jobs = answer["jobs"].as_array().context("this node is of an earlier release, which lists no jobs")?;
+        render::table(&["job", "period", "purpose"], jobs.iter().map(job_row))?;
+        return Ok(Exit::Ok);
+    }
     match status::cluster_of(&answer) {
         Some(cluster) => {
             print::line("the cluster as this node knows it:")?;
@@ -67,6 +75,12 @@ async fn status(args: StatusArgs) -> Result<Exit> {
         None => print::line("it is not part of a cluster yet")?,
     }
     Ok(Exit::Ok)
+}
+
+fn job_row(job: &Value) -> Vec<String> {
+    let text = |key: &str| job[key].as_str().unwrap_or("-").to_owned();
+    let period = job["periodSeconds"].as_f64().map_or_else(|| "on events".to_owned(), |seconds| format!("{seconds} s"));
+    vec![text("name"), period, text("purpose")]
 }
 
 fn headline(node: &Value) -> String {

@@ -45,6 +45,11 @@ async fn a_cluster_without_a_quorum_still_says_how_it_is() {
 
     let (answered, alone) = local(&["node", "status"], &survivor.data);
     assert!(answered && alone.contains(" NO "), "{alone}");
+    let (answered, jobs) = local(&["node", "status", "--jobs"], &survivor.data);
+    let balance = jobs.lines().find(|line| line.contains("leader-balance"));
+    assert!(answered && balance.is_some_and(|line| line.contains(" s ")), "{jobs}");
+    assert!(get(&survivor.metrics, "/jobs").unwrap().contains("\nleader-balance "));
+    assert!(get(router, "/jobs").unwrap().contains("\nrefusals "));
     let (answered, said) = local(&["node", "status"], &dead.data);
     assert!(!answered && said.contains("no node runs on") && said.contains(&dead.id.to_string()), "{said}");
 

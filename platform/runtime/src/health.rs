@@ -1,5 +1,5 @@
 //! The health and metrics endpoints of a process, on a plaintext listener of their own: HTTP `/metrics`, `/livez`,
-//! `/readyz`, `/startupz`, and the standard gRPC health service, all on one port.
+//! `/readyz`, `/startupz`, `/jobs`, and the standard gRPC health service, all on one port.
 //!
 //! Startup: the log is replayed. Liveness: this process is not stuck; never a word about quorum, for restarting a
 //! process does not bring one back. Readiness: caught up and not draining; if not, the body of `/readyz` says why.
@@ -7,7 +7,7 @@
 use std::fmt;
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use axum::Router;
 use axum::extract::State;
@@ -22,9 +22,9 @@ use tonic::service::Routes;
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
-use crate::Drain;
 use crate::metrics::{Format, Metrics};
 use crate::net::{Transport, incoming};
+use crate::{Drain, Job};
 
 /// gRPC health service names, for probes: `startup`, `liveness`, `readiness`; the empty name is readiness too.
 const SERVICES: [&str; 4] = ["startup", "liveness", "readiness", ""];
@@ -44,6 +44,7 @@ struct Flags {
     draining: AtomicBool,
     /// Why it is not ready, as it was last told.
     lacks: Mutex<String>,
+    jobs: OnceLock<Vec<Job>>,
 }
 
 impl Health {
@@ -55,8 +56,14 @@ impl Health {
             live: AtomicBool::new(true),
             draining: AtomicBool::new(false),
             lacks: Mutex::new("it has just begun".to_owned()),
+            jobs: OnceLock::new(),
         };
         Self { flags: Arc::new(flags), changed: Arc::default() }
+    }
+
+    /// Names the background loops for `/jobs`. They are fixed at the start, so only the first call counts.
+    pub fn set_jobs(&self, jobs: Vec<Job>) {
+        self.flags.jobs.get_or_init(|| jobs);
     }
 
     /// Startup is over.
@@ -218,7 +225,11 @@ fn router(health: Health, metrics: Metrics) -> Router {
         let format = Format::accepted(&accept.join(","));
         ([(header::CONTENT_TYPE, format.content_type()), (header::VARY, "accept")], metrics.encode(format))
     });
+    let jobs = get(async |State(health): State<Health>| {
+        health.flags.jobs.get().into_iter().flatten().map(|job| job.to_string() + "\n").collect::<String>()
+    });
     Router::new()
+        .route("/jobs", jobs)
         .route("/livez", probe(Health::live))
         .route("/readyz", ready)
         .route("/startupz", probe(Health::started))

@@ -12,6 +12,7 @@ pub mod fair;
 #[doc(hidden)]
 pub mod fuzzing;
 pub mod health;
+mod job;
 pub mod metrics;
 pub mod net;
 pub mod panics;
@@ -24,4 +25,5 @@ pub use drain::{Drain, DrainTrigger, stop_signal};
 pub use entropy::{Entropy, OsEntropy, SeededEntropy};
 pub use fair::FairQueue;
 pub use health::{Health, serve_health};
+pub use job::Job;
 pub use metrics::Metrics;
