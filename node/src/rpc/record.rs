@@ -27,6 +27,8 @@ use crate::{
 
 /// How often a worker is told that its feed lives.
 const HEARTBEAT: Duration = Duration::from_secs(1);
+/// A node of a new cluster applies the feature level a moment after workers can reach it. It waits so long before it refuses one.
+const LEVEL_LAG: Duration = Duration::from_secs(2);
 
 /// Runs of hashes in one answer: as many as a proof for each of a hundred entries.
 const MOST_RUNS: usize = 1_024;
@@ -124,6 +126,9 @@ impl RecordService for Record {
         let (keeper, of) = (shard_id(&keeper)?, shard_id(&cursor.shard)?);
         let action = if end { Action::EndCursor { of } } else { Action::MoveCursor { of, index: cursor.index } };
         let content = Content { name: Some(cursor.worker.clone()), ..Content::default() };
+        if self.0.member.store.level() < action.level() {
+            tokio::time::sleep(LEVEL_LAG).await;
+        }
         let level = self.0.member.store.level();
         if level < action.level() {
             let why = "workers need a later feature level: upgrade all nodes, then run `hansard cluster upgrade`";
