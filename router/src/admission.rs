@@ -6,6 +6,7 @@ use std::sync::{Arc, PoisonError};
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::shares::{Share, Shares};
 use http::{HeaderMap, header};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -14,7 +15,6 @@ use tracing::Span;
 use crate::edge::Edge;
 use crate::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
 use crate::principal::Principal;
-use crate::shares::{Share, Shares};
 use crate::{reason, refuse};
 
 /// How many unary calls may be under way. Too much at once is refused at once.

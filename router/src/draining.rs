@@ -6,8 +6,8 @@ use hansard_proto::status;
 use tokio::time::Instant;
 use tonic::Code;
 
-use crate::connection::Order;
 use crate::edge::Edge;
+use crate::inbox::Order;
 use crate::reason;
 
 /// Time between two bursts of orders.

@@ -11,18 +11,19 @@ use tokio::time::Instant;
 
 use crate::admission::Places;
 use crate::auth::Auth;
-use crate::connection::{Order, Sessions, Soft};
 use crate::directory::{Directory, Target};
 use crate::hub::Hubs;
+use crate::inbox::{Order, Soft};
 use crate::ldap::Ldap;
 use crate::metrics::Metrics;
 use crate::pace::{self, Pace};
 use crate::presence::{Presences, Repeats};
 use crate::principal::Principal;
 use crate::refusals::Refusals;
+use crate::sessions::Sessions;
 use crate::sign_in::SignIn;
 use crate::upstream::{ConnId, LinkEvents, Upstream};
-use crate::{convert, files, reason, refuse, scim};
+use crate::{convert, files, reason, refuse};
 
 /// Everything that connections and calls share.
 pub(crate) struct Edge {
@@ -41,7 +42,7 @@ pub(crate) struct Edge {
     /// How people sign in by a browser.
     pub(crate) sign_in: SignIn,
     /// Where pages of people begin for directories that speak SCIM.
-    pub(crate) scim_places: scim::Places,
+    pub(crate) scim_places: crate::page_starts::Places,
     /// The company's directory, if it is one that speaks LDAP.
     pub(crate) ldap: Option<Ldap>,
     /// Where files are, if there is a store for them.

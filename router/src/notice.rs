@@ -9,9 +9,9 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use tonic::Code;
 
-use crate::connection::Order;
 use crate::directory::{Judged, Target};
 use crate::edge::Edge;
+use crate::inbox::Order;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 

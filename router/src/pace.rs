@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use hansard_domain::Action;
+use hansard_runtime::bucket::Bucket;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::bucket::Bucket;
 use crate::limits::Rates;
 
 /// Messages that may be written at once after a pause, as seconds of the pace.

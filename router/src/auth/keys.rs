@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use hansard_proto::cluster::v1::ProviderKeys;
 use hansard_runtime::Clock;
+use hansard_runtime::shares::Shares;
 use tokio::time::Instant;
 
 use super::claims::{Claims, TokenError};
@@ -19,7 +20,6 @@ use crate::limits::{
     JWKS_FILE_INTERVAL, JWKS_TRUST_US, JWKS_UNKNOWN_INTERVAL, JWKS_URL_INTERVAL, UNKNOWN_KEYS_PER_ADDRESS,
 };
 use crate::metrics::Metrics;
-use crate::shares::Shares;
 
 /// Why keys cannot be had.
 #[derive(Debug, thiserror::Error)]

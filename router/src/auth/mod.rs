@@ -6,8 +6,8 @@ mod fetch;
 mod generations;
 mod key_set;
 mod keys;
-mod own;
-mod people;
+mod own_tokens;
+mod person_cache;
 mod roles;
 #[cfg(test)]
 mod tests;
@@ -46,8 +46,8 @@ use crate::refuse;
 use crate::upstream::Upstream;
 use fetch::Fetch;
 use keys::{Keys, Source};
-use own::OwnTokens;
-use people::{Known, People};
+use own_tokens::OwnTokens;
+use person_cache::{Known, People};
 
 /// How old a note may be that the company says that somebody is an operator, seconds: half as old as it counts.
 const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
@@ -89,7 +89,7 @@ pub(crate) enum Presented {
     /// Signed by the company's sign-in, and good.
     Signed(Box<Checked>),
     /// One that the cluster knows, or does not.
-    Own(own::Token),
+    Own(own_tokens::Token),
 }
 
 /// Checks tokens and finds out who holds them.
@@ -225,7 +225,7 @@ impl Auth {
     }
 
     /// Who holds a token that the cluster itself knows.
-    async fn identify_own(&self, token: own::Token, upstream: &Upstream) -> Result<Principal, Status> {
+    async fn identify_own(&self, token: own_tokens::Token, upstream: &Upstream) -> Result<Principal, Status> {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
         let newest = |person| self.directory.person_revoked(person).1;
         if self.directory.token_revoked(&token.id().to_string()) {

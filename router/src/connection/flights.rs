@@ -3,7 +3,7 @@
 use tokio::time::Instant;
 use tracing::Span;
 
-use crate::proposal::Proposal;
+use crate::requests::proposal::Proposal;
 use crate::session::Tag;
 use crate::upstream::Ticket;
 

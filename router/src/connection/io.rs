@@ -9,12 +9,11 @@ use hansard_proto::v1::{Ack, ConnectRequest, ConnectResponse, Refusal, Reply, re
 use hansard_proto::{FrameIds, hot, json, status};
 use prost::Message;
 
-use crate::convert;
 use crate::limits::REPLY_BYTES;
-use crate::proposal::{Committed, Proposal};
-use crate::proposals;
-use crate::reason;
+use crate::requests::proposal::{Committed, Proposal};
+use crate::requests::proposals;
 use crate::session::{End, FrameFault, Tag};
+use crate::{convert, reason};
 
 /// What a client asks.
 #[derive(Debug, Clone, PartialEq)]

@@ -7,11 +7,9 @@
 
 mod calls;
 mod flights;
-mod inbox;
 mod io;
-mod patience;
 mod perform;
-mod sessions;
+mod read_deadline;
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -22,18 +20,17 @@ use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use inbox::{Inbox, Left, Order, Soft};
 pub(crate) use io::{Asked, Codec, FrameSink, FrameSource, Gone, Outbound};
-pub(crate) use sessions::Sessions;
 
 use crate::edge::Edge;
+use crate::inbox::{Inbox, Left};
 use crate::limits::{OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT};
 use crate::metrics::{Carrier, Metrics};
 use crate::reason;
 use crate::session::{Effect, End, FrameFault, Session};
 use hansard_proto::status;
-use patience::Patience;
 use perform::Performer;
+use read_deadline::Patience;
 
 /// Frames that are taken from a client before the session's effects are done: few, as each may have several.
 const FRAMES_AT_ONCE: usize = 32;

@@ -21,17 +21,18 @@ use tracing::Instrument;
 
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
-use super::{Codec, Inbox, Outbound};
+use super::{Codec, Outbound};
+use crate::codec::spelling::Spelling;
 use crate::directory::{Judged, Target};
 use crate::edge::Edge;
 use crate::hub::Read;
+use crate::inbox::Inbox;
 use crate::limits::{PAGE_BYTES, PAGE_ENTRIES};
 use crate::metrics::Carrier;
 use crate::pace::Pace;
 use crate::principal::Principal;
-use crate::proposal::{Committed, Proposal};
+use crate::requests::proposal::{Committed, Proposal};
 use crate::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session, Tag};
-use crate::spelling::Spelling;
 use crate::upstream::{Answered, Asker, Conn, First};
 use crate::{convert, reason, refuse, unary};
 

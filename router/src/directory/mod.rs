@@ -1,10 +1,10 @@
 //! Where rooms are, who leads what, who is revoked, and how fresh that is.
 
+mod reports;
 mod revoked;
 mod state;
 #[cfg(test)]
 mod tests;
-mod words;
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 

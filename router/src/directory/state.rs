@@ -8,8 +8,8 @@ use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
 
+use super::reports::Words;
 use super::revoked::Revoked;
-use super::words::Words;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
 use crate::principal::Principal;
 use crate::upstream::ConnId;

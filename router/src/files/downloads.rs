@@ -20,6 +20,7 @@ use hansard_proto::cluster::v1::{LookAtShard, ReadFile};
 use hansard_proto::convert::bytes;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
+use hansard_runtime::shares::Share;
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
     CONTENT_TYPE, ETAG, IF_NONE_MATCH, IF_RANGE, RANGE, X_CONTENT_TYPE_OPTIONS,
@@ -35,10 +36,10 @@ use super::{Store, fault};
 use crate::directory::Target;
 use crate::edge::Edge;
 use crate::principal::Principal;
+use crate::reason;
 use crate::refuse::{Fault, wrong_answer};
-use crate::shares::Share;
+use crate::requests::fields;
 use crate::sign_in::field;
-use crate::{fields, reason};
 
 /// So that nothing in a file acts for the site that it comes from.
 const GUARDED: [(HeaderName, &str); 4] = [

@@ -7,9 +7,9 @@
 //! | `HEAD`, `PATCH`, `DELETE /v1/files/UPLOAD` | tells how far it is, goes on with it, gives it up |
 //! | `GET /v1/files/ROOM/SEQ/N` | the file at a place of a message; `?preview`: a small picture of it |
 
+mod attachments;
 mod downloads;
 mod range;
-mod sent;
 mod uploads;
 
 use std::sync::Arc;
@@ -24,6 +24,7 @@ use hansard_domain::{PersonId, Refusal};
 use hansard_files::{Files, FilesError, ObjectsError, Size};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_runtime::shares::{Share, Shares};
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use tokio::sync::Semaphore;
@@ -33,11 +34,10 @@ use tonic::Code;
 pub(crate) use self::downloads::copy_in_scope;
 use crate::config::RouterConfig;
 use crate::edge::Edge;
-use crate::http::answer;
+use crate::http_util::response;
 use crate::principal::Principal;
-use crate::refuse::Fault;
-use crate::shares::{Share, Shares};
-use crate::{admission, reason, refuse, sign_in};
+use crate::refuse::{self, Fault};
+use crate::{admission, reason, sign_in};
 
 const PATH: &str = "/v1/files";
 /// The version of tus that is spoken, and the header that says so.
@@ -130,9 +130,9 @@ async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
                 if let Fault::Here(refused) = &fault {
                     edge.refusals.add(&who, refused);
                 }
-                answer::refused(&fault.into_status())
+                response::refused(&fault.into_status())
             }),
-            Err(refused) => answer::refused(&refused),
+            Err(refused) => response::refused(&refused),
         }
     };
     answer.headers_mut().extend([TUS]);

@@ -55,7 +55,7 @@ impl Calls {
             operator_claim: config::operator_claim(),
             operator_values: config::operator_values(),
             zone: "inside".to_owned(),
-            sign_in: crate::SignInConfig::default(),
+            sign_in: crate::config::SignInConfig::default(),
             rates: Rates::default(),
             message_rates: Default::default(),
             files: None,

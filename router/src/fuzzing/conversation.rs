@@ -8,9 +8,10 @@ use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
 use tokio::time::Instant;
 
-use crate::connection::{Codec, Soft};
+use crate::connection::Codec;
 use crate::convert;
 use crate::hub::Read;
+use crate::inbox::Soft;
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;

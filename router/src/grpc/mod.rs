@@ -1,11 +1,12 @@
 //! The gRPC adapter: sessions, unary calls and health on one port.
 
+mod body_deadline;
+mod layers;
 mod queue;
 mod reflection;
 mod session;
 #[cfg(test)]
 mod tests;
-mod timely;
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -29,8 +30,8 @@ use tower::{Service, service_fn};
 use crate::edge::Edge;
 use crate::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
 use crate::principal::Principal;
-use crate::{files, layers, reason, unary};
-use timely::Timely;
+use crate::{files, reason, unary};
+use body_deadline::Timely;
 
 /// How often an idle connection is asked whether it lives.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);

@@ -26,13 +26,14 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 use tonic::Code;
 
-use super::held::Held;
-use super::{answer, body};
+use super::permit_body::Held;
 use crate::edge::Edge;
+use crate::http_util::{body, response};
 use crate::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
 use crate::principal::Principal;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{admission, fields, files, reason, refuse, unary};
+use crate::refuse::{self, Fault, field, wrong_answer};
+use crate::requests::fields;
+use crate::{admission, files, reason, unary};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/v1/collections/archive";
@@ -79,7 +80,7 @@ pub(super) async fn answer(
     Extension(peer): Extension<PeerInfo>,
     request: Request<Body>,
 ) -> Response {
-    archive(edge, &peer, request).await.unwrap_or_else(|status| answer::refused(&status))
+    archive(edge, &peer, request).await.unwrap_or_else(|status| response::refused(&status))
 }
 
 async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {

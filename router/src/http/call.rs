@@ -13,9 +13,9 @@ use hansard_runtime::net::PeerInfo;
 use tokio::time::timeout;
 use tracing::Instrument;
 
-use super::held::Held;
-use super::{answer, body};
+use super::permit_body::Held;
 use crate::edge::Edge;
+use crate::http_util::{body, response};
 use crate::limits::UNARY_TIMEOUT;
 use crate::{admission, refuse, unary};
 
@@ -38,8 +38,8 @@ pub(super) async fn answer(
     admission::link_trace(&span, request.headers());
     let called = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;
     match called.unwrap_or_else(|_| Err(refuse::unanswered())) {
-        Ok(held) => answer::json(StatusCode::OK, Body::new(held)),
-        Err(status) => answer::refused(&status),
+        Ok(held) => response::json(StatusCode::OK, Body::new(held)),
+        Err(status) => response::refused(&status),
     }
 }
 

@@ -1,12 +1,10 @@
 //! The HTTP front: pages, calls and WebSocket sessions on one listener. [`routes`] says which path does what.
 
-pub(crate) mod answer;
 mod archive;
-pub(crate) mod body;
 mod call;
 mod files;
 mod heads;
-mod held;
+mod permit_body;
 mod policy;
 mod routes;
 mod scim;

@@ -8,8 +8,9 @@ use axum::middleware::map_response;
 use axum::response::Response;
 use axum::routing::{any, get, post};
 
-use super::{answer, archive, call, files, policy, scim};
+use super::{archive, call, files, policy, scim};
 use crate::edge::Edge;
+use crate::http_util::response;
 use crate::sign_in::{self, oidc};
 use crate::websocket;
 
@@ -17,8 +18,8 @@ use crate::websocket;
 pub(super) fn table(edge: Arc<Edge>) -> Router {
     Router::new()
         .route(websocket::PATH, any(websocket::connect))
-        .route(call::PATH, post(call::answer).fallback(answer::only_post))
-        .route(archive::PATH, post(archive::answer).fallback(answer::only_post))
+        .route(call::PATH, post(call::answer).fallback(response::only_post))
+        .route(archive::PATH, post(archive::answer).fallback(response::only_post))
         .route(scim::PATH, any(scim::answer))
         .route("/v1/sign-in", get(sign_in::options))
         .route("/v1/sign-in/demo", post(sign_in::demo))

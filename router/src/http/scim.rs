@@ -9,13 +9,13 @@ use axum::extract::State;
 use axum::response::Response;
 use hansard_proto::rpc::Status;
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::shares::Share;
 use tokio::time::timeout;
 
-use super::body;
 use crate::edge::Edge;
+use crate::http_util::body;
 use crate::limits::UNARY_TIMEOUT;
 use crate::principal::Principal;
-use crate::shares::Share;
 use crate::{admission, refuse, scim};
 
 /// As the table of routes has it.

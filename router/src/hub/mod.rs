@@ -25,8 +25,8 @@ pub(crate) use ring::Ring;
 pub(crate) use room::Start;
 pub(crate) use shared::SharedEvent;
 
-use crate::connection::{Inbox, Soft};
 use crate::convert;
+use crate::inbox::{Inbox, Soft};
 use crate::limits::PRESENCE_ROOMS;
 use crate::upstream::ConnId;
 use budget::Budget;

@@ -11,7 +11,7 @@ use tokio::time::Instant;
 use super::SharedEvent;
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
-use crate::connection::{Inbox, Soft};
+use crate::inbox::{Inbox, Soft};
 use crate::limits::{PRESENCE_FOLLOWERS, SUBSCRIBE_TIMEOUT, TYPING_INTERVAL};
 use crate::upstream::ConnId;
 

@@ -3,8 +3,7 @@
 //! Every router has passwords checked. One of them, whose turn it is, looks again and again who has come, changed or left.
 
 mod accounts;
-mod config;
-mod keep;
+mod sync;
 
 use std::time::Duration;
 
@@ -15,9 +14,8 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tonic::Code;
 
-pub use config::LdapConfig;
-
 use crate::accounts::Holder;
+use crate::config::LdapConfig;
 use crate::edge::Edge;
 use crate::principal::Principal;
 use crate::{leavers, reason, refuse};

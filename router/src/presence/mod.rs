@@ -3,8 +3,8 @@
 //! It is soft state: what a person says holds as long as the router where the person is says it again ([`Repeats`]), and ends where
 //! nobody does any more. The newest that a person said holds, whichever way it comes.
 
+mod relay;
 mod repeats;
-mod telling;
 
 use std::collections::HashMap;
 use std::time::Duration;

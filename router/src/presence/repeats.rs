@@ -5,9 +5,9 @@ use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use hansard_domain::PersonId;
+use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 
-use crate::bucket::Bucket;
 use crate::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESENCE_REPEAT_BYTES};
 
 /// Turns that may be missed before what was told ends.

@@ -3,16 +3,15 @@
 //! A person is who has an account with a user name; who leaves the directory is locked out, never deleted. [`answer`] takes a request to
 //! `/scim/v2`, and is all that the HTTP front needs to know.
 
+mod approval;
 mod error;
 mod find;
 mod groups;
+mod linking;
 mod patch;
 mod path;
-mod places;
 mod query;
 mod schema;
-mod second;
-mod ties;
 mod users;
 
 use bytes::Bytes;
@@ -33,7 +32,6 @@ use crate::edge::Edge;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 pub(crate) use error::Refused;
-pub(crate) use places::Places;
 use query::Query;
 
 /// Where it is served.

@@ -12,11 +12,11 @@ use serde_json::{Map, Value, json};
 
 use super::Scim;
 use super::error::Refused;
+use super::linking::REFUSED_ID;
 use super::patch::operations;
 use super::path::{get, is_schema, key};
 use super::query::Query;
 use super::schema::{CORE, ENTERPRISE};
-use super::ties::REFUSED_ID;
 use crate::accounts::{Holder, cut};
 
 /// What only the server says, or nobody may keep.

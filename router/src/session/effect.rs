@@ -12,11 +12,11 @@ use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Call, Event, Reconnect};
 use tonic::Code;
 
+use crate::codec::spelling::Spelling;
 use crate::hub::{People, Read, SharedEvent};
 use crate::pace::Pace;
 use crate::principal::Principal;
-use crate::proposal::{Committed, Proposal};
-use crate::spelling::Spelling;
+use crate::requests::proposal::{Committed, Proposal};
 
 /// Something to do for a session.
 #[derive(Debug)]

@@ -13,12 +13,13 @@ use hansard_proto::v1::{
 use tonic::Code;
 
 use super::{Effect, Open};
-use crate::connection::Soft;
+use crate::codec::spelling::{self, Spelling};
+use crate::inbox::Soft;
 use crate::limits::{MAX_AGENT_BYTES, MAX_CALLS, MAX_SENDS, MAX_TOKEN_BYTES};
-use crate::proposal::Proposal;
 use crate::refuse::{Fault, field, overloaded, too_long, unauthenticated};
-use crate::spelling::{self, Spelling};
-use crate::{convert, fields, proposals, reason};
+use crate::requests::proposal::Proposal;
+use crate::requests::{fields, proposals};
+use crate::{convert, reason};
 
 /// Whether a hello may be looked at further.
 pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {

@@ -9,7 +9,7 @@ mod answer_tests;
 mod effect;
 mod follow;
 mod frames;
-mod owed;
+mod pending_follows;
 #[cfg(test)]
 mod rate_tests;
 #[cfg(test)]
@@ -26,20 +26,21 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{self, ConnectRequest, Refusal, Reply, Welcome, connect_request, reply};
+use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 use tonic::Code;
 
 pub(crate) use effect::{Admission, Effect, End, Item, Page, PageRequest, Rings, Secret, Tag};
 pub(crate) use follow::Follows;
 
-use crate::bucket::Bucket;
-use crate::connection::{Asked, Soft};
-use crate::convert;
+use crate::connection::Asked;
+use crate::inbox::Soft;
 use crate::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
 use crate::pace::Pace;
-use crate::proposal::{Committed, Proposal};
-use crate::{fields, reason, refuse};
-use owed::Owed;
+use crate::requests::fields;
+use crate::requests::proposal::{Committed, Proposal};
+use crate::{convert, reason, refuse};
+use pending_follows::Owed;
 
 /// Why bytes are no frame.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -14,11 +14,11 @@ use tokio::time::Instant;
 use tonic::Code;
 
 use super::*;
+use crate::codec::spelling::Spelling;
 use crate::hub::{Read, SharedEvent};
 use crate::limits::{MAX_CALLS, MAX_PAGES, MAX_SENDS};
 use crate::pace::MessageRates;
 use crate::principal::Principal;
-use crate::spelling::Spelling;
 
 pub(super) const ROOM: RoomId = RoomId::from_bytes([7; 16]);
 pub(super) const REQUEST: RequestId = RequestId::from_bytes([8; 16]);

@@ -11,9 +11,9 @@ use tonic::Code;
 
 use super::begin::{begin, done};
 use super::request::{Own, Refused, peer};
-use super::settings::name_of;
+use crate::config::sign_in::name_of;
 use crate::edge::Edge;
-use crate::http::answer;
+use crate::http_util::response;
 use crate::reason;
 
 /// `GET /v1/sign-in`: what the page offers.
@@ -31,7 +31,7 @@ pub(crate) async fn options(State(edge): State<Arc<Edge>>, request: Request) -> 
         "passkey": config.has_passwords() && site.has_name(),
         "ldap": edge.ldap.is_some(),
     });
-    Ok(answer::json(StatusCode::OK, offered.to_string()))
+    Ok(response::json(StatusCode::OK, offered.to_string()))
 }
 
 #[derive(Deserialize)]

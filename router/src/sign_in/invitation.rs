@@ -12,14 +12,15 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::begin::{begin, begin_anew, done};
-use super::password::check_new;
+use super::hashing::check_new;
 use super::passwords::check_offered;
 use super::request::{Own, Refused, peer};
 use crate::accounts::{Held, Secret};
 use crate::admission::bearer;
 use crate::edge::Edge;
-use crate::http::answer;
-use crate::{convert, reason, refuse, visible};
+use crate::http_util::response;
+use crate::requests::visible;
+use crate::{convert, reason, refuse};
 
 /// Longest user name, bytes.
 const MAX_USER_NAME: usize = 256;
@@ -46,7 +47,7 @@ pub(crate) async fn invited(State(edge): State<Arc<Edge>>, request: Request) -> 
         "by": held.holder.as_ref().map(|holder| holder.name()),
         "expires": convert::timestamp_s(held.credential.expires_s()).to_string(),
     });
-    Ok(answer::json(StatusCode::OK, told.to_string()))
+    Ok(response::json(StatusCode::OK, told.to_string()))
 }
 
 /// `POST /v1/invitation`: comes, and is signed in.

@@ -3,40 +3,38 @@
 //!
 //! Whatever a cookie authorises is asked for by [`Own`] requests, which only the page itself can make.
 
-mod back;
 mod begin;
-mod common;
+mod common_passwords;
+mod cookie_auth;
 mod demo;
+mod hashing;
 mod invitation;
 pub(crate) mod oidc;
 mod passkeys;
-mod password;
 mod passwords;
+mod redirect;
 mod request;
 mod session;
-mod settings;
 mod site;
-mod visit;
 mod webauthn;
 
 use std::sync::Arc;
 
 use hansard_runtime::net::Transport;
+use hansard_runtime::shares::Shares;
 
-pub(crate) use back::field;
+pub(crate) use cookie_auth::visitor;
 pub(crate) use demo::{demo, options};
 pub(crate) use invitation::{accept, invited};
 pub(crate) use passkeys::{begin_adding, begin_using, finish_adding, finish_using};
 pub(crate) use passwords::{change_password, sign_in};
+pub(crate) use redirect::field;
 pub(crate) use session::{end, token};
-pub use settings::{Hidden, SignInConfig, SignInError};
-pub(crate) use visit::visitor;
 
 use crate::auth::OperatorRule;
-use crate::config::RouterConfig;
-use crate::shares::Shares;
+use crate::config::{RouterConfig, SignInConfig};
+use hashing::Passwords;
 use oidc::Provider;
-use password::Passwords;
 
 /// Requests of people who are not signed in, from one address, that are looked at together; further ones wait.
 const GUESTS: usize = 64;

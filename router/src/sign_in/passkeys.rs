@@ -20,7 +20,7 @@ use super::request::{Own, Refused};
 use super::webauthn::{ALGORITHMS, Made, Passkey, PasskeyError, Used, Wanted};
 use crate::accounts::sha256;
 use crate::edge::Edge;
-use crate::http::answer;
+use crate::http_util::response;
 use crate::{reason, refuse};
 
 /// The cookie that holds a challenge.
@@ -108,7 +108,7 @@ fn challenge(edge: &Edge, own: &Own, options: impl FnOnce(&str) -> Value) -> Res
     bytes[..8].copy_from_slice(&now_s(edge).to_be_bytes());
     let challenge = BASE64URL_NOPAD.encode(&bytes);
     let cookie = own.site.set_cookie(COOKIE, &challenge, SECONDS, false);
-    ([(SET_COOKIE, cookie)], answer::json(StatusCode::OK, options(&challenge).to_string())).into_response()
+    ([(SET_COOKIE, cookie)], response::json(StatusCode::OK, options(&challenge).to_string())).into_response()
 }
 
 /// The challenge that the browser has, if it is not too old.

@@ -11,7 +11,7 @@ use serde::Deserialize;
 use tonic::Code;
 
 use super::begin::{begin, begin_anew, done};
-use super::password::check_new;
+use super::hashing::check_new;
 use super::request::{Own, Refused};
 use crate::accounts::Holder;
 use crate::edge::Edge;

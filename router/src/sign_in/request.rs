@@ -8,6 +8,7 @@ use axum::response::{IntoResponse, Response};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::rpc::Status;
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::shares::Share;
 use http::HeaderMap;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
@@ -15,9 +16,8 @@ use tokio::time::Instant;
 use super::site::Site;
 use super::{GUESTS, SignIn};
 use crate::edge::Edge;
-use crate::http::{answer, body};
+use crate::http_util::{body, response};
 use crate::limits::UNARY_TIMEOUT;
-use crate::shares::Share;
 use crate::{reason, refuse};
 
 /// A refusal, as programs read it.
@@ -32,7 +32,7 @@ impl From<Status> for Refused {
 
 impl IntoResponse for Refused {
     fn into_response(self) -> Response {
-        answer::refused(&self.0)
+        response::refused(&self.0)
     }
 }
 

@@ -15,7 +15,7 @@ use super::begin::{COOKIE, done, forget};
 use super::request::{Own, Refused};
 use crate::accounts::{Held, Holder, Secret};
 use crate::edge::Edge;
-use crate::http::answer;
+use crate::http_util::response;
 use crate::{convert, reason, refuse};
 
 /// Who is signed in by a browser.
@@ -49,7 +49,7 @@ pub(crate) async fn token(State(edge): State<Arc<Edge>>, own: Own) -> Result<Res
     let (token, expires_s) = edge.accounts().page_token(&who.secret, &who.held.credential);
     let expires = convert::timestamp_s(expires_s).to_string();
     let told = json!({ "token": token, "expires": expires, "person": who.holder.person.to_string() });
-    Ok(answer::json(StatusCode::OK, told.to_string()))
+    Ok(response::json(StatusCode::OK, told.to_string()))
 }
 
 #[derive(Default, Deserialize)]

@@ -15,11 +15,12 @@ use hansard_proto::{status, v1};
 use tonic::Code;
 
 use super::audit::time_us;
-use super::{Cx, people, policy, shown};
+use super::{Cx, people, policy, views};
 use crate::directory::Target;
 use crate::principal::Scopes;
+use crate::reason;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{fields, reason};
+use crate::requests::fields;
 
 /// Longest e-mail address, bytes.
 const MAX_EMAIL: usize = 254;
@@ -48,7 +49,7 @@ impl Cx<'_> {
     ) -> Result<Option<v1::Person>, Fault> {
         let done = self.change(request, action).await?;
         let person = done.person.ok_or_else(wrong_answer)?;
-        Ok(Some(shown::to(self.who, &person, self.edge.clock.now_us())))
+        Ok(Some(views::to(self.who, &person, self.edge.clock.now_us())))
     }
 }
 
@@ -60,8 +61,8 @@ pub(super) async fn get(cx: &Cx<'_>, _asked: v1::GetAccountRequest) -> Result<v1
     let notes = notes.notes.into_iter().next().unwrap_or_default();
     let person = people.people.first();
     Ok(v1::GetAccountResponse {
-        person: person.map(|person| shown::oneself(person, cx.edge.clock.now_us())),
-        digest: person.map(shown::digest),
+        person: person.map(|person| views::oneself(person, cx.edge.clock.now_us())),
+        digest: person.map(views::digest),
         operator: cx.who.operator,
         settings: notes.text,
         settings_revision: notes.revision,
@@ -100,7 +101,7 @@ pub(super) async fn list_credentials(
     let Outcome::Credentials(page) = cx.ask(Target::Meta, Call::ReadCredentials(read)).await? else {
         return Err(wrong_answer());
     };
-    let credentials = page.credentials.iter().map(shown::credential).collect::<Result<_, _>>()?;
+    let credentials = page.credentials.iter().map(views::credential).collect::<Result<_, _>>()?;
     Ok(v1::ListCredentialsResponse { credentials })
 }
 
@@ -253,7 +254,7 @@ async fn secret(
     let Outcome::Credentials(page) = cx.ask(Target::Meta, Call::ReadCredentials(read)).await? else {
         return Err(wrong_answer());
     };
-    page.credentials.first().map(shown::credential).transpose()
+    page.credentials.first().map(views::credential).transpose()
 }
 
 pub(super) async fn end_credential(
@@ -377,7 +378,7 @@ pub(super) async fn act_done(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Op
         0 => Ok(None),
         // Nodes of earlier releases tell its number alone.
         act if done.act_row.is_empty() => act_of(cx, act).await,
-        act => shown::act(&wire::ActView { act, row: done.act_row.clone() }).map(Some),
+        act => views::act(&wire::ActView { act, row: done.act_row.clone() }).map(Some),
     }
 }
 
@@ -400,7 +401,7 @@ pub(super) async fn list_acts(cx: &Cx<'_>, asked: v1::ListActsRequest) -> Result
 
 async fn scan(cx: &Cx<'_>, wanted: wire::ScanActs) -> Result<(Vec<v1::Act>, bool), Fault> {
     let Outcome::Acts(page) = cx.ask(Target::Meta, Call::ScanActs(wanted)).await? else { return Err(wrong_answer()) };
-    Ok((page.acts.iter().map(shown::act).collect::<Result<_, _>>()?, page.more))
+    Ok((page.acts.iter().map(views::act).collect::<Result<_, _>>()?, page.more))
 }
 
 /// The number of an act or of a question.

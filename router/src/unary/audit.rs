@@ -20,10 +20,11 @@ use hansard_proto::v1;
 use super::Cx;
 use super::account::act;
 use super::retention::{least_words, retention_words};
-use super::shown::named;
+use super::views::named;
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Shards that are told of a hold at once.
 const AT_ONCE: usize = 16;

@@ -4,10 +4,11 @@ use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};
 use hansard_proto::v1;
 
-use crate::proposal::Proposal;
-use crate::proposals::{self, because};
+use crate::reason;
 use crate::refuse::Fault;
-use crate::{fields, reason};
+use crate::requests::fields;
+use crate::requests::proposal::Proposal;
+use crate::requests::proposals::{self, because};
 
 type Change = Result<Proposal, Fault>;
 

@@ -18,8 +18,9 @@ use tonic::Code;
 use super::Cx;
 use crate::directory::Target;
 use crate::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
+use crate::reason;
 use crate::refuse::{Fault, field, unavailable, wrong_answer};
-use crate::{fields, reason};
+use crate::requests::fields;
 
 /// Longest shard name or id, bytes.
 const MAX_SHARD_BYTES: usize = 64;

@@ -17,10 +17,11 @@ use hansard_proto::{status, v1};
 
 use super::Cx;
 use super::audit::{one, scan, time};
-use super::look::{because, entry, look};
+use super::audit_reads::{because, entry, look};
 use crate::directory::Target;
+use crate::reason;
 use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{fields, reason};
+use crate::requests::fields;
 
 /// Rooms that are looked at at once.
 const AT_ONCE: usize = 8;

@@ -11,7 +11,8 @@ use super::page::Place;
 use super::{Cx, audit};
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Erases a part of one room. A page token has the room before it, and the seq above which this one goes on.
 pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {

@@ -12,9 +12,10 @@ use hansard_proto::{status, v1};
 
 use super::Cx;
 use super::page::{self, Place};
+use crate::convert;
 use crate::directory::Target;
 use crate::refuse::{Fault, wrong_answer};
-use crate::{convert, fields, proposals};
+use crate::requests::{fields, proposals};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;

@@ -2,13 +2,13 @@
 
 mod account;
 mod audit;
+mod audit_reads;
 mod backlog;
 mod changes;
 mod checkpoints;
 mod cluster;
 mod collect;
 mod erasure;
-mod look;
 mod messages;
 mod operators;
 pub(crate) mod page;
@@ -21,8 +21,8 @@ mod retention;
 mod reviews;
 mod rooms;
 mod search;
-mod shown;
 mod talk;
+mod views;
 
 use bytes::Bytes;
 pub use cluster::shown as shown_status;
@@ -39,8 +39,8 @@ use tonic::Code;
 use crate::directory::Target;
 use crate::edge::Edge;
 use crate::principal::{Principal, Scopes};
-use crate::proposal::Proposal;
 use crate::refuse::{Fault, field};
+use crate::requests::proposal::Proposal;
 use crate::{notice, reason};
 
 /// Bytes of a request with a rule book, as plain gRPC and HTTP take it: 10,000 groups by names of 100 letters.
@@ -280,9 +280,9 @@ methods! {
     "hansard.v1.AuditService/AskScope" => audit::ask_scope,
     "hansard.v1.AuditService/EndScope" => audit::end_scope,
     "hansard.v1.AuditService/ListScopes" => audit::list_scopes,
-    "hansard.v1.AuditService/ListScopedRooms" => look::list_rooms,
-    "hansard.v1.AuditService/ListTalk" => look::list_talk,
-    "hansard.v1.AuditService/ListVersions" => look::list_versions,
+    "hansard.v1.AuditService/ListScopedRooms" => audit_reads::list_rooms,
+    "hansard.v1.AuditService/ListTalk" => audit_reads::list_talk,
+    "hansard.v1.AuditService/ListVersions" => audit_reads::list_versions,
     "hansard.v1.AuditService/ListDeeds" => audit::list_deeds,
     "hansard.v1.AuditService/PlaceHold" => audit::place_hold,
     "hansard.v1.AuditService/LiftHold" => audit::lift_hold,
@@ -298,7 +298,7 @@ methods! {
     "hansard.v1.AuditService/GetNotice" => audit::get_notice,
     "hansard.v1.AuditService/AcceptNotice" => audit::accept_notice,
     "hansard.v1.AuditService/ListAcceptances" => audit::list_acceptances,
-    "hansard.v1.AuditService/SearchRecord" => look::search,
+    "hansard.v1.AuditService/SearchRecord" => audit_reads::search,
     "hansard.v1.AuditService/SaveCollection" => collect::save,
     "hansard.v1.AuditService/ListCollections" => collect::list,
     "hansard.v1.AuditService/CollectMessages" => collect::collect,

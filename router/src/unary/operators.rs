@@ -18,7 +18,8 @@ use super::audit::time_us;
 use super::page::Place;
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;

@@ -19,7 +19,8 @@ use super::Cx;
 use crate::directory::Target;
 use crate::leavers::is_directory;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPeopleRequest) -> Result<v1::GetPeopleResponse, Fault> {
     let wanted = match asked.ids.is_empty() {

@@ -21,7 +21,8 @@ use super::page::Place;
 use super::{Cx, people};
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 

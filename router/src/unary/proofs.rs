@@ -11,7 +11,8 @@ use hansard_proto::v1;
 use super::Cx;
 use crate::directory::Target;
 use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Hashes of one answer.
 const HASHES: usize = 1_000;

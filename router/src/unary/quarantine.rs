@@ -10,7 +10,8 @@ use hansard_proto::v1;
 use super::Cx;
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Bytes of the reason why a file is released: it stands where a scanner says what it found.
 const REASON: usize = 500;

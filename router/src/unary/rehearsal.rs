@@ -7,7 +7,7 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::v1;
 
-use super::look::because;
+use super::audit_reads::because;
 use super::page::Place;
 use super::{Cx, policy};
 use crate::directory::Target;

@@ -10,8 +10,9 @@ use tonic::Code;
 use super::Cx;
 use super::account::{act, act_of};
 use super::audit::{audit, scan, tell_shards};
+use crate::reason;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{fields, reason};
+use crate::requests::fields;
 
 pub(super) fn least_words(of: Kept, least: Option<LeastTime>) -> String {
     let strict = if least.is_some_and(|least| least.strict) { ", strictly" } else { "" };

@@ -9,10 +9,11 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1;
 
-use super::{Cx, look};
+use super::{Cx, audit_reads};
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Shards that one page looks at, if the first have nothing: each look is an entry.
 const SHARDS: usize = 16;
@@ -36,7 +37,7 @@ pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListReviewsRequest) -> Result<v
         if left == 0 {
             break;
         }
-        let wire::LookAtShard { request_id, case, reason, .. } = look::because(cx, asked.look.clone())?;
+        let wire::LookAtShard { request_id, case, reason, .. } = audit_reads::because(cx, asked.look.clone())?;
         let wanted = wire::AskReview { request_id, case, reason, decided, after, limit: left, decide: None };
         let page = ask(cx, Target::Ordinal(shard), wanted).await?;
         for item in &page.items {

@@ -13,9 +13,10 @@ use tonic::Code;
 use super::page::{self, Place};
 use super::{Cx, people};
 use crate::directory::Target;
-use crate::proposal::Proposal;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::requests::proposal::Proposal;
+use crate::{convert, reason};
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
 const CLAIM_DIRECT: u32 = 1_001;

@@ -14,7 +14,8 @@ use hansard_proto::v1;
 use super::Cx;
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;

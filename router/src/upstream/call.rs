@@ -21,12 +21,12 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::asker::{Answer, Asker, Lost};
+use super::caller::{Answer, Asker, Lost};
 use super::{Conn, Upstream};
 use crate::directory::{Route, Target};
 use crate::limits::{CALL_TIMEOUT, LINK_CALLS, RETRY_PAUSE};
 use crate::principal::Principal;
-use crate::proposal::{Committed, Proposal};
+use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
 /// How long a replica near may take to answer before the leader is asked: it asks the leader itself, for less.

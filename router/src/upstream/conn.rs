@@ -16,11 +16,11 @@ use prost::Message;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 
-use super::asker::{Answer, Answers, Asker, Lost};
 use super::batch::{Batches, Item};
+use super::caller::{Answer, Answers, Asker, Lost};
 use super::waiting::{Waiting, Waitings};
 use super::window::{Held, Window};
-use crate::proposal::Committed;
+use crate::requests::proposal::Committed;
 
 /// Names a connection; a node that is linked anew has another one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]

@@ -1,8 +1,8 @@
 //! To the nodes: one link each, batched both ways, and calls that find the leader.
 
-mod asker;
 mod batch;
 mod call;
+mod caller;
 mod conn;
 mod link;
 mod pages;
@@ -18,11 +18,12 @@ use hansard_domain::{NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1::{Directory as DirectoryMessage, LinkHello, RoomFeed, Signal, Subscribe};
 use hansard_proto::convert::bytes;
 use hansard_runtime::net::Tls;
+use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
 use tokio::task::AbortHandle;
 
-pub(crate) use asker::{Answered, Asker};
 pub(crate) use call::{First, Ticket};
+pub(crate) use caller::{Answered, Asker};
 pub(crate) use conn::{Conn, ConnId};
 
 use crate::directory::{Directory, Target};
@@ -30,7 +31,6 @@ use crate::hub::{Feeds, Start};
 use crate::limits::PAGES_PER_PERSON;
 use crate::metrics::Metrics;
 use crate::run::Seams;
-use crate::shares::Shares;
 use batch::Item;
 
 /// How often the list of links is compared with the placement, besides when that changes.

@@ -4,6 +4,7 @@ use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::rpc::Status;
 use hansard_proto::weight::answer_kib;
+use hansard_runtime::shares::Share;
 use tokio::time::Instant;
 
 use super::Upstream;
@@ -11,7 +12,6 @@ use crate::directory::Target;
 use crate::limits::{CALL_TIMEOUT, PAGES_PER_PERSON};
 use crate::principal::Principal;
 use crate::refuse;
-use crate::shares::Share;
 
 impl Upstream {
     /// Acquires a permit for a paged read; waits while this person has too many under way. `None` for other calls.

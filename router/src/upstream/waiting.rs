@@ -3,7 +3,7 @@
 use hansard_domain::ShardId;
 use tokio::time::Instant;
 
-use super::asker::Asker;
+use super::caller::Asker;
 use crate::limits::LINK_CALLS;
 
 /// Bits of a call's id that are its place; the others count how often the place was taken.

@@ -4,8 +4,8 @@
 mod attempt;
 mod logout;
 mod pages;
+mod profile;
 mod provider;
-mod said;
 
 pub(crate) use pages::{CALLBACK, come_back, go, logout};
 pub(crate) use provider::Provider;

@@ -17,9 +17,9 @@ use super::attempt::Attempt;
 use super::provider::{Provider, Told};
 use crate::accounts::{Holder, cut};
 use crate::edge::Edge;
-use crate::http::body;
-use crate::sign_in::back::{field, place};
+use crate::http_util::body;
 use crate::sign_in::begin::begin_named;
+use crate::sign_in::redirect::{field, place};
 use crate::sign_in::request::{Refused, peer};
 use crate::{reason, refuse};
 

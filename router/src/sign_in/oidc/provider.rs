@@ -12,10 +12,9 @@ use tokio::time::{Instant, timeout};
 
 use super::attempt::Attempt;
 use super::logout::SignedOut;
-use super::said::Said;
+use super::profile::Said;
 use crate::auth::{Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, Wanted};
-use crate::config::RouterConfig;
-use crate::sign_in::Hidden;
+use crate::config::{Hidden, RouterConfig};
 
 /// How long it is believed what the provider said of itself.
 const KNOWN: Duration = Duration::from_secs(3_600);

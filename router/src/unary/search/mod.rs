@@ -16,7 +16,8 @@ use self::text::{Now, Typed};
 use super::{Cx, people, rooms};
 use crate::directory::Target;
 use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// People whom one name may mean.
 const NAMESAKES: u32 = 20;

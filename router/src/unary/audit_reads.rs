@@ -16,7 +16,8 @@ use super::page::Place;
 use super::search::{excerpt, in_record};
 use crate::directory::Target;
 use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use crate::requests::fields;
+use crate::{convert, reason};
 
 /// Shards that one page of rooms looks at, if the first have none: each look is an entry.
 const SHARDS: usize = 16;

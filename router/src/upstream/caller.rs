@@ -6,8 +6,8 @@ use hansard_proto::cluster::v1::Proposed;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use tokio::sync::oneshot;
 
-use crate::connection::Inbox;
-use crate::proposal::Committed;
+use crate::inbox::Inbox;
+use crate::requests::proposal::Committed;
 
 /// Why a call over a link has no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -8,7 +8,7 @@ use hansard_domain::RoomId;
 use hansard_proto::v1::connect_request::Frame;
 use tokio::time::Instant;
 
-use crate::fields;
+use crate::requests::fields;
 
 /// Least time between two tries to pay, so that many small steps do not cost more than what they start.
 const STEP: Duration = Duration::from_millis(10);

@@ -5,9 +5,8 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 
 use bytes::Bytes;
+use hansard_runtime::shares::Share;
 use hyper::body::{Body, Frame, SizeHint};
-
-use crate::shares::Share;
 
 /// Bytes that are given to the connection at a time.
 const PART: usize = 32 << 10;

@@ -5,8 +5,7 @@ use std::fmt;
 use http::Uri;
 use serde::{Deserialize, Serialize};
 
-use crate::config::{RouterConfig, is_loopback, is_safe_url};
-use crate::ldap::LdapConfig;
+use crate::config::{LdapConfig, RouterConfig, is_loopback, is_safe_url};
 
 /// Longest time that a browser may stay signed in, hours: 400 days, as long as browsers keep a cookie.
 const MAX_SESSION_HOURS: u64 = 400 * 24;

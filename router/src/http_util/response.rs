@@ -61,7 +61,7 @@ fn code(refused: &Status) -> StatusCode {
 }
 
 /// For paths that take nothing else.
-pub(super) async fn only_post() -> Response {
+pub(crate) async fn only_post() -> Response {
     (StatusCode::METHOD_NOT_ALLOWED, "This path takes POST, with JSON in the body.\n").into_response()
 }
 

@@ -10,11 +10,11 @@ use prost::Message;
 use tokio::time::Instant;
 
 use super::{Change, Heard, OFFLINE, Presence, Presences, Repeats};
-use crate::connection::{Inbox, Soft};
 use crate::convert;
 use crate::directory::Target;
 use crate::edge::Edge;
 use crate::hub::People;
+use crate::inbox::{Inbox, Soft};
 use crate::limits::PRESENCE_ROOMS;
 
 /// People of a room of whose presence a new follower is told.

@@ -6,9 +6,9 @@ use hansard_domain::{Action, Content};
 use hansard_proto::hot::SendFrame;
 use hansard_proto::v1::Send;
 
-use crate::fields;
-use crate::proposal::Proposal;
 use crate::refuse::Fault;
+use crate::requests::fields;
+use crate::requests::proposal::Proposal;
 
 /// Says something, in a frame that is plain; `None` if there is something wrong with the text.
 pub(crate) fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {

@@ -10,7 +10,7 @@ use prost_types::Duration;
 
 use crate::reason;
 use crate::refuse::{Fault, field, too_long};
-use crate::visible::is_visible;
+use crate::requests::visible::is_visible;
 
 type Checked<T> = Result<T, Fault>;
 

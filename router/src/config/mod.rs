@@ -1,5 +1,8 @@
 //! What a router must be told.
 
+mod ldap;
+mod sign_in;
+
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -7,9 +10,11 @@ use hansard_domain::meta::book::Zone;
 use hansard_runtime::net::TlsPaths;
 use serde::{Deserialize, Serialize};
 
+pub use ldap::LdapConfig;
+pub use sign_in::{Hidden, SignInConfig, SignInError};
+
 use crate::limits::{FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
-use crate::sign_in::{SignInConfig, SignInError};
 
 /// A router's configuration.
 #[derive(Debug, Clone, Serialize, Deserialize)]

@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tonic::Code;
 
-use super::common::is_common;
+use super::common_passwords::is_common;
 use crate::{reason, refuse};
 
 /// Shortest password, characters.

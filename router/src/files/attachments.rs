@@ -11,9 +11,10 @@ use super::uploads::{LIFE_S, ticket};
 use super::{Store, fault};
 use crate::edge::Edge;
 use crate::principal::Principal;
-use crate::proposal::Proposal;
+use crate::reason;
 use crate::refuse::{Fault, too_long};
-use crate::{proposals, reason};
+use crate::requests::proposal::Proposal;
+use crate::requests::proposals;
 
 impl Edge {
     /// What is to be committed of a message that comes with files. Where nothing is said besides, their names are its text, so that programs which

@@ -10,8 +10,8 @@ use hansard_proto::status;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::inbox::{Inbox, Order, Soft};
 use crate::auth::TokenError;
+use crate::inbox::{Inbox, Order, Soft};
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;

@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use hansard_ldap::{Config, Directory, DirectoryError, Secret};
 use serde::{Deserialize, Serialize};
 
-use crate::sign_in::Hidden;
+use crate::config::Hidden;
 
 /// See the module. Without addresses there is no such directory.
 #[derive(Debug, Clone, Serialize, Deserialize)]

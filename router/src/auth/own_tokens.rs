@@ -5,13 +5,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hansard_domain::meta::accounts::{Attribute, CredentialKind};
 use hansard_domain::{CredentialId, PersonId};
 use hansard_proto::rpc::Status;
+use hansard_runtime::shares::{Share, Shares};
 use tokio::time::Instant;
 
 use super::TokenError;
 use super::generations::Generations;
 use crate::accounts::{Held, PageToken, Secret, credential};
 use crate::limits::{CALL_TIMEOUT, CREDENTIAL_TRUST_S, CREDENTIALS_CACHE, UNKNOWN_KEYS_PER_ADDRESS};
-use crate::shares::{Share, Shares};
 use crate::upstream::Upstream;
 
 /// A token of the cluster's own, on its way to be looked up.
