@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Span;
 
-use crate::edge::Edge;
+use crate::context::Identity;
 use crate::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
 use crate::principal::Principal;
 use crate::{reason, refuse};
@@ -59,27 +59,28 @@ impl Places {
 /// Who calls, and the call's places. There is none for a token that nobody has signed, nor while its key is looked for. Operators who ask for
 /// the cluster's status are let in also while nobody else is: that is when it is wanted most.
 pub(crate) async fn admit(
-    edge: &Edge,
+    identity: &Identity,
+    slots: &Places,
     headers: &HeaderMap,
     peer: Option<&PeerInfo>,
     wants_status: bool,
 ) -> Result<(Principal, [Share; 2]), Status> {
     let missing = || refuse::unauthenticated(reason::TOKEN_MISSING, "give a token: `authorization: Bearer TOKEN`");
     let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
-    let (place, who) = if wants_status && edge.directory.check_fresh().is_err() {
-        let who = edge.auth.onlooker(token, &host).await?;
-        (edge.places.take()?, who)
+    let (place, who) = if wants_status && identity.directory.check_fresh().is_err() {
+        let who = identity.auth.onlooker(token, &host).await?;
+        (slots.take()?, who)
     } else {
-        let checked = edge.auth.check(token, &host).await?;
-        (edge.places.take()?, edge.auth.identify(checked, &edge.upstream).await?)
+        let checked = identity.auth.check(token, &host).await?;
+        (slots.take()?, identity.auth.identify(checked, &identity.upstream).await?)
     };
     if let Some(peer) = peer {
         peer.admittance.admit();
     }
-    let rate = edge.sessions.rate(who.person);
+    let rate = identity.sessions.rate(who.person);
     let taken = rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now());
-    let taken = taken.map_err(refuse::rate_limited).and_then(|()| edge.places.take_of(who.person));
-    let of_person = taken.inspect_err(|status| edge.refusals.add(&who, status))?;
+    let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_of(who.person));
+    let of_person = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
     Ok((who, [place, of_person]))
 }
 

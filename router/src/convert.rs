@@ -3,14 +3,11 @@
 use std::ops::RangeInclusive;
 
 use bytes::Bytes;
-use hansard_domain::{Interval, Kind, PersonId, RoomId, Sight};
+use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1 as edge;
 pub(crate) use hansard_proto::convert::duration;
 use hansard_proto::v1;
 use prost_types::{Duration, Timestamp};
-
-use crate::hub::SharedEvent;
-use crate::session::{Item, Page};
 
 /// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
 pub(crate) const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
@@ -66,42 +63,6 @@ pub(crate) fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
     })
 }
 
-/// An entry for a hub.
-pub(crate) fn shared(room: RoomId, entry: &edge::Entry) -> SharedEvent {
-    let actor = person(&entry.actor);
-    let ends = match u16::try_from(entry.kind).ok().and_then(Kind::from_number) {
-        Some(Kind::Left) => actor,
-        Some(Kind::Removed) => person(&entry.person),
-        _ => None,
-    };
-    SharedEvent::new(event(room, entry), actor, ends)
-}
-
-/// A page of history for a session.
-pub(crate) fn page(room: RoomId, page: &edge::HistoryPage) -> Page {
-    let mut items: Vec<Item> = page.entries.iter().map(|entry| Item::Event(event(room, entry))).collect();
-    items.extend(page.gaps.iter().map(|gap| Item::Gap {
-        from: gap.from_seq,
-        to: gap.to_seq,
-        reason: i32::try_from(gap.reason).unwrap_or(0),
-    }));
-    items.sort_by_key(|item| match item {
-        Item::Event(event) => event.seq,
-        Item::Gap { from, .. } => *from,
-    });
-    Page { items, head: page.head_seq, ended: page.ended, sight: sight(&page.visible) }
-}
-
-/// What a person may see of a room. A node that does not tell withholds nothing.
-fn sight(visible: &[edge::SeqRange]) -> Sight {
-    if visible.is_empty() {
-        return Sight::whole();
-    }
-    let interval =
-        |range: &edge::SeqRange| Interval { from: range.from_seq, to: (range.to_seq > 0).then_some(range.to_seq) };
-    Sight::new(visible.iter().map(interval).collect())
-}
-
 /// A gap as clients see it.
 pub(crate) fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
     v1::Gap {
@@ -152,8 +113,6 @@ pub(crate) fn room_view(view: &edge::RoomView) -> v1::Room {
 
 #[cfg(test)]
 mod tests {
-    use hansard_proto::convert::bytes;
-
     use super::*;
 
     #[test]
@@ -162,20 +121,5 @@ mod tests {
             let presence = v1::Presence { answer_at: Some(timestamp_s(seconds)), ..v1::Presence::default() };
             assert!(hansard_proto::json::encode(&presence).is_ok(), "{seconds}");
         }
-    }
-
-    #[test]
-    fn ends_are_known() {
-        let (actor, other) = (PersonId::from_bytes([1; 16]), PersonId::from_bytes([2; 16]));
-        let entry = |kind: Kind| edge::Entry {
-            kind: kind.number().into(),
-            actor: bytes(actor),
-            person: bytes(other),
-            ..edge::Entry::default()
-        };
-        let room = RoomId::from_bytes([3; 16]);
-        assert_eq!(shared(room, &entry(Kind::Left)).ends, Some(actor));
-        assert_eq!(shared(room, &entry(Kind::Removed)).ends, Some(other));
-        assert_eq!(shared(room, &entry(Kind::Invited)).ends, None);
     }
 }

@@ -39,7 +39,7 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
         }
     }
     let until = Instant::now() + FAREWELL.min(time);
-    while !(edge.sessions.is_empty() && edge.places.are_free()) && Instant::now() < until {
+    while !(edge.sessions.is_empty() && edge.call_slots.are_free()) && Instant::now() < until {
         tokio::time::sleep(PACE).await;
     }
 }

@@ -1,29 +1,30 @@
-//! The router's parts, and how what comes from the nodes reaches them.
+//! The state that connections and request handlers share. The modules below it take only the parts that they need.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::{Action, PersonId, RoomId};
-use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
+use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_runtime::{Clock, Entropy};
 use tokio::time::Instant;
 
 use crate::admission::Places;
-use crate::auth::Auth;
+use crate::context::Identity;
 use crate::directory::{Directory, Target};
+use crate::file_store::{self, Store};
 use crate::hub::Hubs;
 use crate::inbox::{Order, Soft};
-use crate::ldap::Ldap;
 use crate::metrics::Metrics;
 use crate::pace::{self, Pace};
-use crate::presence::{Presences, Repeats};
+use crate::presence::PresenceRelay;
 use crate::principal::Principal;
+use crate::reason;
 use crate::refusals::Refusals;
+use crate::refuse::{self, Fault};
 use crate::sessions::Sessions;
 use crate::sign_in::SignIn;
-use crate::upstream::{ConnId, LinkEvents, Upstream};
-use crate::{convert, files, reason, refuse};
+use crate::upstream::Upstream;
 
 /// Everything that connections and calls share.
 pub(crate) struct Edge {
@@ -36,36 +37,35 @@ pub(crate) struct Edge {
     /// The way to the nodes.
     pub(crate) upstream: Arc<Upstream>,
     /// Followed rooms.
-    pub(crate) hubs: Hubs,
-    /// Tokens.
-    pub(crate) auth: Auth,
+    pub(crate) hubs: Arc<Hubs>,
+    /// Presence.
+    pub(crate) presence: PresenceRelay,
+    /// Tokens and accounts.
+    pub(crate) identity: Arc<Identity>,
     /// How people sign in by a browser.
-    pub(crate) sign_in: SignIn,
-    /// Where pages of people begin for directories that speak SCIM.
-    pub(crate) scim_places: crate::page_starts::Places,
-    /// The company's directory, if it is one that speaks LDAP.
-    pub(crate) ldap: Option<Ldap>,
+    pub(crate) sign_in: Arc<SignIn>,
     /// Where files are, if there is a store for them.
-    pub(crate) store: Option<files::Store>,
+    pub(crate) store: Option<Store>,
     /// Unary calls under way.
-    pub(crate) places: Places,
+    pub(crate) call_slots: Places,
     /// Open sessions.
-    pub(crate) sessions: Sessions,
+    pub(crate) sessions: Arc<Sessions>,
     /// Refusals on their way to the record.
-    pub(crate) refusals: Refusals,
+    pub(crate) refusals: Arc<Refusals>,
     /// Metrics.
     pub(crate) metrics: Arc<Metrics>,
     /// The clock.
     pub(crate) clock: Arc<dyn Clock>,
     /// Randomness.
     pub(crate) entropy: Arc<dyn Entropy>,
-    /// Presence that is known. Interest in it: see [`Hubs::tell_of`].
-    pub(crate) presences: Mutex<Presences>,
-    /// Whose presence is told to the other routers again.
-    pub(crate) repeats: Mutex<Repeats>,
 }
 
 impl Edge {
+    /// The store of files, or a refusal if there is none.
+    pub(crate) fn store(&self) -> Result<&Store, Fault> {
+        file_store::required(self.store.as_ref())
+    }
+
     /// Somebody writes something. Says how long they wait for it, if it is more than they may.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
         if !pace::is_typed(action) {
@@ -108,7 +108,7 @@ impl Edge {
     }
 
     /// Returns whether it was passed on.
-    fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
+    pub(crate) fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
         self.hubs.typing(room, person, Instant::now())
     }
 
@@ -121,70 +121,6 @@ impl Edge {
                 after: Some(Duration::from_millis(500 + self.entropy.below(1_500))),
             };
             self.sessions.inboxes().iter().for_each(|inbox| inbox.order(order.clone()));
-        }
-    }
-}
-
-/// The edge as links see it.
-pub(crate) struct FromNodes(pub(crate) Arc<Edge>);
-
-impl LinkEvents for FromNodes {
-    fn up(&self, _conn: ConnId) {
-        self.0.renew_presences();
-    }
-
-    fn down(&self, conn: ConnId) {
-        self.0.directory.unlinked(conn);
-        self.0.hubs.on_disconnect(conn);
-    }
-
-    fn directory(&self, conn: ConnId, message: DirectoryMessage) {
-        let edge = &self.0;
-        edge.directory.heard(conn, &message);
-        let changes = edge.directory.merge(message);
-        for token in &changes.tokens {
-            edge.sessions.revoke_token(token);
-        }
-        for (person, epoch) in &changes.people {
-            edge.sessions.revoke_person(*person, *epoch);
-        }
-        for (person, epoch) in &changes.renewed {
-            edge.sessions.renew_person(*person, *epoch);
-        }
-        for (shard, leader) in &changes.leaders {
-            edge.upstream.leader_changed(*shard, *leader);
-        }
-        if changes.notice {
-            edge.notice_published();
-        }
-        if changes.placement {
-            edge.upstream.placement_changed();
-        }
-        if changes.placement || !changes.leaders.is_empty() {
-            edge.hubs.on_leaders(edge.upstream.as_ref());
-        }
-    }
-
-    fn feed(&self, conn: ConnId, feed: RoomFeed) {
-        let Some(room) = convert::room(&feed.room) else { return };
-        let fed = self.0.hubs.on_feed(conn, room, feed, self.0.upstream.as_ref());
-        if fed.hole {
-            self.0.metrics.feed_holes.inc();
-        }
-        self.0.joined(room, fed.members);
-    }
-
-    fn signal(&self, signal: Signal) {
-        let edge = &self.0;
-        let Some(person) = convert::person(&signal.person) else { return };
-        match (convert::room(&signal.room), signal.read_seq) {
-            (Some(room), 0) => {
-                edge.heard_typing(room, person);
-            }
-            (Some(room), _) if signal.left => edge.sessions.tell(person, None, &Soft::Left { room }),
-            (Some(room), seq) => edge.sessions.tell(person, None, &Soft::ReadMark { room, seq }),
-            (None, 0) => edge.heard_presence(person, &signal),
-            (None, _) => {}
         }
     }
 }

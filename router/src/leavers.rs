@@ -12,8 +12,8 @@ use hansard_proto::status;
 use tonic::Code;
 
 use crate::accounts::Holder;
+use crate::context::Identity;
 use crate::directory::Target;
-use crate::edge::Edge;
 use crate::principal::{Principal, Scopes};
 use crate::refuse::wrong_answer;
 
@@ -28,29 +28,29 @@ pub(crate) fn is_directory(person: &wire::PersonView) -> bool {
 }
 
 /// As whom the directory changes people, and that account.
-pub(crate) async fn directory(edge: &Edge) -> Result<(Principal, Holder), Status> {
-    let holder = edge.accounts().person(OWN_ISSUER, DIRECTORY, "").await?;
+pub(crate) async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
+    let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY, "").await?;
     let directory = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
     if holder.account.revision == 0 {
         let mut changes = Attributes::default().with(Attribute::Name, "Company directory");
         changes.set_flag(Attribute::Bot, true);
         let named = AccountAction::ChangeAccount { person: holder.person, revision: 0, changes };
-        edge.accounts().change(Some(&directory), RequestId::from_bytes(edge.entropy.id()), &named).await?;
+        identity.accounts().change(Some(&directory), RequestId::from_bytes(identity.entropy.id()), &named).await?;
     }
     Ok((directory, holder))
 }
 
 /// What is to be told of these people, if they are not to be locked out now. `most`: so many may be within an hour.
-pub(crate) async fn held(edge: &Edge, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
+pub(crate) async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
     if people.is_empty() {
         return Ok(None);
     }
-    let (directory, _) = directory(edge).await?;
+    let (directory, _) = directory(identity).await?;
     for part in people.chunks(AT_ONCE) {
         let people = part.iter().copied().map(bytes).collect();
         let most = u32::try_from(most).unwrap_or(u32::MAX);
         let call = Call::CountLeavers(wire::CountLeavers { people, most });
-        let held = match edge.upstream.call(Some(&directory), Target::Meta, call).await {
+        let held = match identity.upstream.call(Some(&directory), Target::Meta, call).await {
             Ok(Outcome::Leavers(told)) => told.held,
             Ok(_) => return Err(wrong_answer().into_status()),
             // Nodes of the release before count nobody.

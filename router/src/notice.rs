@@ -9,10 +9,11 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use tonic::Code;
 
-use crate::directory::{Judged, Target};
-use crate::edge::Edge;
+use crate::directory::{Directory, Judged, Target};
 use crate::inbox::Order;
 use crate::principal::Principal;
+use crate::sessions::Sessions;
+use crate::upstream::Upstream;
 use crate::{reason, refuse};
 
 /// Whoever has not accepted it reads it and accepts it by these, and may know who they are.
@@ -23,38 +24,36 @@ pub(crate) const OPEN: [&str; 4] = [
     "hansard.v1.ClusterService/GetClusterStatus",
 ];
 
-impl Edge {
-    /// Whether the person has accepted the notice, if there is one. What is remembered is asked for again before anybody is refused.
-    ///
-    /// # Errors
-    /// `NOTICE_NOT_ACCEPTED`, with the address where to accept it.
-    pub(crate) async fn check_notice(&self, who: &Principal) -> Result<(), Status> {
-        let Judged::Refused(notice) = self.directory.judge(who) else { return Ok(()) };
-        let call = Call::ReadPeople(ReadPeople { people: vec![bytes(who.person)], ..ReadPeople::default() });
-        let Outcome::People(page) = self.upstream.call(Some(who), Target::Meta, call).await? else {
-            return Err(refuse::wrong_answer().into_status());
-        };
-        let accepted = page.people.first().map_or(0, |person| person.notice);
-        if accepted < notice.version {
-            return Err(unaccepted(&notice));
-        }
-        self.directory.accepted(who.person, accepted);
-        Ok(())
+/// Whether the person has accepted the notice, if there is one. What is remembered is asked for again before anybody is refused.
+///
+/// # Errors
+/// `NOTICE_NOT_ACCEPTED`, with the address where to accept it.
+pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Principal) -> Result<(), Status> {
+    let Judged::Refused(notice) = directory.judge(who) else { return Ok(()) };
+    let call = Call::ReadPeople(ReadPeople { people: vec![bytes(who.person)], ..ReadPeople::default() });
+    let Outcome::People(page) = upstream.call(Some(who), Target::Meta, call).await? else {
+        return Err(refuse::wrong_answer().into_status());
+    };
+    let accepted = page.people.first().map_or(0, |person| person.notice);
+    if accepted < notice.version {
+        return Err(unaccepted(&notice));
     }
+    directory.accepted(who.person, accepted);
+    Ok(())
+}
 
-    /// There is a new notice: those who are here are judged by it.
-    pub(crate) fn notice_published(&self) {
-        let judge = |who: &Principal| match self.directory.judge(who) {
-            Judged::Free => None,
-            Judged::Refused(notice) => Some(Order { status: unaccepted(&notice), after: None }),
-            Judged::Until(_) => {
-                let text = "a notice was published: come back with the same token, which is good for a while";
-                let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-                Some(Order { status, after: Some(std::time::Duration::ZERO) })
-            }
-        };
-        self.sessions.order_some(judge);
-    }
+/// There is a new notice: those who are here are judged by it.
+pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
+    let judge = |who: &Principal| match directory.judge(who) {
+        Judged::Free => None,
+        Judged::Refused(notice) => Some(Order { status: unaccepted(&notice), after: None }),
+        Judged::Until(_) => {
+            let text = "a notice was published: come back with the same token, which is good for a while";
+            let status = refuse::unavailable(reason::ROLE_CHANGED, text);
+            Some(Order { status, after: Some(std::time::Duration::ZERO) })
+        }
+    };
+    sessions.order_some(judge);
 }
 
 fn unaccepted(notice: &NoticeHead) -> Status {

@@ -8,6 +8,11 @@ use tonic::Code;
 
 use crate::reason;
 
+/// The message for an expired token, at admission and when it ends an open session.
+pub(crate) const EXPIRED_TEXT: &str = "the token has expired; come back with a new one";
+/// The message for a revoked token, likewise.
+pub(crate) const REVOKED_TEXT: &str = "the token was revoked";
+
 /// Why a request of an authenticated person came to nothing.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) enum Fault {

@@ -1,45 +1,36 @@
 //! Starts a router, and stops it.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_proto::cluster::v1::LinkHello;
 use hansard_runtime::drain::drain;
 use hansard_runtime::health::HealthListener;
-use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError, Transport};
-use hansard_runtime::{Clock, DrainTrigger, Entropy, Health, Metrics as Registry, serve_health};
+use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
+use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 use tokio::task::JoinSet;
-use tokio::time::Instant;
 
 use crate::admission::Places;
 use crate::auth::{Auth, KeysError};
 use crate::config::{ConfigError, RouterConfig};
+use crate::context::Identity;
 use crate::directory::Directory;
-use crate::edge::{Edge, FromNodes};
+use crate::edge::Edge;
+use crate::file_store::Store;
 use crate::hub::Hubs;
 use crate::ldap::Ldap;
 use crate::metrics::Metrics;
-use crate::presence::Repeats;
+use crate::presence::PresenceRelay;
 use crate::refusals::Refusals;
+use crate::seams::Seams;
 use crate::sessions::Sessions;
 use crate::sign_in::SignIn;
 use crate::upstream::Upstream;
-use crate::{draining, files, grpc, http as front, websocket};
+use crate::{draining, grpc, http as front, links, websocket};
 
 /// How often the router looks at its own state.
 const WATCH_INTERVAL: Duration = Duration::from_millis(250);
-
-/// What a simulation puts in the place of the real world.
-#[derive(Clone)]
-pub struct Seams {
-    /// The network.
-    pub transport: Arc<dyn Transport>,
-    /// The wall clock.
-    pub clock: Arc<dyn Clock>,
-    /// Randomness.
-    pub entropy: Arc<dyn Entropy>,
-}
 
 /// Why a router does not start.
 #[derive(Debug, thiserror::Error)]
@@ -183,27 +174,44 @@ pub(crate) async fn build(
         ..LinkHello::default()
     };
     let Seams { transport, clock, entropy } = seams.clone();
-    let sign_in = SignIn::new(config, transport.clone());
-    let auth = Auth::new(config, directory.clone(), transport, clock.clone(), metrics.clone()).await?;
+    let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
+    let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
+    let hubs = Arc::new(Hubs::new(config.rings_bytes));
+    let ldap = Ldap::new(&config.sign_in.ldap);
+    let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
+    let call_slots = Places::default();
+    let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
+    let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
+    let identity = Arc::new(Identity {
+        auth,
+        directory: directory.clone(),
+        upstream: upstream.clone(),
+        sessions: sessions.clone(),
+        refusals: refusals.clone(),
+        page_starts: Default::default(),
+        public_url: config.sign_in.public_url.clone(),
+        advertise_ws: advertise_ws.clone(),
+        most_leavers: config.sign_in.ldap.most_leavers,
+        metrics: metrics.clone(),
+        clock: clock.clone(),
+        entropy: entropy.clone(),
+    });
     Ok(Edge {
-        upstream: Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone())),
+        presence: PresenceRelay::new(hubs.clone(), sessions.clone(), upstream.clone(), clock.clone()),
+        sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         advertise,
         advertise_ws,
         directory,
-        hubs: Hubs::new(config.rings_bytes),
-        auth,
-        sign_in,
-        scim_places: Default::default(),
-        ldap: Ldap::new(&config.sign_in.ldap),
-        store: files::Store::open(config.files.as_deref(), config.files_max_bytes)?,
-        places: Places::default(),
-        sessions: Sessions::new(config.rates, config.message_rates),
-        refusals: Refusals::new(clock.clone(), entropy.clone(), metrics.clone()),
+        upstream,
+        hubs,
+        identity,
+        store,
+        call_slots,
+        sessions,
+        refusals,
         metrics,
         clock,
         entropy,
-        presences: Mutex::default(),
-        repeats: Mutex::new(Repeats::new(Instant::now())),
     })
 }
 
@@ -216,17 +224,17 @@ fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String
 
 /// Starts what goes on beside the serving.
 fn keep(edge: &Arc<Edge>, health: &Health, nodes: Vec<String>, tasks: &mut JoinSet<()>) {
-    tasks.spawn(edge.upstream.clone().keep(nodes, Arc::new(FromNodes(edge.clone()))));
+    tasks.spawn(links::keep(edge.clone(), nodes));
     let kept = edge.clone();
     tasks.spawn(async move { kept.hubs.keep(kept.upstream.as_ref()).await });
     let kept = edge.clone();
-    tasks.spawn(async move { kept.auth.keep(&kept.upstream).await });
+    tasks.spawn(async move { kept.identity.auth.keep(&kept.upstream).await });
     let kept = edge.clone();
     tasks.spawn(async move { kept.refusals.keep(&kept.upstream).await });
     let kept = edge.clone();
     tasks.spawn(async move {
-        if let Some(ldap) = &kept.ldap {
-            ldap.keep(&kept).await;
+        if let Some(ldap) = kept.sign_in.ldap() {
+            ldap.keep(&kept.identity).await;
         }
     });
     tasks.spawn(watch(edge.clone(), health.clone()));
@@ -236,11 +244,11 @@ fn keep(edge: &Arc<Edge>, health: &Health, nodes: Vec<String>, tasks: &mut JoinS
 /// presence that is to be passed on.
 async fn watch(edge: Arc<Edge>, health: Health) {
     loop {
-        let keys = edge.auth.check_settled();
+        let keys = edge.identity.auth.check_settled();
         health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
         edge.check_dead();
         edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
-        edge.keep_presences();
+        edge.presence.tick();
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);
         edge.metrics.link_calls.set(calls as i64);

@@ -10,7 +10,6 @@ use hansard_proto::status;
 use tokio::time::Instant;
 use tonic::Code;
 
-use crate::auth::TokenError;
 use crate::inbox::{Inbox, Order, Soft};
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
@@ -214,7 +213,10 @@ impl Sessions {
         while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
             state.ends.pop_first();
             if let Some(here) = state.here.get(&session) {
-                here.inbox.order(Order { status: TokenError::Expired.into_status(), after: None });
+                here.inbox.order(Order {
+                    status: refuse::unauthenticated(reason::TOKEN_EXPIRED, refuse::EXPIRED_TEXT),
+                    after: None,
+                });
             }
         }
     }
@@ -239,7 +241,7 @@ impl Sessions {
 }
 
 fn revoked() -> Order {
-    Order { status: TokenError::Revoked.into_status(), after: None }
+    Order { status: refuse::unauthenticated(reason::TOKEN_REVOKED, refuse::REVOKED_TEXT), after: None }
 }
 
 #[cfg(test)]

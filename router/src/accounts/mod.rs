@@ -39,7 +39,6 @@ use hansard_runtime::{Clock, Entropy};
 pub(crate) use secret::{PageToken, Secret, sha256};
 
 use crate::directory::Target;
-use crate::edge::Edge;
 use crate::principal::{Principal, Scopes};
 use crate::refuse::wrong_answer;
 use crate::upstream::Upstream;
@@ -77,13 +76,6 @@ pub(crate) struct Held {
     pub(crate) credential: Credential,
     /// Who; none for an invitation that was made on a node's machine.
     pub(crate) holder: Option<Holder>,
-}
-
-impl Edge {
-    /// See [`crate::accounts`].
-    pub(crate) fn accounts(&self) -> Accounts<'_> {
-        Accounts { upstream: &self.upstream, clock: &*self.clock, entropy: &*self.entropy }
-    }
 }
 
 impl Holder {
@@ -140,7 +132,11 @@ impl Holder {
     }
 }
 
-impl Accounts<'_> {
+impl<'a> Accounts<'a> {
+    pub(crate) fn new(upstream: &'a Upstream, clock: &'a dyn Clock, entropy: &'a dyn Entropy) -> Self {
+        Self { upstream, clock, entropy }
+    }
+
     /// The person who is this issuer's subject; who never came gets an id now. `former`: what else the issuer calls the person, by which
     /// they may have been known before; empty if there is nothing.
     pub(crate) async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {

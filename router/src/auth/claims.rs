@@ -60,7 +60,7 @@ pub(crate) enum TokenError {
     #[error("the token is for another audience: {0:?} must be in its `aud`")]
     WrongAudience(String),
     /// Its time is over.
-    #[error("the token has expired; come back with a new one")]
+    #[error("{}", refuse::EXPIRED_TEXT)]
     Expired,
     /// Its time has not come.
     #[error("the token is not valid yet; are the clocks right?")]
@@ -69,7 +69,7 @@ pub(crate) enum TokenError {
     #[error("this token tells of somebody who signs in or out by a browser; calls need an access token")]
     OtherPurpose,
     /// It was revoked.
-    #[error("the token was revoked")]
+    #[error("{}", refuse::REVOKED_TEXT)]
     Revoked,
     /// The person's tokens were revoked just now, and new ones are not good yet.
     #[error(

@@ -119,7 +119,9 @@ impl Checks {
         .unwrap();
         let (clock, metrics) = (Arc::new(ManualClock::new(NOW_S * 1_000_000)), Metrics::new(&Registry::new()));
         let transport = Arc::new(TcpTransport);
-        let auth = Auth::new(&config, Arc::default(), transport, clock.clone(), Arc::new(metrics)).await.unwrap();
+        // The directory's clock is so late that nothing that a test dates is yet to come.
+        let directory = Arc::new(Directory::new(Arc::new(ManualClock::new(i64::MAX / 2))));
+        let auth = Auth::new(&config, directory, transport, clock.clone(), Arc::new(metrics)).await.unwrap();
         Self { auth, clock, dir }
     }
 

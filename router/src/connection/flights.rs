@@ -3,8 +3,8 @@
 use tokio::time::Instant;
 use tracing::Span;
 
+use crate::codec::Tag;
 use crate::requests::proposal::Proposal;
-use crate::session::Tag;
 use crate::upstream::Ticket;
 
 /// A proposal under way.

@@ -20,14 +20,15 @@ use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use io::{Asked, Codec, FrameSink, FrameSource, Gone, Outbound};
+pub(crate) use io::{FrameSink, FrameSource, Gone, Outbound};
 
+use crate::codec::{Codec, FrameFault};
 use crate::edge::Edge;
 use crate::inbox::{Inbox, Left};
 use crate::limits::{OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT};
 use crate::metrics::{Carrier, Metrics};
 use crate::reason;
-use crate::session::{Effect, End, FrameFault, Session};
+use crate::session::{Effect, End, Session};
 use hansard_proto::status;
 use perform::Performer;
 use read_deadline::Patience;

@@ -19,22 +19,23 @@ use tokio::time::Instant;
 use tonic::Code;
 use tracing::Instrument;
 
+use super::Outbound;
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
-use super::{Codec, Outbound};
 use crate::codec::spelling::Spelling;
+use crate::codec::{Codec, Tag};
 use crate::directory::{Judged, Target};
 use crate::edge::Edge;
 use crate::hub::Read;
-use crate::inbox::Inbox;
+use crate::inbox::{Answered, Inbox};
 use crate::limits::{PAGE_BYTES, PAGE_ENTRIES};
 use crate::metrics::Carrier;
 use crate::pace::Pace;
 use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
-use crate::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session, Tag};
-use crate::upstream::{Answered, Asker, Conn, First};
-use crate::{convert, reason, refuse, unary};
+use crate::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session};
+use crate::upstream::{Asker, Conn, First};
+use crate::{convert, notice, reason, refuse, unary};
 
 /// How long a connection tries to say why it ends.
 pub(super) const LAST_WORDS: Duration = Duration::from_secs(2);
@@ -111,11 +112,11 @@ impl Performer {
     fn tell(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.edge, &self.principal) else { return };
         match effect {
-            Effect::Attach(room) => edge.attach(room, who.person, &self.inbox),
-            Effect::Saw(room, seq, people) => edge.saw(room, who.person, seq, people),
+            Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
+            Effect::Saw(room, seq, people) => edge.presence.saw(room, who.person, seq, people),
             Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
             Effect::Typing(room) => edge.typing(room, who.person),
-            Effect::Presence { availability, answer_at_s } => edge.set_presence(who.person, availability, answer_at_s),
+            Effect::Presence { availability, answer_at_s } => edge.presence.set(who.person, availability, answer_at_s),
             Effect::Refused(status) => edge.refusals.add(who, &status),
             _ => {}
         }
@@ -180,7 +181,7 @@ impl Performer {
             self.edge.hubs.detach(room, self.inbox.session, self.edge.upstream.as_ref());
         }
         if let Some(person) = self.edge.sessions.leave(self.inbox.session) {
-            self.edge.gone(person);
+            self.edge.presence.gone(person);
         }
     }
 
@@ -262,20 +263,20 @@ async fn admit(
     token: &str,
     websocket: bool,
 ) -> Result<Admission, Status> {
-    let checked = edge.auth.check(token, &peer.host()).await?;
-    let mut principal = edge.auth.identify(checked, &edge.upstream).await?;
+    let checked = edge.identity.auth.check(token, &peer.host()).await?;
+    let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
         let text = "this token may not be used for sessions: make one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
-    edge.check_notice(&principal).await?;
+    notice::check(&edge.directory, &edge.upstream, &principal).await?;
     if let Judged::Until(until_s) = edge.directory.judge(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
     let session = inbox.session;
     edge.sessions.enter(principal.clone(), inbox)?;
     // Once more: a revocation that came meanwhile did not find the session.
-    if let Err(error) = edge.auth.check_revoked(&principal, 0) {
+    if let Err(error) = edge.identity.auth.check_revoked(&principal, 0) {
         edge.sessions.leave(session);
         return Err(error.into_status());
     }
@@ -307,7 +308,7 @@ async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page
         ..ReadHistory::default()
     });
     match edge.upstream.call(Some(who), Target::Room(room), call).await? {
-        Outcome::History(page) => Ok(convert::page(room, &page)),
+        Outcome::History(page) => Ok(Page::from_wire(room, &page)),
         _ => Err(refuse::wrong_answer().into_status()),
     }
 }

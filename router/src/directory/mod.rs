@@ -15,22 +15,14 @@ use hansard_runtime::Clock;
 
 pub(crate) use state::{Changes, Judged, Route, State, Target};
 
+use crate::conn_id::ConnId;
 use crate::principal::Principal;
-use crate::upstream::ConnId;
 use crate::{reason, refuse};
 
 /// The router's one directory.
 pub(crate) struct Directory {
     state: RwLock<State>,
     clock: Arc<dyn Clock>,
-}
-
-/// For tests of others, at a time when nothing that they date is yet to come.
-#[cfg(test)]
-impl Default for Directory {
-    fn default() -> Self {
-        Self::new(Arc::new(hansard_runtime::clock::ManualClock::new(i64::MAX / 2)))
-    }
 }
 
 impl Directory {

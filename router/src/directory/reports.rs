@@ -9,7 +9,7 @@ use std::collections::HashMap;
 use hansard_domain::{NodeId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 
-use crate::upstream::ConnId;
+use crate::conn_id::ConnId;
 
 /// See the module.
 #[derive(Debug, Default)]

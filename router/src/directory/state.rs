@@ -10,9 +10,9 @@ use hansard_runtime::{Clock, Moment};
 
 use super::reports::Words;
 use super::revoked::Revoked;
+use crate::conn_id::ConnId;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
 use crate::principal::Principal;
-use crate::upstream::ConnId;
 
 /// Revoked tokens that are worth no look for expired ones.
 const FORGET_FROM: usize = 1_024;

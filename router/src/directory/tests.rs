@@ -5,8 +5,8 @@ use hansard_runtime::Clock;
 use hansard_runtime::clock::ManualClock;
 
 use super::{Changes, State, Target};
+use crate::conn_id::ConnId;
 use crate::limits::DIRECTORY_DOUBT;
-use crate::upstream::ConnId;
 
 const SECOND: i64 = 1_000_000;
 const NOW_S: i64 = 1_700_000_000;

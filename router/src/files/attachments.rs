@@ -5,97 +5,97 @@ use hansard_domain::limits::MAX_FILES;
 use hansard_domain::{Content, File, FileId, FileKey, Refusal, RequestId, RoomId};
 use hansard_files::{Claimed, Info};
 use hansard_proto::{status, v1};
+use hansard_runtime::Clock;
 use tonic::Code;
 
+use super::fault;
 use super::uploads::{LIFE_S, ticket};
-use super::{Store, fault};
-use crate::edge::Edge;
+use crate::file_store::{self, Store};
 use crate::principal::Principal;
 use crate::reason;
 use crate::refuse::{Fault, too_long};
 use crate::requests::proposal::Proposal;
 use crate::requests::proposals;
 
-impl Edge {
-    /// What is to be committed of a message that comes with files. Where nothing is said besides, their names are its text, so that programs which
-    /// know nothing of files show them.
-    pub(crate) async fn with_files(
-        &self,
-        who: &Principal,
-        mut send: v1::Send,
-        refs: &[String],
-    ) -> Result<Proposal, Fault> {
-        if refs.len() > MAX_FILES {
-            return Err(too_long(reason::TOO_MANY_ITEMS, "files", refs.len(), MAX_FILES, "items"));
-        }
-        // What can't be sent takes no file.
-        let text = if send.text.is_empty() { "-" } else { &send.text };
-        let Proposal { room, request, .. } = proposals::send(&v1::Send { text: text.to_owned(), ..send.clone() })?;
-        let (store, message) = (self.store()?, [room.as_bytes(), request.as_bytes()]);
-        let (mut found, mut taken) = (Vec::<File>::with_capacity(refs.len()), Vec::new());
-        for upload in refs {
-            match self.take(store, who, upload, &message).await {
-                Ok((file, claimed)) => {
-                    taken.extend((claimed == Claimed::Now).then(|| upload.clone()));
-                    if !found.iter().any(|other| other.id == file.id) {
-                        found.push(file);
-                    }
-                }
-                Err(fault) => {
-                    // The others can be sent with another message.
-                    self.release_files(room, request, &taken).await;
-                    return Err(fault);
+/// What is to be committed of a message that comes with files. Where nothing is said besides, their names are its text, so that programs which
+/// know nothing of files show them.
+pub(crate) async fn with_files(
+    store: Option<&Store>,
+    clock: &dyn Clock,
+    who: &Principal,
+    mut send: v1::Send,
+    refs: &[String],
+) -> Result<Proposal, Fault> {
+    if refs.len() > MAX_FILES {
+        return Err(too_long(reason::TOO_MANY_ITEMS, "files", refs.len(), MAX_FILES, "items"));
+    }
+    // What can't be sent takes no file.
+    let text = if send.text.is_empty() { "-" } else { &send.text };
+    let Proposal { room, request, .. } = proposals::send(&v1::Send { text: text.to_owned(), ..send.clone() })?;
+    let (store, message) = (file_store::required(store)?, [room.as_bytes(), request.as_bytes()]);
+    let (mut found, mut taken) = (Vec::<File>::with_capacity(refs.len()), Vec::new());
+    for upload in refs {
+        match take(store, clock, who, upload, &message).await {
+            Ok((file, claimed)) => {
+                taken.extend((claimed == Claimed::Now).then(|| upload.clone()));
+                if !found.iter().any(|other| other.id == file.id) {
+                    found.push(file);
                 }
             }
-        }
-        if send.text.is_empty() {
-            send.text = found.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n");
-        }
-        let proposal = proposals::send(&send)?;
-        let content = Content::decode(&proposal.content).unwrap_or_default();
-        let content = Content { files: Some(files_text(&found)), ..content }.encode();
-        Ok(Proposal { content, ..proposal })
-    }
-
-    /// Gives the files back of a message that was refused, so that they can be sent with another one.
-    pub(crate) async fn release_files(&self, room: RoomId, request: RequestId, refs: &[String]) {
-        let Ok(store) = self.store() else { return };
-        for ticket in refs.iter().filter_map(|upload| ticket(upload).ok()) {
-            if let Err(error) = store.files.release(&ticket.id, &[room.as_bytes(), request.as_bytes()]).await {
-                tracing::warn!(%error, "a file of a refused message has to be uploaded again");
+            Err(fault) => {
+                // The others can be sent with another message.
+                release_files(Some(store), room, request, &taken).await;
+                return Err(fault);
             }
         }
     }
-
-    /// Takes one upload for a message.
-    async fn take(
-        &self,
-        store: &Store,
-        who: &Principal,
-        upload: &str,
-        message: &[&[u8; 16]; 2],
-    ) -> Result<(File, Claimed), Fault> {
-        let ticket = ticket(upload)?;
-        let Info { about, sha256, media_type, .. } = store.files.info(&ticket).await.map_err(fault)?;
-        if about.uploader != *who.person.as_bytes() {
-            return Err(Fault::Here(status::from_refusal(Refusal::FileUnknown)));
-        }
-        // What is older is being deleted, unless it is this message's: a request may be repeated much later.
-        let is_new = about.begun_s.saturating_add(LIFE_S) > self.clock.now_us().div_euclid(1_000_000);
-        let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
-        if claimed == Claimed::Never {
-            let text = "this upload is in another message, or too old: upload the file again";
-            return Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));
-        }
-        let known = is_media_type(&media_type);
-        let file = File {
-            id: FileId::from_bytes(ticket.id),
-            key: FileKey(ticket.key),
-            sha256,
-            bytes: about.bytes,
-            media_type: if known { media_type } else { "application/octet-stream".to_owned() },
-            name: about.name,
-        };
-        Ok((file, claimed))
+    if send.text.is_empty() {
+        send.text = found.iter().map(|file| file.name.as_str()).collect::<Vec<_>>().join("\n");
     }
+    let proposal = proposals::send(&send)?;
+    let content = Content::decode(&proposal.content).unwrap_or_default();
+    let content = Content { files: Some(files_text(&found)), ..content }.encode();
+    Ok(Proposal { content, ..proposal })
+}
+
+/// Gives the files back of a message that was refused, so that they can be sent with another one.
+pub(crate) async fn release_files(store: Option<&Store>, room: RoomId, request: RequestId, refs: &[String]) {
+    let Some(store) = store else { return };
+    for ticket in refs.iter().filter_map(|upload| ticket(upload).ok()) {
+        if let Err(error) = store.files.release(&ticket.id, &[room.as_bytes(), request.as_bytes()]).await {
+            tracing::warn!(%error, "a file of a refused message has to be uploaded again");
+        }
+    }
+}
+
+/// Takes one upload for a message.
+async fn take(
+    store: &Store,
+    clock: &dyn Clock,
+    who: &Principal,
+    upload: &str,
+    message: &[&[u8; 16]; 2],
+) -> Result<(File, Claimed), Fault> {
+    let ticket = ticket(upload)?;
+    let Info { about, sha256, media_type, .. } = store.files.info(&ticket).await.map_err(fault)?;
+    if about.uploader != *who.person.as_bytes() {
+        return Err(Fault::Here(status::from_refusal(Refusal::FileUnknown)));
+    }
+    // What is older is being deleted, unless it is this message's: a request may be repeated much later.
+    let is_new = about.begun_s.saturating_add(LIFE_S) > clock.now_us().div_euclid(1_000_000);
+    let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
+    if claimed == Claimed::Never {
+        let text = "this upload is in another message, or too old: upload the file again";
+        return Err(Fault::Here(status::new(Code::AlreadyExists, reason::FILE_SENT, text)));
+    }
+    let known = is_media_type(&media_type);
+    let file = File {
+        id: FileId::from_bytes(ticket.id),
+        key: FileKey(ticket.key),
+        sha256,
+        bytes: about.bytes,
+        media_type: if known { media_type } else { "application/octet-stream".to_owned() },
+        name: about.name,
+    };
+    Ok((file, claimed))
 }

@@ -31,10 +31,11 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prometheus_client::metrics::counter::Counter;
 use tonic::Code;
 
+use super::fault;
 use super::range::{self, Wanted};
-use super::{Store, fault};
 use crate::directory::Target;
 use crate::edge::Edge;
+use crate::file_store::Store;
 use crate::principal::Principal;
 use crate::reason;
 use crate::refuse::{Fault, wrong_answer};

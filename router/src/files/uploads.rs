@@ -18,12 +18,13 @@ use http::{HeaderName, StatusCode};
 use tokio::time::{Instant, timeout};
 use tonic::Code;
 
-use super::{PATH, Store, TUS, WAIT, fault};
+use super::{PATH, TUS, fault};
 use crate::accounts::cut;
 use crate::edge::Edge;
+use crate::file_store::{Store, WAIT};
 use crate::principal::Principal;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{reason, refuse};
+use crate::reason;
+use crate::refuse::{self, Fault, field, too_long, wrong_answer};
 
 /// Seconds after which an upload can be sent no more, and is deleted soon.
 pub(super) const LIFE_S: i64 = 24 * 3_600;

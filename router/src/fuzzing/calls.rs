@@ -18,7 +18,8 @@ use crate::edge::Edge;
 use crate::limits::Rates;
 use crate::metrics::Metrics;
 use crate::principal::Principal;
-use crate::run::{Seams, build};
+use crate::run::build;
+use crate::seams::Seams;
 use crate::unary;
 
 /// A router to call.

@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
 use tokio::time::Instant;
 
-use crate::connection::Codec;
+use crate::codec::Codec;
 use crate::convert;
 use crate::hub::Read;
 use crate::inbox::Soft;
@@ -73,7 +73,7 @@ impl Conversation {
     pub fn page(&mut self, page: &HistoryPage) -> Vec<Deed> {
         let Some(request) = self.pages.pop_front() else { return vec![] };
         let mut effects = Vec::new();
-        self.session.on_page(self.now, request, Ok(convert::page(request.room, page)), &mut effects);
+        self.session.on_page(self.now, request, Ok(Page::from_wire(request.room, page)), &mut effects);
         self.deeds(effects)
     }
 

@@ -10,10 +10,11 @@ use hansard_runtime::net::PeerInfo;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::queue::{Giver, Taker, queue};
-use crate::connection::{self, Asked, Codec, FrameSink, FrameSource, Gone};
+use crate::codec::{Asked, Codec, FrameFault};
+use crate::connection::{self, FrameSink, FrameSource, Gone};
 use crate::edge::Edge;
 use crate::metrics::Carrier;
-use crate::session::{End, FrameFault};
+use crate::session::End;
 
 /// Starts a session over a pair of streams.
 ///

@@ -84,14 +84,15 @@ pub(super) async fn answer(
 }
 
 async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {
-    let (who, [place, _of_person]) = admission::admit(&edge, request.headers(), Some(peer), false).await?;
+    let (who, [place, _of_person]) =
+        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), false).await?;
     let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
     // Whoever has no such collection is refused before they can take the one place from those who have.
     let (look, collection) = (Some(options.look.clone()), options.collection.clone());
     let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
     let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
     timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::unanswered())??;
-    let (of_archive, folder) = (edge.places.take_archive()?, folder_of(&options.collection));
+    let (of_archive, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
     let (mut done, made) = oneshot::channel();
     let (runtime, inside) = (Handle::current(), folder.clone());
     // Hashing and encoding megabytes would hold up the sessions that share a thread with it.

@@ -44,7 +44,9 @@ pub(super) async fn answer(
 }
 
 async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Held, Status> {
-    let (who, places) = admission::admit(edge, request.headers(), Some(peer), method == unary::STATUS).await?;
+    let (who, places) =
+        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
+            .await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
     let answer = unary::call_json(edge, &who, method, body).await?;
     Ok(Held::new(answer, places))

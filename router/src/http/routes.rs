@@ -6,12 +6,12 @@ use ::http::StatusCode;
 use axum::Router;
 use axum::middleware::map_response;
 use axum::response::Response;
-use axum::routing::{any, get, post};
+use axum::routing::{any, post};
 
 use super::{archive, call, files, policy, scim};
 use crate::edge::Edge;
 use crate::http_util::response;
-use crate::sign_in::{self, oidc};
+use crate::sign_in;
 use crate::websocket;
 
 /// All routes.
@@ -21,20 +21,7 @@ pub(super) fn table(edge: Arc<Edge>) -> Router {
         .route(call::PATH, post(call::answer).fallback(response::only_post))
         .route(archive::PATH, post(archive::answer).fallback(response::only_post))
         .route(scim::PATH, any(scim::answer))
-        .route("/v1/sign-in", get(sign_in::options))
-        .route("/v1/sign-in/demo", post(sign_in::demo))
-        .route("/v1/sign-in/password", post(sign_in::sign_in))
-        .route("/v1/sign-in/passkey/begin", post(sign_in::begin_using))
-        .route("/v1/sign-in/passkey/finish", post(sign_in::finish_using))
-        .route("/v1/sign-in/oidc", get(oidc::go))
-        .route(oidc::CALLBACK, get(oidc::come_back))
-        .route("/v1/sign-in/oidc/logout", post(oidc::logout))
-        .route("/v1/invitation", get(sign_in::invited).post(sign_in::accept))
-        .route("/v1/session/token", post(sign_in::token))
-        .route("/v1/session/end", post(sign_in::end))
-        .route("/v1/account/password", post(sign_in::change_password))
-        .route("/v1/account/passkey/begin", post(sign_in::begin_adding))
-        .route("/v1/account/passkey/finish", post(sign_in::finish_adding))
+        .merge(sign_in::routes().with_state(edge.sign_in.clone()))
         .merge(crate::files::routes())
         .fallback(files::answer)
         .layer(map_response(guard))

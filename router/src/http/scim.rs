@@ -29,7 +29,8 @@ pub(super) async fn answer(
 ) -> Response {
     let (head, body) = request.into_parts();
     let admitted = async {
-        let (who, places) = admission::admit(&edge, &head.headers, Some(&peer), false).await?;
+        let (who, places) =
+            admission::admit(&edge.identity, &edge.call_slots, &head.headers, Some(&peer), false).await?;
         Ok::<_, Status>((who, places, body::read(body, scim::BODY_BYTES).await?))
     };
     let (who, _places, body): (Result<Principal, Status>, Option<[Share; 2]>, _) = match admitted.await {
@@ -38,11 +39,11 @@ pub(super) async fn answer(
     };
     let (method, uri) = (head.method.clone(), head.uri.clone());
     let request = Request::from_parts(head, body.into());
-    let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge, who, request)).await {
+    let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
         Ok(answer) => answer,
         Err(_) => {
             let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("they are good");
-            scim::answer(&edge, Err(refuse::unanswered()), request).await
+            scim::answer(&edge.identity, Err(refuse::unanswered()), request).await
         }
     };
     answer.map(Body::from)

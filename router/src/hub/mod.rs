@@ -22,28 +22,17 @@ pub(crate) use people::People;
 pub(crate) use ring::Read;
 #[cfg(test)]
 pub(crate) use ring::Ring;
-pub(crate) use room::Start;
 pub(crate) use shared::SharedEvent;
 
-use crate::convert;
+use crate::conn_id::ConnId;
 use crate::inbox::{Inbox, Soft};
 use crate::limits::PRESENCE_ROOMS;
-use crate::upstream::ConnId;
+use crate::upstream::{Feeds, Start};
 use budget::Budget;
 use room::{Feed, Room};
 
 /// How often hubs without a feed try again.
 const KEEP_INTERVAL: Duration = Duration::from_millis(100);
-
-/// Where hubs get their entries.
-pub(crate) trait Feeds: Send + Sync {
-    /// Asks the node that leads the room's shard; the connection it was asked on, or `None` if there is none now.
-    fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId>;
-    /// Ends a feed.
-    fn unsubscribe(&self, conn: ConnId, room: RoomId);
-    /// The node that leads the room's shard, as far as is known.
-    fn leader(&self, room: RoomId) -> Option<u64>;
-}
 
 /// What a feed brought beside its entries.
 #[derive(Debug, Default)]
@@ -143,7 +132,7 @@ impl Hubs {
         {
             lock(&self.wanted).remove(&id);
         }
-        let entries = feed.entries.iter().map(|entry| convert::shared(id, entry));
+        let entries = feed.entries.iter().map(|entry| SharedEvent::from_entry(id, entry));
         let whole = room.feed(conn, entries, &mut changed);
         let ended = feed.ended.is_some() && room.ended(conn, Instant::now());
         if !feed.entries.is_empty() {

@@ -11,9 +11,10 @@ use tokio::time::Instant;
 use super::SharedEvent;
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
+use crate::conn_id::ConnId;
 use crate::inbox::{Inbox, Soft};
 use crate::limits::{PRESENCE_FOLLOWERS, SUBSCRIBE_TIMEOUT, TYPING_INTERVAL};
-use crate::upstream::ConnId;
+use crate::upstream::Start;
 
 /// People that a room remembers, for typing and presence.
 const REMEMBERED: usize = 1_024;
@@ -30,15 +31,6 @@ pub(super) enum Feed {
     Asked(ConnId, Instant),
     /// It stands.
     Standing(ConnId),
-}
-
-/// From where on a subscription is wanted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Start {
-    /// From the room's head.
-    Now,
-    /// After this seq.
-    After(u64),
 }
 
 #[derive(Debug)]

@@ -3,13 +3,15 @@
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
-use hansard_domain::{Kind, PersonId};
+use hansard_domain::{Kind, PersonId, RoomId};
+use hansard_proto::cluster::v1 as edge;
 use hansard_proto::json;
 use hansard_proto::v1::{ConnectResponse, Event, connect_response::Frame};
 use prost::Message;
 
 use super::budget::Kept;
-use crate::connection::Codec;
+use crate::codec::Codec;
+use crate::convert;
 
 /// One entry of a room, ready to be sent.
 #[derive(Debug)]
@@ -31,6 +33,17 @@ pub(crate) struct SharedEvent {
 }
 
 impl SharedEvent {
+    /// Encodes an entry as a node sent it.
+    pub(crate) fn from_entry(room: RoomId, entry: &edge::Entry) -> Self {
+        let actor = convert::person(&entry.actor);
+        let ends = match u16::try_from(entry.kind).ok().and_then(Kind::from_number) {
+            Some(Kind::Left) => actor,
+            Some(Kind::Removed) => convert::person(&entry.person),
+            _ => None,
+        };
+        Self::new(convert::event(room, entry), actor, ends)
+    }
+
     /// Encodes an event; `ends` names the person whose membership it ends.
     pub(crate) fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
         let tells = Kind::ALL.iter().any(|kind| kind.tells_of_target() && kind.name() == event.kind);
@@ -88,5 +101,27 @@ impl Drop for SharedEvent {
         if let Some(kept) = &self.counted_by {
             kept.sub(self.weight());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_proto::convert::bytes;
+
+    use super::*;
+
+    #[test]
+    fn ends_are_known() {
+        let (actor, other) = (PersonId::from_bytes([1; 16]), PersonId::from_bytes([2; 16]));
+        let entry = |kind: Kind| edge::Entry {
+            kind: kind.number().into(),
+            actor: bytes(actor),
+            person: bytes(other),
+            ..edge::Entry::default()
+        };
+        let room = RoomId::from_bytes([3; 16]);
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Left)).ends, Some(actor));
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Removed)).ends, Some(other));
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Invited)).ends, None);
     }
 }

@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1::{Entry, SubscribedAt};
 use hansard_proto::convert::bytes;
 
 use super::*;
-use crate::connection::Codec;
+use crate::codec::Codec;
 
 const CONN: ConnId = ConnId { node: 1, generation: 1 };
 const BUDGET: usize = 64 << 10;

@@ -1,5 +1,7 @@
 //! What others leave for a connection: answers of nodes, rooms with news, soft state, and orders from the router itself.
 
+mod outcome;
+
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
@@ -7,8 +9,9 @@ use hansard_domain::{PersonId, RoomId};
 use hansard_proto::rpc::Status;
 use tokio::sync::Notify;
 
+pub(crate) use outcome::{Answer, Answered, Lost};
+
 use crate::limits::INBOX_SIGNALS;
-use crate::upstream::Answered;
 
 /// Something that is not kept: it is dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]

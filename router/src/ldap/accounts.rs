@@ -9,7 +9,7 @@ use hansard_proto::status;
 use tonic::Code;
 
 use crate::accounts::{Holder, cut};
-use crate::edge::Edge;
+use crate::context::Identity;
 use crate::principal::Principal;
 use crate::reason;
 use crate::refuse::wrong_answer;
@@ -24,18 +24,18 @@ const OUT: &str = "out";
 /// Gives somebody an account, or brings it up to date. Whoever came by the company's sign-in before, or by SCIM, stays the same person.
 /// `readmits`: whom the directory has locked out it lets in again.
 pub(super) async fn take_over(
-    edge: &Edge,
+    identity: &Identity,
     keeper: &Principal,
     person: &Person,
     readmits: bool,
 ) -> Result<Holder, Status> {
-    let (now_s, mut user_name) = (edge.clock.now_us().div_euclid(1_000_000), person.user_name.as_str());
+    let (now_s, mut user_name) = (identity.clock.now_us().div_euclid(1_000_000), person.user_name.as_str());
     for _ in 0..TRIES {
-        let known = find(edge, &person.id).await?;
+        let known = find(identity, &person.id).await?;
         let nothing = Attributes::default();
         let account = known.as_ref().map_or(&nothing, |holder| &holder.account.attributes);
         let changes = changes(person, user_name, account, readmits, now_s);
-        let request = RequestId::from_bytes(edge.entropy.id());
+        let request = RequestId::from_bytes(identity.entropy.id());
         let action = match known {
             Some(holder) if changes.is_empty() => return Ok(holder),
             Some(holder) => {
@@ -43,12 +43,12 @@ pub(super) async fn take_over(
             }
             None => AccountAction::MakeAccount {
                 person: PersonId::derive(keeper.person, request),
-                issuer: edge.auth.issuer().to_owned(),
+                issuer: identity.auth.issuer().to_owned(),
                 subject: person.id.clone(),
                 attributes: changes,
             },
         };
-        match edge.accounts().change(Some(keeper), request, &action).await {
+        match identity.accounts().change(Some(keeper), request, &action).await {
             Ok(done) => return Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?),
             // Somebody who was invited has it. Who is in the directory signs in by the directory, whatever they are called here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
@@ -65,9 +65,9 @@ pub(super) async fn take_over(
 }
 
 /// Somebody is not in the directory any more: they are out, and what they said stays, with their name. Their user name is free for others.
-pub(super) async fn lock_out(edge: &Edge, keeper: &Principal, id: &str) -> Result<(), Status> {
+pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) -> Result<(), Status> {
     for _ in 0..TRIES {
-        let Some(holder) = find(edge, id).await? else { return Ok(()) };
+        let Some(holder) = find(identity, id).await? else { return Ok(()) };
         let known = &holder.account.attributes;
         let mut changes = Attributes::default();
         if known.has(Attribute::UserName) {
@@ -82,7 +82,7 @@ pub(super) async fn lock_out(edge: &Edge, keeper: &Principal, id: &str) -> Resul
         }
         let (person, revision) = (holder.person, holder.account.revision);
         let change = AccountAction::ChangeAccount { person, revision, changes };
-        match edge.accounts().change(Some(keeper), RequestId::from_bytes(edge.entropy.id()), &change).await {
+        match identity.accounts().change(Some(keeper), RequestId::from_bytes(identity.entropy.id()), &change).await {
             Err(refused) if met_another(&refused) => {}
             done => return done.map(drop),
         }
@@ -95,12 +95,12 @@ fn met_another(refused: &Status) -> bool {
 }
 
 /// Who has this id of the directory's, or of the company's sign-in, which goes by the same.
-async fn find(edge: &Edge, id: &str) -> Result<Option<Holder>, Status> {
+async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
     let by_id = wire::FindAccounts { external_id: id.to_owned(), ..wire::FindAccounts::default() };
-    if let Some(view) = edge.accounts().look_up(by_id).await? {
+    if let Some(view) = identity.accounts().look_up(by_id).await? {
         return Holder::read(&view).map(Some);
     }
-    let Some(holder) = edge.accounts().known(edge.auth.issuer(), id).await? else { return Ok(None) };
+    let Some(holder) = identity.accounts().known(identity.auth.issuer(), id).await? else { return Ok(None) };
     // An id that somebody chose could be that of an invited person, of a bot, or of this directory's own keeper.
     let known = &holder.account.attributes;
     if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {

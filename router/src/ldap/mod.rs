@@ -16,7 +16,7 @@ use tonic::Code;
 
 use crate::accounts::Holder;
 use crate::config::LdapConfig;
-use crate::edge::Edge;
+use crate::context::Identity;
 use crate::principal::Principal;
 use crate::{leavers, reason, refuse};
 
@@ -52,7 +52,7 @@ impl Ldap {
     /// The directory can't be asked, or the cluster; there were so many wrong ones that it would soon lock the account.
     pub(crate) async fn check(
         &self,
-        edge: &Edge,
+        identity: &Identity,
         (name, password): (&str, &str),
         address: &str,
     ) -> Result<Option<(Holder, bool)>, Status> {
@@ -62,7 +62,7 @@ impl Ldap {
         let full = || refuse::overloaded("passwords that the company's directory looks at", CHECKS);
         let _place = timeout(PATIENCE, self.checks.acquire()).await.ok().and_then(Result::ok).ok_or_else(full)?;
         let failed = |error: DirectoryError| {
-            edge.metrics.ldap_failures.inc();
+            identity.metrics.ldap_failures.inc();
             tracing::warn!(%error, "nobody can sign in by the company's directory");
             refuse::unavailable(
                 reason::SIGN_IN_UNAVAILABLE,
@@ -73,7 +73,7 @@ impl Ldap {
         // By the account, whatever it was called. Names that nobody has are counted as well, or the answer would tell which are somebody's.
         let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
         let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
-        if let Some(wait) = edge.accounts().count_guess(&account, address, false, most).await? {
+        if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
             let text = "too many wrong passwords: wait, or the company's directory locks the account";
             return Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait));
         }
@@ -81,21 +81,21 @@ impl Ldap {
         match claimant.check(password).await.map_err(failed)? {
             SignIn::Refused => Ok(None),
             SignIn::MustChange => {
-                edge.accounts().count_guess(&account, address, true, most).await?;
+                identity.accounts().count_guess(&account, address, true, most).await?;
                 let text = "your password has to be changed first: do that where you sign in to your computer";
                 Err(refuse::unauthenticated(reason::SIGN_IN_REFUSED, text))
             }
             SignIn::In { person, operator } => {
-                edge.accounts().count_guess(&account, address, true, most).await?;
-                let keeper = self.keeper(edge).await?;
-                Ok(Some((accounts::take_over(edge, &keeper, &person, false).await?, operator)))
+                identity.accounts().count_guess(&account, address, true, most).await?;
+                let keeper = self.keeper(identity).await?;
+                Ok(Some((accounts::take_over(identity, &keeper, &person, false).await?, operator)))
             }
         }
     }
 
     /// As whom the directory changes people: so the record says that it did, and an operator who locks it out keeps it from going on.
-    async fn keeper(&self, edge: &Edge) -> Result<Principal, Status> {
-        let (directory, holder) = leavers::directory(edge).await?;
+    async fn keeper(&self, identity: &Identity) -> Result<Principal, Status> {
+        let (directory, holder) = leavers::directory(identity).await?;
         holder.check_active()?;
         Ok(directory)
     }

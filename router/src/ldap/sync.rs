@@ -15,8 +15,8 @@ use tokio::sync::watch;
 
 use super::Ldap;
 use super::accounts::{lock_out, take_over};
+use crate::context::Identity;
 use crate::directory::Target;
-use crate::edge::Edge;
 use crate::principal::Principal;
 use crate::refuse::wrong_answer;
 use crate::scim::Scim;
@@ -88,7 +88,7 @@ struct Missing {
 
 impl Ldap {
     /// Looks for as long as the router runs, when it is its turn.
-    pub(crate) async fn keep(&self, edge: &Edge) {
+    pub(crate) async fn keep(&self, identity: &Identity) {
         let turn = watch::Sender::new(false);
         let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
         let look = async {
@@ -97,26 +97,26 @@ impl Ldap {
                 let _ = own.wait_for(|own| *own).await;
                 tokio::select! {
                     _ = others.wait_for(|own| !*own) => {}
-                    never = self.look_on(edge) => match never {},
+                    never = self.look_on(identity) => match never {},
                 }
             }
         };
         tokio::select! {
-            () = hold(edge, &turn) => {}
+            () = hold(identity, &turn) => {}
             () = look => {}
         }
     }
 
-    async fn look_on(&self, edge: &Edge) -> std::convert::Infallible {
+    async fn look_on(&self, identity: &Identity) -> std::convert::Infallible {
         let mut known = Known::default();
         loop {
-            let pause = match self.look(edge, &mut known).await {
+            let pause = match self.look(identity, &mut known).await {
                 Ok(()) => {
-                    edge.metrics.ldap_looks.inc();
+                    identity.metrics.ldap_looks.inc();
                     self.every
                 }
                 Err(error) => {
-                    edge.metrics.ldap_failures.inc();
+                    identity.metrics.ldap_failures.inc();
                     tracing::warn!(%error, "the company's directory is not taken over; trying on");
                     self.every.min(AGAIN)
                 }
@@ -126,13 +126,13 @@ impl Ldap {
     }
 
     /// Those who have left go first: nothing else is urgent.
-    async fn look(&self, edge: &Edge, known: &mut Known) -> Result<(), LookError> {
-        let keeper = self.keeper(edge).await?;
+    async fn look(&self, identity: &Identity, known: &mut Known) -> Result<(), LookError> {
+        let keeper = self.keeper(identity).await?;
         if !known.is_whole {
-            known.people = kept(edge, &keeper).await?;
+            known.people = kept(identity, &keeper).await?;
             known.is_whole = true;
         }
-        let now_s = edge.clock.now_us().div_euclid(1_000_000);
+        let now_s = identity.clock.now_us().div_euclid(1_000_000);
         // Whose account has ended there is looked at again, though nothing has changed.
         for (id, kept) in known.people.iter_mut().filter(|(_, kept)| kept.ends_s.is_some_and(|ends_s| ends_s <= now_s))
         {
@@ -145,9 +145,9 @@ impl Ldap {
         let look = self.directory.look(&known.marks).await?;
         let since = digits(now_s - LAG_S);
         let missing = known.missing(&look, &since);
-        let left = self.lock_out_leavers(edge, &keeper, known, &look, missing.left).await?;
-        let came = take_over_changed(edge, &keeper, known, &look, &since).await;
-        edge.metrics.ldap_people.set(look.there.len() as i64);
+        let left = self.lock_out_leavers(identity, &keeper, known, &look, missing.left).await?;
+        let came = take_over_changed(identity, &keeper, known, &look, &since).await;
+        identity.metrics.ldap_people.set(look.there.len() as i64);
         // Whoever is new here may have been in a group for long.
         if left != Some(0) || came > 0 {
             known.groups = KnownGroups::default();
@@ -164,7 +164,7 @@ impl Ldap {
                 let members: BTreeSet<PersonId> = group.members.iter().filter_map(person).collect();
                 (group.id, group.name, members)
             });
-            let kept = Scim::by(edge, keeper).keep_groups(groups.collect()).await;
+            let kept = Scim::by(identity, keeper).keep_groups(groups.collect()).await;
             if let Err(refused) = kept {
                 known.groups = KnownGroups::default();
                 return Err(LookError::Groups(refused.detail));
@@ -176,7 +176,7 @@ impl Ldap {
     /// How many there were; none if it is held to be a mistake.
     async fn lock_out_leavers(
         &self,
-        edge: &Edge,
+        identity: &Identity,
         keeper: &Principal,
         known: &mut Known,
         look: &Look,
@@ -185,14 +185,14 @@ impl Ldap {
         let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
         // A directory that shows nobody has lost its people, or the right to see them, however few they were.
         let most = if look.there.is_empty() { 0 } else { self.most_leavers };
-        let held = leavers::held(edge, &people, most).await?;
-        edge.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
+        let held = leavers::held(identity, &people, most).await?;
+        identity.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
         if let Some(why) = held {
             tracing::error!(count = left.len(), why, "people are gone from the directory, and nobody is locked out");
             return Ok(None);
         }
         for id in &left {
-            lock_out(edge, keeper, id).await?;
+            lock_out(identity, keeper, id).await?;
             known.people.remove(id);
             known.marks.values_mut().for_each(|marks| drop(marks.remove(id)));
         }
@@ -230,13 +230,19 @@ fn digits(at_s: i64) -> String {
 }
 
 /// Takes over whoever has changed; how many of them were not known before. Those with whom it does not work are tried again at the next look.
-async fn take_over_changed(edge: &Edge, keeper: &Principal, known: &mut Known, look: &Look, since: &str) -> usize {
+async fn take_over_changed(
+    identity: &Identity,
+    keeper: &Principal,
+    known: &mut Known,
+    look: &Look,
+    since: &str,
+) -> usize {
     let there: HashMap<&str, &There> = look.there.iter().map(|there| (there.id.as_str(), there)).collect();
     let changed = look.changed.iter().filter_map(|person| Some((person, *there.get(person.id.as_str())?)));
     let changed: Vec<_> = changed.filter(|(person, there)| !known.is_behind(person, there, since)).collect();
     let (mut came, mut failed, mut why) = (0, 0_u64, String::new());
     for people in changed.chunks(AT_ONCE) {
-        let taken = join_all(people.iter().map(|(person, _)| take_over(edge, keeper, person, true))).await;
+        let taken = join_all(people.iter().map(|(person, _)| take_over(identity, keeper, person, true))).await;
         for ((person, there), taken) in people.iter().zip(taken) {
             match taken {
                 Ok(holder) => {
@@ -251,18 +257,18 @@ async fn take_over_changed(edge: &Edge, keeper: &Principal, known: &mut Known, l
         }
     }
     if failed > 0 {
-        edge.metrics.ldap_failures.inc_by(failed);
+        identity.metrics.ldap_failures.inc_by(failed);
         tracing::warn!(failed, why, "some people of the company's directory are not taken over");
     }
     came
 }
 
 /// Says again and again that this router is there, and hears whether it is its turn.
-async fn hold(edge: &Edge, turn: &watch::Sender<bool>) {
-    let router: [u8; 16] = edge.entropy.id();
+async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
+    let router: [u8; 16] = identity.entropy.id();
     loop {
         let take = wire::TakeTurn { what: "ldap".to_owned(), router: router.to_vec().into(), holds_s: HOLDS_S };
-        match edge.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
+        match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
             Ok(Outcome::Turn(told)) => drop(turn.send_if_modified(|own| std::mem::replace(own, told.own) != told.own)),
             // Without a leader of meta nobody can change anything.
             other => tracing::debug!(?other, "nobody says whose turn it is"),
@@ -272,11 +278,11 @@ async fn hold(edge: &Edge, turn: &watch::Sender<bool>) {
 }
 
 /// Those whom the directory had when it was last looked at, by whichever router.
-async fn kept(edge: &Edge, keeper: &Principal) -> Result<HashMap<String, Kept>, Status> {
+async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, Kept>, Status> {
     let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
     loop {
         let scan = Call::ScanPeople(wire::ScanPeople { after, limit: PAGE, users: false });
-        let Outcome::People(page) = edge.upstream.call(Some(keeper), Target::Meta, scan).await? else {
+        let Outcome::People(page) = identity.upstream.call(Some(keeper), Target::Meta, scan).await? else {
             return Err(wrong_answer().into_status());
         };
         after = page.next;

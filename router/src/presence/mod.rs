@@ -13,7 +13,8 @@ use hansard_domain::PersonId;
 use hansard_proto::v1::Availability;
 use tokio::time::Instant;
 
-pub(crate) use repeats::Repeats;
+pub(crate) use relay::PresenceRelay;
+use repeats::Repeats;
 
 use crate::limits::{PRESENCE_INTERVAL, PRESENCES};
 

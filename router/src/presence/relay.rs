@@ -1,28 +1,52 @@
 //! Presence on its way: to those here who share a room with the person, and to the other routers for theirs.
 
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
+use hansard_runtime::Clock;
 use prost::Message;
 use tokio::time::Instant;
 
 use super::{Change, Heard, OFFLINE, Presence, Presences, Repeats};
 use crate::convert;
 use crate::directory::Target;
-use crate::edge::Edge;
-use crate::hub::People;
+use crate::hub::{Hubs, People};
 use crate::inbox::{Inbox, Soft};
 use crate::limits::PRESENCE_ROOMS;
+use crate::sessions::Sessions;
+use crate::upstream::Upstream;
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;
 
-impl Edge {
+/// Keeps the presence that this router knows of, and passes changes on to local followers and to the nodes.
+pub(crate) struct PresenceRelay {
+    presences: Mutex<Presences>,
+    repeats: Mutex<Repeats>,
+    hubs: Arc<Hubs>,
+    sessions: Arc<Sessions>,
+    upstream: Arc<Upstream>,
+    clock: Arc<dyn Clock>,
+}
+
+impl PresenceRelay {
+    /// Starts without any presence.
+    pub(crate) fn new(
+        hubs: Arc<Hubs>,
+        sessions: Arc<Sessions>,
+        upstream: Arc<Upstream>,
+        clock: Arc<dyn Clock>,
+    ) -> Self {
+        let presences = Mutex::default();
+        let repeats = Mutex::new(Repeats::new(Instant::now()));
+        Self { presences, repeats, hubs, sessions, upstream, clock }
+    }
+
     /// A person of this router says whether an answer can be had.
-    pub(crate) fn set_presence(&self, person: PersonId, availability: i32, answer_at_s: i64) {
+    pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
         let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
         self.pass(change);
     }
@@ -36,7 +60,10 @@ impl Edge {
     /// Adds a follower, and tells it who is present among the room's members.
     pub(crate) fn attach(&self, room: RoomId, person: PersonId, inbox: &Arc<Inbox>) {
         self.hubs.attach(room, person, inbox.clone());
-        self.known(self.hubs.members(room)).into_iter().take(PRESENCES_TOLD).for_each(|soft| inbox.soft(soft));
+        self.presence_events(self.hubs.members(room))
+            .into_iter()
+            .take(PRESENCES_TOLD)
+            .for_each(|soft| inbox.soft(soft));
     }
 
     /// A follower was a member at this seq, and has read of others.
@@ -53,11 +80,11 @@ impl Edge {
             let change = self.presences().say_again(*person, Instant::now());
             self.pass(change);
         }
-        self.known(members).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
+        self.presence_events(members).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
     }
 
     /// Another router, or a node in the place of one that is gone, says whether a person can be reached.
-    pub(crate) fn heard_presence(&self, person: PersonId, signal: &Signal) {
+    pub(crate) fn on_signal(&self, person: PersonId, signal: &Signal) {
         let presence = (i32::try_from(signal.availability).unwrap_or(0), signal.answer_at_s);
         if presence.0 == OFFLINE.0 && self.sessions.has(person) {
             // Gone elsewhere, but still here: say so again, later than that.
@@ -72,14 +99,14 @@ impl Edge {
         let holds = Duration::from_secs(signal.holds_s.into());
         let change = self.presences().hear(person, Heard { presence, said_ms: signal.said_ms, holds }, Instant::now());
         if change.is_none() {
-            let known = self.known(vec![person]);
+            let known = self.presence_events(vec![person]);
             new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.tell(*room, soft)));
         }
         self.pass(change);
     }
 
     /// Passes on what was held back for as long as is needed, ends what nobody says any more, and says again what holds.
-    pub(crate) fn keep_presences(&self) {
+    pub(crate) fn tick(&self) {
         let now = Instant::now();
         let due = self.presences().due(now);
         self.pass(due);
@@ -95,7 +122,7 @@ impl Edge {
     }
 
     /// A node may know of nobody yet.
-    pub(crate) fn renew_presences(&self) {
+    pub(crate) fn renew(&self) {
         self.repeats().renew(Instant::now());
     }
 
@@ -104,7 +131,7 @@ impl Edge {
     }
 
     /// What is known of these people's presence.
-    fn known(&self, people: Vec<PersonId>) -> Vec<Soft> {
+    fn presence_events(&self, people: Vec<PersonId>) -> Vec<Soft> {
         let presences = self.presences();
         people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).collect()
     }

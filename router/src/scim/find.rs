@@ -73,7 +73,7 @@ impl Scim<'_> {
 
     /// A page of all people. It begins where the page before ended, if that was asked for here lately; else people are passed over.
     async fn all_users(&self, query: &Query) -> Result<Value, Refused> {
-        let (mut at, mut after) = self.edge.scim_places.before(query.start);
+        let (mut at, mut after) = self.identity.page_starts.before(query.start);
         let mut shown = Vec::new();
         let total = loop {
             let scan = wire::ScanPeople { after, limit: super::MAX_COUNT, users: true };
@@ -92,7 +92,7 @@ impl Scim<'_> {
             }
         };
         if let Some(last) = shown.last() {
-            self.edge.scim_places.note(query.start + shown.len(), last.person.clone());
+            self.identity.page_starts.note(query.start + shown.len(), last.person.clone());
         }
         let users = self.users(shown).await?;
         Ok(list(total, query.start, users.iter().map(|user| self.show_user(user, query)).collect()))

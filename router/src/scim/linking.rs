@@ -40,13 +40,13 @@ impl Scim<'_> {
     pub(super) async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),
-            false => Ok(self.edge.accounts().known(self.edge.auth.issuer(), id).await?),
+            false => Ok(self.identity.accounts().known(self.identity.auth.issuer(), id).await?),
         }
     }
 
     /// Has a person come by the company's sign-in under an id that nobody has yet.
     async fn link(&self, person: PersonId, id: &str, is_new: bool, inactive: bool) -> Result<bool, Refused> {
-        let (issuer, subject) = (self.edge.auth.issuer().to_owned(), id.to_owned());
+        let (issuer, subject) = (self.identity.auth.issuer().to_owned(), id.to_owned());
         let link = AccountAction::LinkSubject { person, issuer, subject };
         let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
         if !is_new {
@@ -88,7 +88,7 @@ impl Scim<'_> {
 
     /// Whether the directory may lock somebody out now. If not, it is asked to try again: it may be right, and an operator says so.
     pub(super) async fn check_leaver(&self, person: PersonId) -> Result<(), Refused> {
-        match leavers::held(self.edge, &[person], self.edge.sign_in.most_leavers()).await? {
+        match leavers::held(self.identity, &[person], self.identity.most_leavers).await? {
             Some(detail) => Err(Refused { status: 503, kind: None, detail }),
             None => Ok(()),
         }

@@ -26,9 +26,9 @@ use http::{HeaderMap, Method, Request, Response, StatusCode, header};
 use serde_json::{Map, Value, json};
 use tonic::Code;
 
+use crate::context::Identity;
 use crate::convert;
 use crate::directory::Target;
-use crate::edge::Edge;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 pub(crate) use error::Refused;
@@ -45,7 +45,7 @@ const DEFAULT_COUNT: usize = 100;
 
 /// Whoever asks, and where.
 pub(crate) struct Scim<'a> {
-    edge: &'a Edge,
+    identity: &'a Identity,
     who: Principal,
     /// The URL of [`PREFIX`].
     base: String,
@@ -61,8 +61,12 @@ struct Answer {
 }
 
 /// Answers a request whose path begins with [`PREFIX`], of whoever was admitted to make it, or not.
-pub(crate) async fn answer(edge: &Edge, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
-    let answer = match who.and_then(|who| Scim::of(edge, who, request.headers())) {
+pub(crate) async fn answer(
+    identity: &Identity,
+    who: Result<Principal, Status>,
+    request: Request<Bytes>,
+) -> Response<Bytes> {
+    let answer = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),
     };
@@ -88,20 +92,20 @@ pub(crate) async fn answer(edge: &Edge, who: Result<Principal, Status>, request:
 
 impl<'a> Scim<'a> {
     /// For who keeps people and groups in other words than SCIM's.
-    pub(crate) fn by(edge: &'a Edge, who: Principal) -> Self {
-        Self { edge, who, base: String::new() }
+    pub(crate) fn by(identity: &'a Identity, who: Principal) -> Self {
+        Self { identity, who, base: String::new() }
     }
 
-    fn of(edge: &'a Edge, who: Principal, headers: &HeaderMap) -> Result<Self, Status> {
+    fn of(identity: &'a Identity, who: Principal, headers: &HeaderMap) -> Result<Self, Status> {
         if !who.scopes.provision {
             let text = "this asks for a token with the scope \"provision\": an operator can make one";
             let refused = status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text);
-            edge.refusals.add(&who, &refused);
+            identity.refusals.add(&who, &refused);
             return Err(refused);
         }
         let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
-        let place = place(edge.sign_in.public_url(), &edge.advertise_ws, host);
-        Ok(Self { edge, who, base: format!("{place}{PREFIX}") })
+        let place = place(identity.public_url.as_deref(), &identity.advertise_ws, host);
+        Ok(Self { identity, who, base: format!("{place}{PREFIX}") })
     }
 }
 
@@ -197,16 +201,16 @@ impl Scim<'_> {
     }
 
     async fn ask(&self, call: Call) -> Result<Outcome, Refused> {
-        Ok(self.edge.upstream.call(Some(&self.who), Target::Meta, call).await?)
+        Ok(self.identity.upstream.call(Some(&self.who), Target::Meta, call).await?)
     }
 
     async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Status> {
-        self.edge.accounts().change(Some(&self.who), request, action).await
+        self.identity.accounts().change(Some(&self.who), request, action).await
     }
 
     /// Providers name no intents: a request that is repeated finds what the first one did.
     fn draw(&self) -> RequestId {
-        RequestId::from_bytes(self.edge.entropy.id())
+        RequestId::from_bytes(self.identity.entropy.id())
     }
 }
 

@@ -131,7 +131,7 @@ impl Scim<'_> {
         let attributes = attributes(&said)?;
         let external_id = attributes.text(Attribute::ExternalId).to_owned();
         let subject = if external_id.is_empty() { attributes.text(Attribute::UserName) } else { &external_id };
-        let issuer = self.edge.auth.issuer();
+        let issuer = self.identity.auth.issuer();
         let request = self.draw();
         let person = PersonId::derive(self.who.person, request);
         let make = |issuer: &str, subject: &str| AccountAction::MakeAccount {
@@ -176,7 +176,7 @@ impl Scim<'_> {
     /// user name.
     async fn gone(&self, external_id: &str) -> Result<Option<PersonId>, Refused> {
         let wanted = wire::FindAccounts { external_id: external_id.to_owned(), ..wire::FindAccounts::default() };
-        let found = self.edge.accounts().look_up(wanted).await?;
+        let found = self.identity.accounts().look_up(wanted).await?;
         let holder = found.as_ref().map(Holder::read).transpose()?;
         Ok(holder.filter(|holder| holder.account.attributes.has(Attribute::Inactive)).map(|holder| holder.person))
     }
@@ -251,7 +251,7 @@ impl Scim<'_> {
         super::check_version(seen, &user.version())?;
         let known = &user.account.attributes;
         // Whoever was made just now was made by mistake.
-        let is_new = self.edge.clock.now_us() - user.account.created_us < NEW_US;
+        let is_new = self.identity.clock.now_us() - user.account.created_us < NEW_US;
         if !known.has(Attribute::Inactive) && !is_new {
             self.check_leaver(user.person).await?;
         }

@@ -7,7 +7,8 @@ use hansard_proto::v1::connect_response::Frame;
 
 use super::tests::{REQUEST, ROOM, opened, refused, say, sent};
 use super::*;
-use crate::connection::{self, Codec};
+use crate::codec::Codec;
+use crate::connection;
 
 #[test]
 fn what_is_malformed_is_answered_by_what_it_is_about() {
@@ -63,7 +64,7 @@ fn a_client_that_answers_probes_alone_stays() {
     for answer in 0..3 {
         let now = start + Duration::from_secs(answer * 30);
         let mut out = Vec::new();
-        session.on_frame(now, Ok(connection::Asked::Nothing), &mut out);
+        session.on_frame(now, Ok(codec::Asked::Nothing), &mut out);
         assert!(out.is_empty());
         assert_eq!(session.next_tick(), Some(now + PING_INTERVAL));
         session.on_tick(now + PING_INTERVAL, &mut out);

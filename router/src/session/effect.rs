@@ -4,15 +4,15 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
-use hansard_domain::{PersonId, RequestId, RoomId, Sight};
+use hansard_domain::{PersonId, RoomId};
 use hansard_proto::convert::duration;
 use hansard_proto::rpc::Status;
 use hansard_proto::status::code_of;
 use hansard_proto::v1::connect_response::Frame;
-use hansard_proto::v1::{Call, Event, Reconnect};
+use hansard_proto::v1::{Call, Reconnect};
 use tonic::Code;
 
-use crate::codec::spelling::Spelling;
+use crate::codec::Tag;
 use crate::hub::{People, Read, SharedEvent};
 use crate::pace::Pace;
 use crate::principal::Principal;
@@ -107,36 +107,6 @@ pub(crate) struct PageRequest {
     pub(crate) from_now: bool,
 }
 
-/// A page of history.
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Page {
-    /// Events and gaps, ascending and contiguous.
-    pub(crate) items: Vec<Item>,
-    /// The newest seq that the person may know of.
-    pub(crate) head: u64,
-    /// The person's view ends with this page.
-    pub(crate) ended: bool,
-    /// What the person may see of the room, for what comes later.
-    pub(crate) sight: Sight,
-}
-
-/// One item of a page.
-#[allow(clippy::large_enum_variant, reason = "gaps are rare: boxing would cost every event")]
-#[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Item {
-    /// An entry.
-    Event(Event),
-    /// Seqs that the person does not get.
-    Gap {
-        /// The first.
-        from: u64,
-        /// The last.
-        to: u64,
-        /// As `hansard.v1.GapReason`.
-        reason: i32,
-    },
-}
-
 /// An admitted person.
 #[derive(Debug, Clone)]
 pub(crate) struct Admission {
@@ -148,17 +118,6 @@ pub(crate) struct Admission {
     pub(crate) session: String,
     /// Other routers.
     pub(crate) alternates: Vec<String>,
-}
-
-/// Which request an answer is for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Tag {
-    /// The request.
-    pub(crate) request: RequestId,
-    /// Its room.
-    pub(crate) room: RoomId,
-    /// How the client wrote the request's id.
-    pub(crate) spelling: Spelling,
 }
 
 /// Where a session reads live entries.

@@ -24,7 +24,8 @@ use hansard_proto::v1::{Followed, Gap, Refusal, Unfollowed};
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::effect::{Effect, Item, Page, PageRequest, Rings, ends};
+use super::effect::{Effect, PageRequest, Rings, ends};
+use super::page::{Item, Page};
 use crate::hub::{People, Read};
 use crate::limits::{MAX_PAGES, PAGE_ENTRIES, PAGE_RETRY};
 use crate::reason;

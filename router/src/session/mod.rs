@@ -9,6 +9,7 @@ mod answer_tests;
 mod effect;
 mod follow;
 mod frames;
+mod page;
 mod pending_follows;
 #[cfg(test)]
 mod rate_tests;
@@ -30,10 +31,11 @@ use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use effect::{Admission, Effect, End, Item, Page, PageRequest, Rings, Secret, Tag};
+pub(crate) use effect::{Admission, Effect, End, PageRequest, Rings, Secret};
 pub(crate) use follow::Follows;
+pub(crate) use page::{Item, Page};
 
-use crate::connection::Asked;
+use crate::codec::{Asked, FrameFault, Tag};
 use crate::inbox::Soft;
 use crate::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
 use crate::pace::Pace;
@@ -41,17 +43,6 @@ use crate::requests::fields;
 use crate::requests::proposal::{Committed, Proposal};
 use crate::{convert, reason, refuse};
 use pending_follows::Owed;
-
-/// Why bytes are no frame.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum FrameFault {
-    /// Larger than a frame may be; the rest of the stream cannot be trusted to be read.
-    TooLarge,
-    /// No `ConnectRequest`, why, and what it is about.
-    Malformed(String, FrameIds),
-    /// Nothing that can be read after it.
-    Broken(String),
-}
 
 /// A session.
 #[derive(Debug)]

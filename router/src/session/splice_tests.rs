@@ -11,8 +11,9 @@ use proptest::prelude::*;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::effect::{Effect, Item, Page, PageRequest, Rings};
+use super::effect::{Effect, PageRequest, Rings};
 use super::follow::Follows;
+use super::page::{Item, Page};
 use crate::hub::{Read, Ring, SharedEvent};
 use crate::limits::PAGE_RETRY;
 

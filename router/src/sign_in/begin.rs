@@ -10,10 +10,10 @@ use http::header::{SET_COOKIE, USER_AGENT};
 use http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::time::{sleep, timeout};
 
+use super::SignIn;
 use super::request::Own;
 use super::site::Site;
 use crate::accounts::{Holder, Secret};
-use crate::edge::Edge;
 
 /// How long a router may take to hear that a person's sessions have ended.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -24,41 +24,41 @@ pub(super) const COOKIE: &str = "hansard";
 /// Signs somebody in: always by a new session, whatever the browser had before. That one is good for nothing any more. With whom goes whether the
 /// company's sign-in says that it is an operator.
 pub(super) async fn begin(
-    edge: &Edge,
+    sign_in: &SignIn,
     site: &Site,
     headers: &HeaderMap,
     peer: &PeerInfo,
     (holder, operator): (&Holder, bool),
 ) -> Result<HeaderValue, Status> {
-    begin_named(edge, site, headers, peer, (holder, operator, "")).await
+    begin_named(sign_in, site, headers, peer, (holder, operator, "")).await
 }
 
 /// The same with what the company's sign-in calls the session.
 pub(super) async fn begin_named(
-    edge: &Edge,
+    sign_in: &SignIn,
     site: &Site,
     headers: &HeaderMap,
     peer: &PeerInfo,
     who: (&Holder, bool, &str),
 ) -> Result<HeaderValue, Status> {
-    begin_by(edge, site, headers, peer, who, RequestId::from_bytes(edge.entropy.id())).await
+    begin_by(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
 }
 
 /// The same by a request that is good for one session: the cluster refuses it for another one.
 pub(super) async fn begin_by(
-    edge: &Edge,
+    sign_in: &SignIn,
     site: &Site,
     headers: &HeaderMap,
     peer: &PeerInfo,
     (holder, operator, named): (&Holder, bool, &str),
     request: RequestId,
 ) -> Result<HeaderValue, Status> {
-    let life_s = i64::try_from(edge.sign_in.config.browser_session_hours * 3_600).unwrap_or(i64::MAX);
+    let life_s = i64::try_from(sign_in.config.browser_session_hours * 3_600).unwrap_or(i64::MAX);
     let (secret, _) =
-        edge.accounts().begin_session(holder, request, &label(headers), life_s, (operator, named)).await?;
+        sign_in.identity.accounts().begin_session(holder, request, &label(headers), life_s, (operator, named)).await?;
     peer.admittance.admit();
     if let Some(before) = site.cookie(headers, COOKIE).and_then(Secret::read)
-        && let Err(status) = forget(edge, &before).await
+        && let Err(status) = forget(sign_in, &before).await
     {
         tracing::debug!(status.code, "a browser's earlier session goes on until its end");
     }
@@ -67,11 +67,11 @@ pub(super) async fn begin_by(
 
 /// The same for whoever has another password now. Whoever knew the one before may have come in by it, so all that was begun until now ends: within the
 /// same second, too, so the new session waits for the next.
-pub(super) async fn begin_anew(edge: &Edge, own: &Own, holder: &Holder) -> Result<HeaderValue, Status> {
-    edge.accounts().end_all(holder, RequestId::from_bytes(edge.entropy.id())).await?;
+pub(super) async fn begin_anew(sign_in: &SignIn, own: &Own, holder: &Holder) -> Result<HeaderValue, Status> {
+    sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
     sleep(Duration::from_millis(1_100)).await;
     // Nobody acts by the epoch of before. Routers hear of the new one within a second, if they are not too busy.
-    let newest = || edge.directory.person_revoked(holder.person).1;
+    let newest = || sign_in.identity.directory.person_revoked(holder.person).1;
     let heard = async {
         while newest() <= holder.epoch {
             sleep(Duration::from_millis(50)).await;
@@ -79,14 +79,14 @@ pub(super) async fn begin_anew(edge: &Edge, own: &Own, holder: &Holder) -> Resul
     };
     let _ = timeout(PATIENCE, heard).await;
     let holder = Holder { epoch: newest().max(holder.epoch), ..holder.clone() };
-    begin(edge, &own.site, &own.headers, &own.peer, (&holder, false)).await
+    begin(sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await
 }
 
 /// Ends a session, if it is one.
-pub(super) async fn forget(edge: &Edge, secret: &Secret) -> Result<(), Status> {
-    let Some(held) = edge.accounts().held(secret).await? else { return Ok(()) };
+pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
+    let Some(held) = sign_in.identity.accounts().held(secret).await? else { return Ok(()) };
     let Some(holder) = held.holder else { return Ok(()) };
-    edge.accounts().end(&holder, RequestId::from_bytes(edge.entropy.id()), held.id).await
+    sign_in.identity.accounts().end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), held.id).await
 }
 
 /// Nothing but a cookie.
@@ -101,7 +101,7 @@ fn label(headers: &HeaderMap) -> String {
         |names: &[(&str, &'static str)]| names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name);
     // Each names those before it, too.
     let browser = first(&[
-        ("Edg/", "Edge"),
+        ("Edg/", "SignIn"),
         ("OPR/", "Opera"),
         ("Firefox/", "Firefox"),
         ("Chrome/", "Chrome"),
@@ -132,7 +132,7 @@ mod tests {
         for (agent, wanted) in [
             (
                 "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/156.0 Safari/537.36 Edg/156.0",
-                "Edge, Windows",
+                "SignIn, Windows",
             ),
             ("Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0", "Firefox, Linux"),
             (

@@ -6,10 +6,10 @@ use hansard_proto::rpc::Status;
 use http::request::Parts;
 use tokio::time::Instant;
 
+use super::SignIn;
 use super::begin::COOKIE;
 use super::request::peer;
 use crate::accounts::Secret;
-use crate::edge::Edge;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 
@@ -18,23 +18,27 @@ use crate::{reason, refuse};
 ///
 /// # Errors
 /// Another site's page has made the request, or the session has ended.
-pub(crate) async fn visitor(edge: &Edge, head: &Parts) -> Result<Option<Principal>, Status> {
+pub(crate) async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
     let (peer, headers) = (peer(&head.extensions)?, &head.headers);
-    let Ok(site) = edge.sign_in.site(headers, &peer) else { return Ok(None) };
+    let Ok(site) = sign_in.site(headers, &peer) else { return Ok(None) };
     let Some(secret) = site.cookie(headers, COOKIE).and_then(Secret::read) else { return Ok(None) };
     match head.method.is_safe() {
         true => site.check_visit(headers)?,
         false => site.check_own(headers)?,
     }
     // Whether it is anybody's, the cluster is asked.
-    let place = edge.sign_in.place(&peer).await?;
-    let held = edge.accounts().held(&secret).await?;
+    let place = sign_in.place(&peer).await?;
+    let held = sign_in.identity.accounts().held(&secret).await?;
     drop(place);
     let held = held.ok_or_else(|| refuse::unauthenticated(reason::SIGNED_OUT, "sign in first"))?;
-    let (token, _) = edge.accounts().page_token(&secret, &held.credential);
-    let who = edge.auth.identify(edge.auth.check(&token, &peer.host()).await?, &edge.upstream).await?;
+    let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
+    let who = sign_in
+        .identity
+        .auth
+        .identify(sign_in.identity.auth.check(&token, &peer.host()).await?, &sign_in.identity.upstream)
+        .await?;
     peer.admittance.admit();
-    let rate = edge.sessions.rate(who.person);
+    let rate = sign_in.identity.sessions.rate(who.person);
     rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now()).map_err(refuse::rate_limited)?;
     Ok(Some(who))
 }

@@ -9,18 +9,18 @@ use serde::Deserialize;
 use serde_json::json;
 use tonic::Code;
 
+use super::SignIn;
 use super::begin::{begin, done};
 use super::request::{Own, Refused, peer};
 use crate::config::sign_in::name_of;
-use crate::edge::Edge;
 use crate::http_util::response;
 use crate::reason;
 
 /// `GET /v1/sign-in`: what the page offers.
-pub(crate) async fn options(State(edge): State<Arc<Edge>>, request: Request) -> Result<Response, Refused> {
-    let config = &edge.sign_in.config;
-    let site = edge.sign_in.site(request.headers(), &peer(request.extensions())?)?;
-    let name = || config.oidc_name.clone().unwrap_or_else(|| name_of(edge.auth.issuer()));
+pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let config = &sign_in.config;
+    let site = sign_in.site(request.headers(), &peer(request.extensions())?)?;
+    let name = || config.oidc_name.clone().unwrap_or_else(|| name_of(sign_in.identity.auth.issuer()));
     let demo: Vec<_> = config.demo_people.iter().map(|name| json!({ "name": name })).collect();
     let offered = json!({
         "company": config.company,
@@ -29,7 +29,7 @@ pub(crate) async fn options(State(edge): State<Arc<Edge>>, request: Request) -> 
         "password": config.has_passwords() && (demo.is_empty() || config.passwords == Some(true)),
         // Browsers know no passkeys of bare addresses.
         "passkey": config.has_passwords() && site.has_name(),
-        "ldap": edge.ldap.is_some(),
+        "ldap": sign_in.ldap.is_some(),
     });
     Ok(response::json(StatusCode::OK, offered.to_string()))
 }
@@ -40,14 +40,14 @@ struct Who {
 }
 
 /// `POST /v1/sign-in/demo`.
-pub(crate) async fn demo(State(edge): State<Arc<Edge>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
     let Who { name } = own.read()?;
-    if !edge.sign_in.config.demo_people.contains(&name) {
+    if !sign_in.config.demo_people.contains(&name) {
         let text = "the demonstration has nobody of this name";
         return Err(hansard_proto::status::new(Code::Unauthenticated, reason::SIGN_IN_REFUSED, text).into());
     }
     // Somebody must be able to show what operators do.
-    let operator = edge.sign_in.config.demo_people.first() == Some(&name);
-    let holder = edge.accounts().person(edge.auth.issuer(), &name, "").await?;
-    Ok(done(begin(&edge, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+    let operator = sign_in.config.demo_people.first() == Some(&name);
+    let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name, "").await?;
+    Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }

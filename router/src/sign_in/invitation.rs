@@ -11,13 +11,13 @@ use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use serde_json::json;
 
+use super::SignIn;
 use super::begin::{begin, begin_anew, done};
 use super::hashing::check_new;
 use super::passwords::check_offered;
 use super::request::{Own, Refused, peer};
 use crate::accounts::{Held, Secret};
 use crate::admission::bearer;
-use crate::edge::Edge;
 use crate::http_util::response;
 use crate::requests::visible;
 use crate::{convert, reason, refuse};
@@ -36,12 +36,12 @@ struct Guest {
 }
 
 /// `GET /v1/invitation`: who is invited, and by whom.
-pub(crate) async fn invited(State(edge): State<Arc<Edge>>, request: Request) -> Result<Response, Refused> {
-    let _place = edge.sign_in.place(&peer(request.extensions())?).await?;
-    let (_, held) = find(&edge, request.headers()).await?;
+pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let _place = sign_in.place(&peer(request.extensions())?).await?;
+    let (_, held) = find(&sign_in, request.headers()).await?;
     let said = &held.credential.attributes;
     let told = json!({
-        "company": edge.sign_in.config.company,
+        "company": sign_in.config.company,
         "name": said.text(Attribute::Name),
         "email": said.text(Attribute::Email),
         "by": held.holder.as_ref().map(|holder| holder.name()),
@@ -51,10 +51,10 @@ pub(crate) async fn invited(State(edge): State<Arc<Edge>>, request: Request) -> 
 }
 
 /// `POST /v1/invitation`: comes, and is signed in.
-pub(crate) async fn accept(State(edge): State<Arc<Edge>>, own: Own) -> Result<Response, Refused> {
-    check_offered(&edge)?;
+pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
     let guest: Guest = own.read()?;
-    let (secret, held) = find(&edge, &own.headers).await?;
+    let (secret, held) = find(&sign_in, &own.headers).await?;
     if guest.user_name.len() > MAX_USER_NAME || !visible::is_visible(&guest.user_name) {
         let text = "take a user name of 1 to 256 bytes, such as your e-mail address";
         return Err(refuse::frame(reason::BAD_NAME, text).into());
@@ -63,26 +63,30 @@ pub(crate) async fn accept(State(edge): State<Arc<Edge>>, own: Own) -> Result<Re
         "" => String::new(),
         password => {
             check_new(password, &guest.user_name)?;
-            edge.sign_in.passwords.hash(guest.password, &*edge.entropy).await?
+            sign_in.passwords.hash(guest.password, &*sign_in.identity.entropy).await?
         }
     };
-    let holder = edge.accounts().accept(&secret, &guest.user_name, &guest.name, &hash).await?;
+    let holder = sign_in.identity.accounts().accept(&secret, &guest.user_name, &guest.name, &hash).await?;
     if held.credential.attributes.id(Attribute::Guest).is_none() {
-        return Ok(done(begin(&edge, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
+        return Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
     // Who takes a passkey instead has lost the password all the same, and others may have found it.
-    if hash.is_empty() && edge.accounts().password(holder.person).await?.is_some() {
-        edge.accounts().end(&holder, RequestId::from_bytes(edge.entropy.id()), password_id(holder.person)).await?;
+    if hash.is_empty() && sign_in.identity.accounts().password(holder.person).await?.is_some() {
+        sign_in
+            .identity
+            .accounts()
+            .end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), password_id(holder.person))
+            .await?;
     }
-    Ok(done(begin_anew(&edge, &own, &holder).await?))
+    Ok(done(begin_anew(&sign_in, &own, &holder).await?))
 }
 
-async fn find(edge: &Edge, headers: &HeaderMap) -> Result<(Secret, Held), Status> {
+async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, Held), Status> {
     let over = || {
         refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation was used, or is over: ask for another one")
     };
     let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
-    let held = edge.accounts().held(&secret).await?;
+    let held = sign_in.identity.accounts().held(&secret).await?;
     let held = held.filter(|held| held.credential.kind == CredentialKind::Invitation);
     Ok((secret, held.ok_or_else(over)?))
 }

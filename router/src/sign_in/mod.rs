@@ -9,7 +9,7 @@ mod cookie_auth;
 mod demo;
 mod hashing;
 mod invitation;
-pub(crate) mod oidc;
+mod oidc;
 mod passkeys;
 mod passwords;
 mod redirect;
@@ -20,19 +20,18 @@ mod webauthn;
 
 use std::sync::Arc;
 
+use axum::Router;
+use axum::routing::{get, post};
 use hansard_runtime::net::Transport;
 use hansard_runtime::shares::Shares;
 
 pub(crate) use cookie_auth::visitor;
-pub(crate) use demo::{demo, options};
-pub(crate) use invitation::{accept, invited};
-pub(crate) use passkeys::{begin_adding, begin_using, finish_adding, finish_using};
-pub(crate) use passwords::{change_password, sign_in};
 pub(crate) use redirect::field;
-pub(crate) use session::{end, token};
 
 use crate::auth::OperatorRule;
 use crate::config::{RouterConfig, SignInConfig};
+use crate::context::Identity;
+use crate::ldap::Ldap;
 use hashing::Passwords;
 use oidc::Provider;
 
@@ -41,6 +40,8 @@ const GUESTS: usize = 64;
 
 /// What signing in needs on this router.
 pub(crate) struct SignIn {
+    identity: Arc<Identity>,
+    ldap: Option<Ldap>,
     config: SignInConfig,
     provider: Option<Provider>,
     passwords: Passwords,
@@ -48,23 +49,45 @@ pub(crate) struct SignIn {
 }
 
 impl SignIn {
-    /// How many people the company's directory may lock out within an hour.
-    pub(crate) fn most_leavers(&self) -> usize {
-        self.config.ldap.most_leavers
+    /// The company's directory, if it is one that speaks LDAP.
+    pub(crate) fn ldap(&self) -> Option<&Ldap> {
+        self.ldap.as_ref()
     }
 
-    /// Where browsers and directories find the routers, if the settings say it.
-    pub(crate) fn public_url(&self) -> Option<&str> {
-        self.config.public_url.as_deref()
-    }
-
-    pub(crate) fn new(config: &RouterConfig, transport: Arc<dyn Transport>) -> Self {
+    /// Offers the ways to sign in that the settings name.
+    pub(crate) fn new(
+        config: &RouterConfig,
+        identity: Arc<Identity>,
+        ldap: Option<Ldap>,
+        transport: Arc<dyn Transport>,
+    ) -> Self {
         let operators = OperatorRule { claim: config.operator_claim.clone(), values: config.operator_values.clone() };
         Self {
+            identity,
+            ldap,
             config: config.sign_in.clone(),
             provider: Provider::new(config, operators, transport),
             passwords: Passwords::default(),
             guests: Shares::new(GUESTS),
         }
     }
+}
+
+/// The HTTP routes for signing in and out, and for changing passwords and passkeys.
+pub(crate) fn routes() -> Router<Arc<SignIn>> {
+    Router::new()
+        .route("/v1/sign-in", get(demo::options))
+        .route("/v1/sign-in/demo", post(demo::demo))
+        .route("/v1/sign-in/password", post(passwords::sign_in))
+        .route("/v1/sign-in/passkey/begin", post(passkeys::begin_using))
+        .route("/v1/sign-in/passkey/finish", post(passkeys::finish_using))
+        .route("/v1/sign-in/oidc", get(oidc::go))
+        .route(oidc::CALLBACK, get(oidc::come_back))
+        .route("/v1/sign-in/oidc/logout", post(oidc::logout))
+        .route("/v1/invitation", get(invitation::invited).post(invitation::accept))
+        .route("/v1/session/token", post(session::token))
+        .route("/v1/session/end", post(session::end))
+        .route("/v1/account/password", post(passwords::change_password))
+        .route("/v1/account/passkey/begin", post(passkeys::begin_adding))
+        .route("/v1/account/passkey/finish", post(passkeys::finish_adding))
 }

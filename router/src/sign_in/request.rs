@@ -15,7 +15,6 @@ use tokio::time::Instant;
 
 use super::site::Site;
 use super::{GUESTS, SignIn};
-use crate::edge::Edge;
 use crate::http_util::{body, response};
 use crate::limits::UNARY_TIMEOUT;
 use crate::{reason, refuse};
@@ -45,15 +44,15 @@ pub(crate) struct Own {
     _place: Share,
 }
 
-impl FromRequest<Arc<Edge>> for Own {
+impl FromRequest<Arc<SignIn>> for Own {
     type Rejection = Refused;
 
-    async fn from_request(request: Request<Body>, edge: &Arc<Edge>) -> Result<Self, Refused> {
+    async fn from_request(request: Request<Body>, sign_in: &Arc<SignIn>) -> Result<Self, Refused> {
         let (head, body) = request.into_parts();
         let peer = peer(&head.extensions)?;
-        let site = edge.sign_in.site(&head.headers, &peer)?;
+        let site = sign_in.site(&head.headers, &peer)?;
         site.check_own(&head.headers)?;
-        let _place = edge.sign_in.place(&peer).await?;
+        let _place = sign_in.place(&peer).await?;
         let body = body::read(body, MAX_FRAME_BYTES).await?;
         Ok(Self { site, headers: head.headers, peer, body, _place })
     }

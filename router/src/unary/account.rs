@@ -28,7 +28,7 @@ const MAX_EMAIL: usize = 254;
 impl Cx<'_> {
     /// Has a command about accounts committed.
     pub(super) async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Fault> {
-        self.edge.accounts().change(Some(self.who), request, action).await.map_err(Fault::There)
+        self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::There)
     }
 
     /// The same about the rule book and contacts.
@@ -38,7 +38,7 @@ impl Cx<'_> {
         action: &BookAction,
     ) -> Result<wire::MetaChanged, Fault> {
         let (kind, content) = (action.kind(), action.content());
-        self.edge.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::There)
+        self.edge.identity.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::There)
     }
 
     /// The same; whom it was about, as all see them now.

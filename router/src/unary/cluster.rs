@@ -17,6 +17,7 @@ use tonic::Code;
 
 use super::Cx;
 use crate::directory::Target;
+use crate::files;
 use crate::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
 use crate::reason;
 use crate::refuse::{Fault, field, unavailable, wrong_answer};
@@ -103,7 +104,7 @@ pub(super) async fn measure_files(
 ) -> Result<v1::MeasureFilesResponse, Fault> {
     cx.only_operators()?;
     let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(asked.recent_seconds);
-    let Size { bytes, recent_bytes } = cx.edge.measure_files(since_s).await?;
+    let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
     Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
 }
 

@@ -14,6 +14,7 @@ use super::Cx;
 use super::page::{self, Place};
 use crate::convert;
 use crate::directory::Target;
+use crate::files;
 use crate::refuse::{Fault, wrong_answer};
 use crate::requests::{fields, proposals};
 
@@ -37,7 +38,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
         v1::Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed };
     let proposal = match files.is_empty() {
         true => proposals::send(&send)?,
-        false => cx.edge.with_files(cx.who, send, &files).await?,
+        false => files::with_files(cx.edge.store.as_ref(), &*cx.edge.clock, cx.who, send, &files).await?,
     };
     let (room, request) = (proposal.room, proposal.request);
     let commit = cx.commit(proposal).await;
@@ -47,7 +48,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
         // What is held still has them, as it may be released; and so has whatever was sent with this id before.
         && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
     {
-        cx.edge.release_files(room, request, &files).await;
+        files::release_files(cx.edge.store.as_ref(), room, request, &files).await;
     }
     Ok(v1::SendMessageResponse { commit: commit? })
 }

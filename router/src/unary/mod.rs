@@ -140,7 +140,7 @@ async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<Answer, Status> {
         Some(method) => match is_for(&cx.who.scopes, method) {
             true => match notice::OPEN.contains(&method) {
                 true => dispatch(&cx, method, body).await,
-                false => match cx.edge.check_notice(cx.who).await {
+                false => match notice::check(&cx.edge.directory, &cx.edge.upstream, cx.who).await {
                     Ok(()) => dispatch(&cx, method, body).await,
                     Err(unaccepted) => Err(Fault::Here(unaccepted)),
                 },

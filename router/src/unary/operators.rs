@@ -136,7 +136,8 @@ pub(super) async fn release(
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     cx.only_operators()?;
     let release = BrakeAction::Release { person };
-    let changed = cx.edge.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
+    let changed =
+        cx.edge.identity.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
     changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::There)
 }
 

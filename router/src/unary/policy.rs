@@ -130,7 +130,7 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
         let found = cx.ask(Target::Meta, Call::ReadPeople(wanted)).await?;
         return Ok(matches!(found, Outcome::People(page) if !page.people.is_empty()).then_some(id));
     }
-    let named = cx.edge.accounts().by_user_name(name).await.map_err(Fault::There)?;
+    let named = cx.edge.identity.accounts().by_user_name(name).await.map_err(Fault::There)?;
     if let Some(named) = named {
         return Ok(Some(named.person));
     }

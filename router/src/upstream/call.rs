@@ -21,9 +21,10 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::caller::{Answer, Asker, Lost};
+use super::caller::Asker;
 use super::{Conn, Upstream};
 use crate::directory::{Route, Target};
+use crate::inbox::{Answer, Lost};
 use crate::limits::{CALL_TIMEOUT, LINK_CALLS, RETRY_PAUSE};
 use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};

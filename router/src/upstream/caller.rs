@@ -6,33 +6,8 @@ use hansard_proto::cluster::v1::Proposed;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use tokio::sync::oneshot;
 
-use crate::inbox::Inbox;
+use crate::inbox::{Answer, Answered, Inbox};
 use crate::requests::proposal::Committed;
-
-/// Why a call over a link has no answer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lost {
-    /// It was never sent: too much waits already.
-    Full,
-    /// It was never sent: the link is gone.
-    Down,
-    /// The link broke, or the shard has another leader now: whether it was carried out is unknown.
-    Unknown,
-    /// Its time is over: whether it was carried out is unknown.
-    Late,
-}
-
-/// What a try of a call came to.
-pub(crate) type Answer = Result<Outcome, Lost>;
-
-/// What became of a session's proposal.
-#[derive(Debug)]
-pub(crate) enum Answered {
-    /// It was committed.
-    Committed(Committed),
-    /// Anything else.
-    Otherwise(Box<Answer>),
-}
 
 /// See the module.
 #[derive(Debug)]

@@ -17,19 +17,12 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::batch::{Batches, Item};
-use super::caller::{Answer, Answers, Asker, Lost};
+use super::caller::{Answers, Asker};
 use super::waiting::{Waiting, Waitings};
 use super::window::{Held, Window};
+use crate::conn_id::ConnId;
+use crate::inbox::{Answer, Lost};
 use crate::requests::proposal::Committed;
-
-/// Names a connection; a node that is linked anew has another one.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct ConnId {
-    /// The node.
-    pub(crate) node: u64,
-    /// Counts the links of this router.
-    pub(crate) generation: u64,
-}
 
 /// See the module.
 #[derive(Debug)]
@@ -137,7 +130,7 @@ impl Conn {
     }
 
     /// Answers came: to proposals that were committed, and others.
-    pub(super) fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
+    pub(crate) fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
         let wire::Committed { calls, seqs, times_us } = committed;
         let mut answers = Answers::default();
         let mut state = self.outgoing.lock();
@@ -160,7 +153,7 @@ impl Conn {
     }
 
     /// Tells those whose time is over. One look at all of them now and then is cheaper than a timer for each.
-    pub(super) fn expire(&self, now: Instant) {
+    pub(crate) fn expire(&self, now: Instant) {
         self.lose(Lost::Late, |call| call.deadline <= now);
     }
 
@@ -193,7 +186,7 @@ impl Conn {
     }
 
     /// The link is gone.
-    pub(super) fn close(&self) {
+    pub(crate) fn close(&self) {
         let writer = {
             let mut state = self.outgoing.lock();
             state.closed = true;

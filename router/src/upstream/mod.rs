@@ -4,6 +4,7 @@ mod batch;
 mod call;
 mod caller;
 mod conn;
+mod feeds;
 mod link;
 mod pages;
 mod waiting;
@@ -11,44 +12,28 @@ mod window;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-use hansard_domain::{NodeId, PersonId, RoomId, ShardId};
-use hansard_proto::cluster::v1::{Directory as DirectoryMessage, LinkHello, RoomFeed, Signal, Subscribe};
-use hansard_proto::convert::bytes;
+use hansard_domain::{NodeId, PersonId, ShardId};
+use hansard_proto::cluster::v1::{LinkHello, Signal};
 use hansard_runtime::net::Tls;
 use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
-use tokio::task::AbortHandle;
+use tokio::sync::futures::Notified;
 
 pub(crate) use call::{First, Ticket};
-pub(crate) use caller::{Answered, Asker};
-pub(crate) use conn::{Conn, ConnId};
+pub(crate) use caller::Asker;
+pub(crate) use conn::Conn;
+pub(crate) use feeds::{Feeds, Start};
+pub(crate) use link::{LinkError, OpenLink};
 
+use crate::conn_id::ConnId;
 use crate::directory::{Directory, Target};
-use crate::hub::{Feeds, Start};
 use crate::limits::PAGES_PER_PERSON;
 use crate::metrics::Metrics;
-use crate::run::Seams;
+use crate::seams::Seams;
 use batch::Item;
-
-/// How often the list of links is compared with the placement, besides when that changes.
-const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
-
-/// Who hears what comes over links. Calls must not block.
-pub(crate) trait LinkEvents: Send + Sync + 'static {
-    /// A link stands.
-    fn up(&self, conn: ConnId);
-    /// A link broke.
-    fn down(&self, conn: ConnId);
-    /// News for the directory.
-    fn directory(&self, conn: ConnId, message: DirectoryMessage);
-    /// Something happened in a room.
-    fn feed(&self, conn: ConnId, feed: RoomFeed);
-    /// Typing or presence.
-    fn signal(&self, signal: Signal);
-}
 
 /// All links.
 pub(crate) struct Upstream {
@@ -69,7 +54,7 @@ pub(crate) struct Upstream {
 }
 
 impl Upstream {
-    /// No link yet; see [`Upstream::keep`].
+    /// Starts without links; see [`Upstream::connect`].
     pub(crate) fn new(
         directory: Arc<Directory>,
         seams: Seams,
@@ -83,16 +68,14 @@ impl Upstream {
         Self { directory, seams, tls, hello, metrics, conns, generation, review, unlinked, led, pages }
     }
 
-    /// Keeps links to the seeds and to all nodes of the placement, until dropped.
-    pub(crate) async fn keep(self: Arc<Self>, seeds: Vec<String>, events: Arc<dyn LinkEvents>) {
-        let links = Links::default();
-        loop {
-            let wanted: HashSet<String> = seeds.iter().cloned().chain(self.directory.addresses()).collect();
-            links.review(&wanted, |address| {
-                tokio::spawn(link::keep(self.clone(), address, events.clone())).abort_handle()
-            });
-            let _ = tokio::time::timeout(REVIEW_INTERVAL, self.review.notified()).await;
-        }
+    /// Completes once the placement has changed, which may have added or removed nodes.
+    pub(crate) fn review_due(&self) -> Notified<'_> {
+        self.review.notified()
+    }
+
+    /// Completes when the next link is unregistered.
+    pub(crate) fn link_removed(&self) -> Notified<'_> {
+        self.unlinked.notified()
     }
 
     /// The placement changed.
@@ -137,7 +120,7 @@ impl Upstream {
     }
 
     /// A duration between half of `around` and one and a half times it.
-    fn jittered(&self, around: Duration) -> Duration {
+    pub(crate) fn jittered(&self, around: Duration) -> Duration {
         let micros = u64::try_from(around.as_micros()).unwrap_or(u64::MAX);
         Duration::from_micros(micros / 2 + self.seams.entropy.below(micros))
     }
@@ -150,7 +133,8 @@ impl Upstream {
         self.conns.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
     }
 
-    fn register(&self, conn: &Arc<Conn>) -> bool {
+    /// Lets calls use a link. Returns false if its node is linked already.
+    pub(crate) fn register(&self, conn: &Arc<Conn>) -> bool {
         let mut conns = self.conns.write().unwrap_or_else(PoisonError::into_inner);
         if conns.contains_key(&conn.id.node) {
             return false;
@@ -159,61 +143,9 @@ impl Upstream {
         true
     }
 
-    fn unregister(&self, id: ConnId) {
+    /// Stops calls from using a link.
+    pub(crate) fn unregister(&self, id: ConnId) {
         self.conns.write().unwrap_or_else(PoisonError::into_inner).remove(&id.node);
         self.unlinked.notify_waiters();
-    }
-}
-
-impl Feeds for Upstream {
-    fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId> {
-        let route = self.directory.route(Target::Room(room))?;
-        let conn = self.conn(route.leader?)?;
-        let (after_seq, from_now) = match start {
-            Start::Now => (0, true),
-            Start::After(seq) => (seq, false),
-        };
-        let item = Subscribe { room: bytes(room), shard: bytes(route.shard), after_seq, from_now };
-        conn.send(Item::Subscribe(item)).ok()?;
-        Some(conn.id)
-    }
-
-    fn unsubscribe(&self, id: ConnId, room: RoomId) {
-        // A queue that is full or a link that is gone: the node's next entry for it is answered the same way.
-        if let Some(conn) = self.conn(id.node).filter(|conn| conn.id == id) {
-            let _ = conn.send(Item::Unsubscribe(bytes(room)));
-        }
-    }
-
-    fn leader(&self, room: RoomId) -> Option<NodeId> {
-        self.directory.route(Target::Room(room))?.leader
-    }
-}
-
-/// The tasks that keep links, by address; aborted when dropped.
-#[derive(Default)]
-struct Links(Mutex<HashMap<String, AbortHandle>>);
-
-impl Links {
-    fn review(&self, wanted: &HashSet<String>, start: impl Fn(String) -> AbortHandle) {
-        let mut links = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        links.retain(|address, task| {
-            let keep = wanted.contains(address);
-            if !keep {
-                task.abort();
-            }
-            keep
-        });
-        for address in wanted {
-            links.entry(address.clone()).or_insert_with(|| start(address.clone()));
-        }
-    }
-}
-
-impl Drop for Links {
-    fn drop(&mut self) {
-        for task in self.0.get_mut().unwrap_or_else(PoisonError::into_inner).values() {
-            task.abort();
-        }
     }
 }

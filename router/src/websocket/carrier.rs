@@ -10,9 +10,10 @@ use futures_util::{Sink as _, StreamExt};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::{FrameIds, status};
 
-use crate::connection::{Asked, Codec, FrameSink, FrameSource, Gone};
+use crate::codec::{Asked, Codec, FrameFault};
+use crate::connection::{FrameSink, FrameSource, Gone};
 use crate::reason;
-use crate::session::{End, FrameFault};
+use crate::session::End;
 
 /// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
 const MAX_CLOSE_REASON: usize = 120;

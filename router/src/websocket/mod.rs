@@ -12,7 +12,8 @@ use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
 use hansard_runtime::net::PeerInfo;
 
-use crate::connection::{self, Codec};
+use crate::codec::Codec;
+use crate::connection;
 use crate::edge::Edge;
 use crate::limits::REPLY_BYTES;
 use crate::metrics::Carrier;

@@ -6,7 +6,7 @@ use hansard_proto::rpc::Status;
 
 use super::provider::OidcError;
 use crate::auth::{Claims, Wanted};
-use crate::edge::Edge;
+use crate::sign_in::SignIn;
 
 /// The event that a logout token must tell of.
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
@@ -48,15 +48,15 @@ impl SignedOut {
     }
 
     /// Ends the browsers' sessions that are meant. Tokens that the person has made for programs are none of them.
-    pub(super) async fn end(&self, edge: &Edge) -> Result<(), Status> {
-        let accounts = edge.accounts();
+    pub(super) async fn end(&self, sign_in: &SignIn) -> Result<(), Status> {
+        let accounts = sign_in.identity.accounts();
         let mut holder = accounts.by_session(&self.session).await?;
         if holder.is_none() && !self.subject.is_empty() {
-            holder = accounts.known(edge.auth.issuer(), &self.subject).await?;
+            holder = accounts.known(sign_in.identity.auth.issuer(), &self.subject).await?;
         }
         let Some(holder) = holder else { return Ok(()) };
         for id in self.meant(&accounts.credentials(&holder, CredentialKind::Browser).await?) {
-            accounts.end(&holder, RequestId::from_bytes(edge.entropy.id()), id).await?;
+            accounts.end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), id).await?;
         }
         Ok(())
     }

@@ -16,8 +16,8 @@ use tonic::Code;
 use super::attempt::Attempt;
 use super::provider::{Provider, Told};
 use crate::accounts::{Holder, cut};
-use crate::edge::Edge;
 use crate::http_util::body;
+use crate::sign_in::SignIn;
 use crate::sign_in::begin::begin_named;
 use crate::sign_in::redirect::{field, place};
 use crate::sign_in::request::{Refused, peer};
@@ -34,7 +34,7 @@ const SECONDS: i64 = 900;
 /// Largest logout request, bytes: a token, in a form.
 const LOGOUT_BYTES: usize = 32 << 10;
 
-fn provider(edge: &Edge) -> Result<&Provider, Status> {
+fn provider(sign_in: &SignIn) -> Result<&Provider, Status> {
     let none = || {
         status::new(
             Code::Unimplemented,
@@ -42,16 +42,16 @@ fn provider(edge: &Edge) -> Result<&Provider, Status> {
             "no identity provider is set: see `oidc_client_id`",
         )
     };
-    edge.sign_in.provider.as_ref().ok_or_else(none)
+    sign_in.provider.as_ref().ok_or_else(none)
 }
 
 /// `GET /v1/sign-in/oidc?return=/rooms/…`: leads to the provider.
-pub(crate) async fn go(State(edge): State<Arc<Edge>>, request: Request) -> Result<Response, Refused> {
-    let (provider, peer) = (provider(&edge)?, peer(request.extensions())?);
-    let _place = edge.sign_in.place(&peer).await?;
-    let site = edge.sign_in.site(request.headers(), &peer)?;
+pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
+    let _place = sign_in.place(&peer).await?;
+    let site = sign_in.site(request.headers(), &peer)?;
     let back = request.uri().query().and_then(|query| field(query, "return"));
-    let attempt = Attempt::draw(&*edge.entropy, place(back.as_deref()));
+    let attempt = Attempt::draw(&*sign_in.identity.entropy, place(back.as_deref()));
     match provider.authorize(&attempt, &format!("{}{CALLBACK}", site.origin())).await {
         Ok(url) => {
             let before = site.forget_cookies(request.headers(), COOKIES);
@@ -62,7 +62,7 @@ pub(crate) async fn go(State(edge): State<Arc<Edge>>, request: Request) -> Resul
         }
         Err(error) => {
             tracing::warn!(%error, "the identity provider cannot be used");
-            edge.metrics.sign_in_refused("provider_away");
+            sign_in.identity.metrics.sign_in_refused("provider_away");
             Ok(failed(
                 StatusCode::BAD_GATEWAY,
                 "The company's identity provider does not answer. Try again in a minute.",
@@ -72,11 +72,11 @@ pub(crate) async fn go(State(edge): State<Arc<Edge>>, request: Request) -> Resul
 }
 
 /// `GET /v1/sign-in/oidc/callback`: somebody comes back from the provider.
-pub(crate) async fn come_back(State(edge): State<Arc<Edge>>, request: Request) -> Result<Response, Refused> {
-    let (provider, peer) = (provider(&edge)?, peer(request.extensions())?);
-    let _place = edge.sign_in.place(&peer).await?;
+pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
+    let _place = sign_in.place(&peer).await?;
     let (headers, query) = (request.headers(), request.uri().query().unwrap_or_default());
-    let site = edge.sign_in.site(headers, &peer)?;
+    let site = sign_in.site(headers, &peer)?;
     let state = field(query, "state").unwrap_or_default();
     let attempt = site.cookie(headers, &cookie_of(&state)).and_then(Attempt::read);
     // Only who began here comes back here: nobody is signed in as somebody else by a link.
@@ -85,24 +85,28 @@ pub(crate) async fn come_back(State(edge): State<Arc<Edge>>, request: Request) -
     };
     let Some(code) = field(query, "code") else {
         tracing::info!(error = field(query, "error").unwrap_or_default(), "the identity provider let somebody not in");
-        edge.metrics.sign_in_refused("by_provider");
+        sign_in.identity.metrics.sign_in_refused("by_provider");
         return Ok(failed(StatusCode::FORBIDDEN, "The company's identity provider did not let you in."));
     };
     let redirect = format!("{}{CALLBACK}", site.origin());
-    let told = match provider.exchange(&edge.auth, &attempt, (&code, &redirect), edge.clock.now_us()).await {
+    let told = match provider
+        .exchange(&sign_in.identity.auth, &attempt, (&code, &redirect), sign_in.identity.clock.now_us())
+        .await
+    {
         Ok(told) => told,
         Err(error) => {
             tracing::warn!(%error, "somebody could not sign in at the identity provider");
-            edge.metrics.sign_in_refused("provider_failed");
+            sign_in.identity.metrics.sign_in_refused("provider_failed");
             let text = "Signing in did not work. If it does not the next time either, tell whoever looks after this service: its log says why.";
             return Ok(failed(StatusCode::FORBIDDEN, text));
         }
     };
     let signed_in = async {
-        let holder = edge.accounts().person(&told.who.issuer, &told.who.subject, &told.who.former_subject).await?;
-        check_directory(&edge, &holder, &told.who.subject).await?;
-        keep_profile(&edge, &holder, &told).await?;
-        begin_named(&edge, &site, headers, &peer, (&holder, told.who.operator, &told.session)).await
+        let holder =
+            sign_in.identity.accounts().person(&told.who.issuer, &told.who.subject, &told.who.former_subject).await?;
+        check_directory(&sign_in, &holder, &told.who.subject).await?;
+        keep_profile(&sign_in, &holder, &told).await?;
+        begin_named(&sign_in, &site, headers, &peer, (&holder, told.who.operator, &told.session)).await
     };
     match signed_in.await {
         Ok(cookie) => {
@@ -110,21 +114,21 @@ pub(crate) async fn come_back(State(edge): State<Arc<Edge>>, request: Request) -
             Ok(lead(place(Some(attempt.back.as_str())), vec![cookie, done]))
         }
         Err(status) => {
-            edge.metrics.sign_in_refused("not_admitted");
+            sign_in.identity.metrics.sign_in_refused("not_admitted");
             Ok(failed(StatusCode::FORBIDDEN, &format!("{}.", status.message)))
         }
     }
 }
 
 /// `POST /v1/sign-in/oidc/logout`: the provider has signed somebody out.
-pub(crate) async fn logout(State(edge): State<Arc<Edge>>, request: Request) -> Result<Response, Refused> {
-    let (provider, peer) = (provider(&edge)?, peer(request.extensions())?);
-    let _place = edge.sign_in.place(&peer).await?;
+pub(crate) async fn logout(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
+    let _place = sign_in.place(&peer).await?;
     let form = body::read(request.into_body(), LOGOUT_BYTES).await?;
     let token = std::str::from_utf8(&form).ok().and_then(|form| field(form, "logout_token")).unwrap_or_default();
-    let out = provider.logged_out(&edge.auth, &token, &peer.host(), edge.clock.now_us()).await;
+    let out = provider.logged_out(&sign_in.identity.auth, &token, &peer.host(), sign_in.identity.clock.now_us()).await;
     let out = out.map_err(|error| refuse::frame(reason::TOKEN_INVALID, error.to_string()))?;
-    out.end(&edge).await?;
+    out.end(&sign_in).await?;
     Ok((StatusCode::OK, [(CACHE_CONTROL, "no-store")]).into_response())
 }
 
@@ -135,16 +139,16 @@ fn cookie_of(state: &str) -> String {
 }
 
 /// Refuses whom the company's directory has locked out under the id by which they sign in, as a person of its own.
-async fn check_directory(edge: &Edge, holder: &Holder, subject: &str) -> Result<(), Status> {
+async fn check_directory(sign_in: &SignIn, holder: &Holder, subject: &str) -> Result<(), Status> {
     let wanted = wire::FindAccounts { external_id: subject.to_owned(), ..wire::FindAccounts::default() };
-    match edge.accounts().look_up(wanted).await?.as_ref().map(Holder::read).transpose()? {
+    match sign_in.identity.accounts().look_up(wanted).await?.as_ref().map(Holder::read).transpose()? {
         Some(said) if said.person != holder.person => said.check_active(),
         _ => Ok(()),
     }
 }
 
 /// What the provider calls somebody is what others see, unless the company's directory says it.
-async fn keep_profile(edge: &Edge, holder: &Holder, told: &Told) -> Result<(), Status> {
+async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &Told) -> Result<(), Status> {
     let known = &holder.account.attributes;
     // An address that is cut short would be another one.
     let email = if told.email.len() <= 254 { told.email.as_str() } else { "" };
@@ -159,8 +163,8 @@ async fn keep_profile(edge: &Edge, holder: &Holder, told: &Told) -> Result<(), S
         return Ok(());
     }
     let action = AccountAction::ChangeAccount { person: holder.person, revision: 0, changes };
-    let request = RequestId::from_bytes(edge.entropy.id());
-    edge.accounts().change(Some(&holder.principal()), request, &action).await.map(drop)
+    let request = RequestId::from_bytes(sign_in.identity.entropy.id());
+    sign_in.identity.accounts().change(Some(&holder.principal()), request, &action).await.map(drop)
 }
 
 /// Leads a browser on.

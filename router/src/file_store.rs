@@ -1,0 +1,94 @@
+//! The store of files, and the bounds on what one router transfers from and to it at a time.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_domain::PersonId;
+use hansard_files::{Files, ObjectsError};
+use hansard_proto::status;
+use hansard_runtime::shares::{Share, Shares};
+use tokio::sync::Semaphore;
+use tokio::time::{Instant, timeout_at};
+use tonic::Code;
+
+use crate::config::RouterConfig;
+use crate::refuse::Fault;
+use crate::{reason, refuse};
+
+/// Uploads that are received at a time: each needs 4 MiB.
+const UPLOADS: usize = 32;
+/// Files that are sent to clients at a time: each needs 2 MiB.
+const DOWNLOADS: usize = 64;
+/// Of either, those of one person; further ones wait.
+const OF_PERSON: usize = 6;
+/// How long a transfer waits for its slot.
+pub(crate) const WAIT: Duration = Duration::from_secs(10);
+
+/// The store, and what one router does with it at a time.
+pub(crate) struct Store {
+    pub(crate) files: Files,
+    /// Bytes of a file.
+    pub(crate) most_bytes: u64,
+    pub(crate) uploads: TransferSlots,
+    pub(crate) downloads: TransferSlots,
+    /// Who begins an upload: one after the other, so that they are counted.
+    pub(crate) begins: Shares<PersonId>,
+}
+
+/// Bounds the transfers in one direction, in all and for each person.
+pub(crate) struct TransferSlots {
+    all: Arc<Semaphore>,
+    of_people: Shares<PersonId>,
+}
+
+impl TransferSlots {
+    fn new(most: usize) -> Self {
+        Self { all: Arc::new(Semaphore::new(most)), of_people: Shares::new(OF_PERSON) }
+    }
+
+    pub(crate) async fn wait(&self, person: PersonId) -> Result<[Share; 2], Fault> {
+        let (deadline, full) = (Instant::now() + WAIT, || Fault::Here(refuse::overloaded("files", OF_PERSON)));
+        let of_person = self.of_people.wait(person, deadline).await.ok_or_else(full)?;
+        let one = timeout_at(deadline, self.all.clone().acquire_owned()).await;
+        Ok([one.ok().and_then(Result::ok).ok_or_else(full)?, of_person])
+    }
+}
+
+impl Store {
+    /// Opens the store of a router's settings, if they name one.
+    pub(crate) fn open(place: Option<&str>, most_bytes: u64) -> Result<Option<Self>, ObjectsError> {
+        let Some(place) = place.filter(|place| !place.is_empty()) else { return Ok(None) };
+        let (uploads, downloads, begins) = (TransferSlots::new(UPLOADS), TransferSlots::new(DOWNLOADS), Shares::new(1));
+        let files = Files::open(place)?;
+        // Uploads ask for it, too; an operator should know at once.
+        let tried = files.clone();
+        tokio::spawn(async move {
+            if let Err(error) = tried.prove().await {
+                tracing::error!(%error, "the store of files can't be used");
+            }
+        });
+        Ok(Some(Self { files, most_bytes, uploads, downloads, begins }))
+    }
+
+    /// See [`Files::troubles`].
+    pub(crate) fn troubles(&self) -> u64 {
+        self.files.troubles()
+    }
+}
+
+/// Checks whether the store of a router's settings could be opened; nobody is asked for anything.
+///
+/// # Errors
+/// When a router would not start with it.
+pub fn check_files(config: &RouterConfig) -> Result<(), ObjectsError> {
+    config.files.as_deref().filter(|place| !place.is_empty()).map_or(Ok(()), Files::check)
+}
+
+/// The store, or the refusal of a router whose settings name none.
+pub(crate) fn required(store: Option<&Store>) -> Result<&Store, Fault> {
+    let off = || {
+        let text = "there is no store for files: an operator names one by the setting `files` of routers and nodes";
+        Fault::Here(status::new(Code::FailedPrecondition, reason::FILES_OFF, text))
+    };
+    store.ok_or_else(off)
+}

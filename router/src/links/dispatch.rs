@@ -1,0 +1,65 @@
+//! Hands what nodes send unasked to the directory, the hubs, the sessions and presence. Nothing here may block.
+
+use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
+
+use crate::conn_id::ConnId;
+use crate::edge::Edge;
+use crate::inbox::Soft;
+use crate::{convert, notice};
+
+/// Forgets what was learned over a link that has broken.
+pub(super) fn link_down(edge: &Edge, conn: ConnId) {
+    edge.directory.unlinked(conn);
+    edge.hubs.on_disconnect(conn);
+}
+
+/// Merges news for the directory, and acts on what has changed.
+pub(super) fn directory(edge: &Edge, conn: ConnId, message: DirectoryMessage) {
+    edge.directory.heard(conn, &message);
+    let changes = edge.directory.merge(message);
+    for token in &changes.tokens {
+        edge.sessions.revoke_token(token);
+    }
+    for (person, epoch) in &changes.people {
+        edge.sessions.revoke_person(*person, *epoch);
+    }
+    for (person, epoch) in &changes.renewed {
+        edge.sessions.renew_person(*person, *epoch);
+    }
+    for (shard, leader) in &changes.leaders {
+        edge.upstream.leader_changed(*shard, *leader);
+    }
+    if changes.notice {
+        notice::published(&edge.directory, &edge.sessions);
+    }
+    if changes.placement {
+        edge.upstream.placement_changed();
+    }
+    if changes.placement || !changes.leaders.is_empty() {
+        edge.hubs.on_leaders(edge.upstream.as_ref());
+    }
+}
+
+/// Hands a room's new entries to its hub.
+pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
+    let Some(room) = convert::room(&feed.room) else { return };
+    let fed = edge.hubs.on_feed(conn, room, feed, edge.upstream.as_ref());
+    if fed.hole {
+        edge.metrics.feed_holes.inc();
+    }
+    edge.presence.joined(room, fed.members);
+}
+
+/// Passes on typing, presence, a read mark or a leaving. Which it is shows in the fields that are zero.
+pub(super) fn signal(edge: &Edge, signal: Signal) {
+    let Some(person) = convert::person(&signal.person) else { return };
+    match (convert::room(&signal.room), signal.read_seq) {
+        (Some(room), 0) => {
+            edge.heard_typing(room, person);
+        }
+        (Some(room), _) if signal.left => edge.sessions.tell(person, None, &Soft::Left { room }),
+        (Some(room), seq) => edge.sessions.tell(person, None, &Soft::ReadMark { room, seq }),
+        (None, 0) => edge.presence.on_signal(person, &signal),
+        (None, _) => {}
+    }
+}

@@ -1,0 +1,122 @@
+//! Keeps one link to one node open: reads its batches, and reconnects whenever it breaks.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use hansard_proto::cluster::v1::LinkResponse;
+use prost::Message;
+use tokio::time::Instant;
+use tonic::Streaming;
+
+use super::dispatch;
+use crate::edge::Edge;
+use crate::limits::LINK_PAUSE;
+use crate::upstream::{Conn, LinkError, OpenLink};
+
+/// How often calls whose time is over are looked for.
+const EXPIRY: Duration = Duration::from_millis(250);
+/// Pause before an address is tried again whose node is linked by another address, unless a link breaks meanwhile.
+const ALIAS_PAUSE: Duration = Duration::from_secs(30);
+
+/// Links to the node at `address`, for ever.
+pub(super) async fn keep(edge: Arc<Edge>, address: String) {
+    let upstream = &edge.upstream;
+    let mut pause = LINK_PAUSE.0;
+    loop {
+        let error = match once(&edge, &address).await {
+            Ok(lived) => {
+                pause = LINK_PAUSE.0;
+                lived
+            }
+            Err(error) => error,
+        };
+        edge.metrics.link_breaks.inc();
+        let wait = match error {
+            LinkError::Alias => ALIAS_PAUSE,
+            LinkError::OtherCluster => {
+                tracing::error!(%address, %error, "a node is not linked");
+                ALIAS_PAUSE
+            }
+            error => {
+                tracing::debug!(%address, %error, "no link to a node");
+                upstream.jittered(pause)
+            }
+        };
+        let changed = async {
+            match wait {
+                ALIAS_PAUSE => upstream.link_removed().await,
+                _ => std::future::pending().await,
+            }
+        };
+        // Its node may have been linked by the address that it had before.
+        let _ = tokio::time::timeout(wait, changed).await;
+        pause = (pause * 2).min(LINK_PAUSE.1);
+    }
+}
+
+/// Links once. `Ok`: the link stood, and then broke for this reason.
+async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
+    let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
+    let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
+    tracing::info!(%address, node = conn.id.node, name, site, "linked to a node");
+    let error = read(&conn, stream, edge).await;
+    tracing::info!(%address, node = conn.id.node, %error, "the link to a node broke");
+    Ok(error)
+}
+
+async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkError {
+    let mut expiry = tokio::time::interval(EXPIRY);
+    loop {
+        let message = tokio::select! {
+            message = stream.message() => message,
+            _ = expiry.tick() => {
+                conn.expire(Instant::now());
+                continue;
+            }
+        };
+        let message = match message {
+            Ok(Some(message)) => message,
+            Ok(None) => return LinkError::Status(tonic::Status::unavailable("the node ended the link")),
+            Err(status) => return LinkError::Status(status),
+        };
+        let batch = match LinkResponse::decode(message) {
+            Ok(batch) => batch,
+            Err(error) => return LinkError::Unreadable(error),
+        };
+        if let Some(directory) = batch.directory {
+            dispatch::directory(edge, conn.id, directory);
+        }
+        conn.answer(batch.committed.unwrap_or_default(), batch.replies);
+        for feed in batch.feeds {
+            dispatch::feed(edge, conn.id, feed);
+        }
+        for signal in batch.signals {
+            dispatch::signal(edge, signal);
+        }
+    }
+}
+
+/// The connection among those that can be used, until dropped.
+struct Registered<'a> {
+    conn: Arc<Conn>,
+    edge: &'a Edge,
+}
+
+impl<'a> Registered<'a> {
+    fn new(edge: &'a Edge, conn: Arc<Conn>) -> Option<Self> {
+        if !edge.upstream.register(&conn) {
+            return None;
+        }
+        edge.presence.renew();
+        Some(Self { conn, edge })
+    }
+}
+
+impl Drop for Registered<'_> {
+    fn drop(&mut self) {
+        self.edge.upstream.unregister(self.conn.id);
+        self.conn.close();
+        dispatch::link_down(self.edge, self.conn.id);
+    }
+}

@@ -1,0 +1,53 @@
+//! Keeps a link to every node open, and hands what arrives over the links to the parts that need it.
+
+mod dispatch;
+mod link;
+
+use std::collections::{HashMap, HashSet};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::task::AbortHandle;
+
+use crate::edge::Edge;
+
+/// How often the list of links is compared with the placement, besides when that changes.
+pub(crate) const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Keeps links to the seeds and to all nodes of the placement, until dropped.
+pub(crate) async fn keep(edge: Arc<Edge>, seeds: Vec<String>) {
+    let links = Links::default();
+    loop {
+        let wanted: HashSet<String> = seeds.iter().cloned().chain(edge.directory.addresses()).collect();
+        links.review(&wanted, |address| tokio::spawn(link::keep(edge.clone(), address)).abort_handle());
+        let _ = tokio::time::timeout(REVIEW_INTERVAL, edge.upstream.review_due()).await;
+    }
+}
+
+/// The tasks that keep links, by address; aborted when dropped.
+#[derive(Default)]
+struct Links(Mutex<HashMap<String, AbortHandle>>);
+
+impl Links {
+    fn review(&self, wanted: &HashSet<String>, start: impl Fn(String) -> AbortHandle) {
+        let mut links = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        links.retain(|address, task| {
+            let keep = wanted.contains(address);
+            if !keep {
+                task.abort();
+            }
+            keep
+        });
+        for address in wanted {
+            links.entry(address.clone()).or_insert_with(|| start(address.clone()));
+        }
+    }
+}
+
+impl Drop for Links {
+    fn drop(&mut self) {
+        for task in self.0.get_mut().unwrap_or_else(PoisonError::into_inner).values() {
+            task.abort();
+        }
+    }
+}

@@ -1,0 +1,54 @@
+//! Subscriptions to the entries of rooms, at the nodes that lead their shards.
+
+use hansard_domain::{NodeId, RoomId};
+use hansard_proto::cluster::v1::Subscribe;
+use hansard_proto::convert::bytes;
+
+use super::Upstream;
+use super::batch::Item;
+use crate::conn_id::ConnId;
+use crate::directory::Target;
+
+/// Where hubs get their entries.
+pub(crate) trait Feeds: Send + Sync {
+    /// Asks the node that leads the room's shard; the connection it was asked on, or `None` if there is none now.
+    fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId>;
+    /// Ends a feed.
+    fn unsubscribe(&self, conn: ConnId, room: RoomId);
+    /// The node that leads the room's shard, as far as is known.
+    fn leader(&self, room: RoomId) -> Option<u64>;
+}
+
+/// From where on a subscription is wanted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Start {
+    /// From the room's head.
+    Now,
+    /// After this seq.
+    After(u64),
+}
+
+impl Feeds for Upstream {
+    fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId> {
+        let route = self.directory.route(Target::Room(room))?;
+        let conn = self.conn(route.leader?)?;
+        let (after_seq, from_now) = match start {
+            Start::Now => (0, true),
+            Start::After(seq) => (seq, false),
+        };
+        let item = Subscribe { room: bytes(room), shard: bytes(route.shard), after_seq, from_now };
+        conn.send(Item::Subscribe(item)).ok()?;
+        Some(conn.id)
+    }
+
+    fn unsubscribe(&self, id: ConnId, room: RoomId) {
+        // A queue that is full or a link that is gone: the node's next entry for it is answered the same way.
+        if let Some(conn) = self.conn(id.node).filter(|conn| conn.id == id) {
+            let _ = conn.send(Item::Unsubscribe(bytes(room)));
+        }
+    }
+
+    fn leader(&self, room: RoomId) -> Option<NodeId> {
+        self.directory.route(Target::Room(room))?.leader
+    }
+}
