@@ -5,17 +5,16 @@ use std::sync::{Arc, PoisonError};
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
+use hansard_router_base::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::{reason, refuse};
+use hansard_router_identity::context::Identity;
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::shares::{Share, Shares};
 use http::{HeaderMap, header};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Span;
-
-use crate::context::Identity;
-use crate::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
-use crate::principal::Principal;
-use crate::{reason, refuse};
 
 /// How many unary calls may be under way. Too much at once is refused at once.
 #[derive(Debug)]

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use hansard_proto::status;
+use hansard_router_base::inbox::Order;
+use hansard_router_base::reason;
 use tokio::time::Instant;
 use tonic::Code;
 
 use crate::edge::Edge;
-use crate::inbox::Order;
-use crate::reason;
 
 /// Time between two bursts of orders.
 const PACE: Duration = Duration::from_millis(50);

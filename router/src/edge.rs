@@ -6,25 +6,25 @@ use std::time::Duration;
 use hansard_domain::{Action, PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
+use hansard_router_base::directory::{Directory, Target};
+use hansard_router_base::inbox::{Order, Soft};
+use hansard_router_base::metrics::Metrics;
+use hansard_router_base::pace::{self, Pace};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refusals::Refusals;
+use hansard_router_base::refuse::{self, Fault};
+use hansard_router_base::sessions::Sessions;
+use hansard_router_base::upstream::Upstream;
+use hansard_router_identity::context::Identity;
+use hansard_router_identity::sign_in::SignIn;
+use hansard_router_session::hub::Hubs;
 use hansard_runtime::{Clock, Entropy};
 use tokio::time::Instant;
 
 use crate::admission::Places;
-use crate::context::Identity;
-use crate::directory::{Directory, Target};
 use crate::file_store::{self, Store};
-use crate::hub::Hubs;
-use crate::inbox::{Order, Soft};
-use crate::metrics::Metrics;
-use crate::pace::{self, Pace};
 use crate::presence::PresenceRelay;
-use crate::principal::Principal;
-use crate::reason;
-use crate::refusals::Refusals;
-use crate::refuse::{self, Fault};
-use crate::sessions::Sessions;
-use crate::sign_in::SignIn;
-use crate::upstream::Upstream;
 
 /// Everything that connections and calls share.
 pub(crate) struct Edge {

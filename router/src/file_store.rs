@@ -6,14 +6,13 @@ use std::time::Duration;
 use hansard_domain::PersonId;
 use hansard_files::{Files, ObjectsError};
 use hansard_proto::status;
+use hansard_router_base::config::RouterConfig;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault};
 use hansard_runtime::shares::{Share, Shares};
 use tokio::sync::Semaphore;
 use tokio::time::{Instant, timeout_at};
 use tonic::Code;
-
-use crate::config::RouterConfig;
-use crate::refuse::Fault;
-use crate::{reason, refuse};
 
 /// Uploads that are received at a time: each needs 4 MiB.
 const UPLOADS: usize = 32;

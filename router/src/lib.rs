@@ -9,16 +9,8 @@
 //!
 //! A router keeps nothing: killed, it loses connections, and clients go on elsewhere from their cursors.
 
-mod accounts;
 mod admission;
-mod auth;
-mod codec;
-pub mod config;
-mod conn_id;
 mod connection;
-mod context;
-mod convert;
-mod directory;
 mod draining;
 mod edge;
 mod file_store;
@@ -27,39 +19,20 @@ mod files;
 pub mod fuzzing;
 mod grpc;
 mod http;
-mod http_util;
-mod hub;
-mod inbox;
-mod ldap;
-mod leavers;
-pub mod limits;
 mod links;
-mod metrics;
 mod notice;
-mod pace;
-mod page_starts;
 mod presence;
-mod principal;
-mod reason;
-mod refusals;
-mod refuse;
-mod requests;
 mod run;
-mod scim;
-mod seams;
-mod session;
-mod sessions;
-mod sign_in;
 mod unary;
-mod upstream;
 mod websocket;
 
-pub use auth::{FetchError, KeysError, check_keys};
-pub use config::{ConfigError, Hidden, LdapConfig, RouterConfig, SignInConfig, SignInError};
+pub use hansard_router_base::config::{self, ConfigError, Hidden, LdapConfig, RouterConfig, SignInConfig, SignInError};
+pub use hansard_router_base::limits::{self, Rates};
+pub use hansard_router_base::pace::MessageRates;
+pub use hansard_router_base::requests::visible::is_visible;
+pub use hansard_router_base::seams::Seams;
+pub use hansard_router_identity::auth::{FetchError, KeysError, check_keys};
+
 pub use file_store::check_files;
-pub use limits::Rates;
-pub use pace::MessageRates;
-pub use requests::visible::is_visible;
 pub use run::{RouterError, RouterHandle, run};
-pub use seams::Seams;
 pub use unary::shown_status;

@@ -7,14 +7,13 @@ use hansard_proto::cluster::v1::{NoticeHead, ReadPeople};
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_router_base::directory::{Directory, Judged, Target};
+use hansard_router_base::inbox::Order;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::sessions::Sessions;
+use hansard_router_base::upstream::Upstream;
+use hansard_router_base::{reason, refuse};
 use tonic::Code;
-
-use crate::directory::{Directory, Judged, Target};
-use crate::inbox::Order;
-use crate::principal::Principal;
-use crate::sessions::Sessions;
-use crate::upstream::Upstream;
-use crate::{reason, refuse};
 
 /// Whoever has not accepted it reads it and accepts it by these, and may know who they are.
 pub(crate) const OPEN: [&str; 4] = [

@@ -5,6 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_proto::cluster::v1::LinkHello;
+use hansard_router_base::config::{ConfigError, RouterConfig};
+use hansard_router_base::directory::Directory;
+use hansard_router_base::metrics::Metrics;
+use hansard_router_base::refusals::Refusals;
+use hansard_router_base::seams::Seams;
+use hansard_router_base::sessions::Sessions;
+use hansard_router_base::upstream::Upstream;
+use hansard_router_identity::auth::{Auth, KeysError};
+use hansard_router_identity::context::Identity;
+use hansard_router_identity::ldap::Ldap;
+use hansard_router_identity::sign_in::SignIn;
+use hansard_router_session::hub::Hubs;
 use hansard_runtime::drain::drain;
 use hansard_runtime::health::HealthListener;
 use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
@@ -12,21 +24,9 @@ use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 use tokio::task::JoinSet;
 
 use crate::admission::Places;
-use crate::auth::{Auth, KeysError};
-use crate::config::{ConfigError, RouterConfig};
-use crate::context::Identity;
-use crate::directory::Directory;
 use crate::edge::Edge;
 use crate::file_store::Store;
-use crate::hub::Hubs;
-use crate::ldap::Ldap;
-use crate::metrics::Metrics;
 use crate::presence::PresenceRelay;
-use crate::refusals::Refusals;
-use crate::seams::Seams;
-use crate::sessions::Sessions;
-use crate::sign_in::SignIn;
-use crate::upstream::Upstream;
 use crate::{draining, grpc, http as front, links, websocket};
 
 /// How often the router looks at its own state.

@@ -3,8 +3,8 @@
 use std::collections::VecDeque;
 
 use hansard_proto::v1::Call;
+use hansard_router_base::limits::{CALL_RESERVE, OUTBOUND_HARD_BYTES};
 
-use crate::limits::{CALL_RESERVE, OUTBOUND_HARD_BYTES};
 use crate::unary;
 
 /// See the module. Bounded by what a session may have under way.

@@ -1,11 +1,10 @@
 //! A session's proposals on their first way to a node: found by a number, without a search.
 
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::upstream::Ticket;
+use hansard_router_session::codec::Tag;
 use tokio::time::Instant;
 use tracing::Span;
-
-use crate::codec::Tag;
-use crate::requests::proposal::Proposal;
-use crate::upstream::Ticket;
 
 /// A proposal under way.
 #[derive(Debug)]

@@ -4,9 +4,8 @@ use std::collections::VecDeque;
 use std::future::Future;
 
 use bytes::Bytes;
-
-use crate::codec::{Asked, FrameFault};
-use crate::session::End;
+use hansard_router_session::codec::{Asked, FrameFault};
+use hansard_router_session::session::End;
 
 /// The other side is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

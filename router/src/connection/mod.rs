@@ -16,19 +16,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt};
+use hansard_router_base::inbox::{Inbox, Left};
+use hansard_router_base::limits::{
+    OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT,
+};
+use hansard_router_base::metrics::{Carrier, Metrics};
+use hansard_router_base::reason;
+use hansard_router_session::codec::{Codec, FrameFault};
+use hansard_router_session::session::{Effect, End, Session};
 use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;
 use tonic::Code;
 
 pub(crate) use io::{FrameSink, FrameSource, Gone, Outbound};
 
-use crate::codec::{Codec, FrameFault};
 use crate::edge::Edge;
-use crate::inbox::{Inbox, Left};
-use crate::limits::{OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT};
-use crate::metrics::{Carrier, Metrics};
-use crate::reason;
-use crate::session::{Effect, End, Session};
 use hansard_proto::status;
 use perform::Performer;
 use read_deadline::Patience;

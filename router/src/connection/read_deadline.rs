@@ -1,8 +1,7 @@
 //! How long a client may take to read what waits for it.
 
+use hansard_router_base::limits::{BACKLOG_BYTES, BACKLOG_TIMEOUT, STALLED_TIMEOUT};
 use tokio::time::Instant;
-
-use crate::limits::{BACKLOG_BYTES, BACKLOG_TIMEOUT, STALLED_TIMEOUT};
 
 /// A client must take something in [`STALLED_TIMEOUT`]. While more than [`BACKLOG_BYTES`] wait, it must in
 /// [`BACKLOG_TIMEOUT`] take all that waited at its beginning: else one small frame now and then would keep them for ever.

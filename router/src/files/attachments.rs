@@ -5,17 +5,17 @@ use hansard_domain::limits::MAX_FILES;
 use hansard_domain::{Content, File, FileId, FileKey, Refusal, RequestId, RoomId};
 use hansard_files::{Claimed, Info};
 use hansard_proto::{status, v1};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, too_long};
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::requests::proposals;
 use hansard_runtime::Clock;
 use tonic::Code;
 
 use super::fault;
 use super::uploads::{LIFE_S, ticket};
 use crate::file_store::{self, Store};
-use crate::principal::Principal;
-use crate::reason;
-use crate::refuse::{Fault, too_long};
-use crate::requests::proposal::Proposal;
-use crate::requests::proposals;
 
 /// What is to be committed of a message that comes with files. Where nothing is said besides, their names are its text, so that programs which
 /// know nothing of files show them.

@@ -20,6 +20,12 @@ use hansard_proto::cluster::v1::{LookAtShard, ReadFile};
 use hansard_proto::convert::bytes;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_identity::sign_in::field;
 use hansard_runtime::shares::Share;
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
@@ -33,14 +39,8 @@ use tonic::Code;
 
 use super::fault;
 use super::range::{self, Wanted};
-use crate::directory::Target;
 use crate::edge::Edge;
 use crate::file_store::Store;
-use crate::principal::Principal;
-use crate::reason;
-use crate::refuse::{Fault, wrong_answer};
-use crate::requests::fields;
-use crate::sign_in::field;
 
 /// So that nothing in a file acts for the site that it comes from.
 const GUARDED: [(HeaderName, &str); 4] = [

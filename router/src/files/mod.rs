@@ -24,6 +24,11 @@ use hansard_domain::Refusal;
 use hansard_files::{FilesError, Size};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_router_base::http_util::response;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault};
+use hansard_router_identity::sign_in;
 use http::request::Parts;
 use http::{HeaderName, HeaderValue, Request, StatusCode};
 use tokio::time::timeout;
@@ -33,11 +38,7 @@ pub(crate) use self::attachments::{release_files, with_files};
 pub(crate) use self::downloads::copy_in_scope;
 use crate::edge::Edge;
 use crate::file_store::Store;
-use crate::http_util::response;
-use crate::notice;
-use crate::principal::Principal;
-use crate::refuse::{self, Fault};
-use crate::{admission, reason, sign_in};
+use crate::{admission, notice};
 
 const PATH: &str = "/v1/files";
 /// The version of tus that is spoken, and the header that says so.

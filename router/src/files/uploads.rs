@@ -12,6 +12,10 @@ use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
 use hansard_files::{Abandoned, About, FilesError, Ticket, Upload};
 use hansard_proto::status;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault, field, too_long, wrong_answer};
+use hansard_router_identity::accounts::cut;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use http::request::Parts;
 use http::{HeaderName, StatusCode};
@@ -19,12 +23,8 @@ use tokio::time::{Instant, timeout};
 use tonic::Code;
 
 use super::{PATH, TUS, fault};
-use crate::accounts::cut;
 use crate::edge::Edge;
 use crate::file_store::{Store, WAIT};
-use crate::principal::Principal;
-use crate::reason;
-use crate::refuse::{self, Fault, field, too_long, wrong_answer};
 
 /// Seconds after which an upload can be sent no more, and is deleted soon.
 pub(super) const LIFE_S: i64 = 24 * 3_600;

@@ -7,19 +7,19 @@ use std::task::{Context, Waker};
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
+use hansard_router_base::config::{self, RouterConfig};
+use hansard_router_base::limits::Rates;
+use hansard_router_base::metrics::Metrics;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::seams::Seams;
 use hansard_runtime::SeededEntropy;
 use hansard_runtime::clock::ManualClock;
 use hansard_runtime::net::TcpTransport;
 use prost_types::Any;
 use tokio::runtime::Runtime;
 
-use crate::config::{self, RouterConfig};
 use crate::edge::Edge;
-use crate::limits::Rates;
-use crate::metrics::Metrics;
-use crate::principal::Principal;
 use crate::run::build;
-use crate::seams::Seams;
 use crate::unary;
 
 /// A router to call.
@@ -56,7 +56,7 @@ impl Calls {
             operator_claim: config::operator_claim(),
             operator_values: config::operator_values(),
             zone: "inside".to_owned(),
-            sign_in: crate::config::SignInConfig::default(),
+            sign_in: hansard_router_base::config::SignInConfig::default(),
             rates: Rates::default(),
             message_rates: Default::default(),
             files: None,
@@ -81,7 +81,7 @@ impl Calls {
             token_id: None,
             issued_s: 0,
             expires_s: i64::MAX,
-            scopes: crate::principal::Scopes::ALL,
+            scopes: hansard_router_base::principal::Scopes::ALL,
             notice: 0,
             program: false,
             owner: None,

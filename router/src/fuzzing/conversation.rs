@@ -6,16 +6,15 @@ use std::sync::{Arc, Mutex};
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
+use hansard_router_base::convert;
+use hansard_router_base::inbox::Soft;
+use hansard_router_base::limits::Rates;
+use hansard_router_base::pace::{MessageRates, Pace};
+use hansard_router_base::principal::Principal;
+use hansard_router_session::codec::Codec;
+use hansard_router_session::hub::Read;
+use hansard_router_session::session::{Admission, Effect, PageRequest, Rings, Session};
 use tokio::time::Instant;
-
-use crate::codec::Codec;
-use crate::convert;
-use crate::hub::Read;
-use crate::inbox::Soft;
-use crate::limits::Rates;
-use crate::pace::{MessageRates, Pace};
-use crate::principal::Principal;
-use crate::session::{Admission, Effect, PageRequest, Rings, Session};
 
 /// A client's conversation with a router that has no nodes: frames go in, what the router does comes out.
 pub struct Conversation {
@@ -96,7 +95,7 @@ impl Conversation {
             token_id: None,
             issued_s: 0,
             expires_s: 4_000_000_000,
-            scopes: crate::principal::Scopes::ALL,
+            scopes: hansard_router_base::principal::Scopes::ALL,
             notice: 0,
             program: false,
             owner: None,

@@ -8,15 +8,16 @@ use std::error::Error;
 
 use hansard_domain::RoomId;
 use hansard_proto::cluster::v1 as edge;
+use hansard_router_base::config;
+use hansard_router_base::directory::{State, Target};
+use hansard_router_identity::auth::{Checked, KeySet, KeysError, Leeway, OperatorRule, Unverified, Wanted};
+use hansard_router_identity::scim;
 use hansard_runtime::SystemClock;
 
 pub use calls::Calls;
 pub use conversation::{Conversation, Deed};
 
-use crate::auth::{Checked, KeySet, KeysError, Leeway, OperatorRule, Unverified, Wanted};
-use crate::directory::{State, Target};
 use crate::unary::page::Place;
-use crate::{config, scim};
 
 /// Checks tokens with fixed keys.
 pub struct Verifier {

@@ -5,11 +5,10 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use hansard_proto::status;
+use hansard_router_base::refuse;
 use hyper::body::{Body, Frame, SizeHint};
 use tokio::time::{Sleep, sleep};
 use tonic::codegen::StdError;
-
-use crate::refuse;
 
 /// See the module.
 pub(super) struct Timely<B> {

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 
 use hansard_proto::status;
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::{reason, refuse};
 use hansard_runtime::net::PeerInfo;
 use http::{Request, Response};
 use tonic::Code;
@@ -14,8 +16,7 @@ use tower::{BoxError, Service, ServiceBuilder, timeout};
 use tracing::Instrument;
 
 use crate::edge::Edge;
-use crate::limits::UNARY_TIMEOUT;
-use crate::{admission, grpc, reason, refuse};
+use crate::{admission, grpc};
 
 /// The stack, outermost first.
 pub(crate) fn stack<S, B>(

@@ -18,6 +18,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use hansard_proto::hot::BytesCodec;
 use hansard_proto::status;
+use hansard_router_base::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
 use hansard_runtime::Drain;
 use hansard_runtime::net::Incoming;
 use tonic::body::Body;
@@ -28,9 +31,7 @@ use tonic::{Code, Request, Response, Status};
 use tower::{Service, service_fn};
 
 use crate::edge::Edge;
-use crate::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
-use crate::principal::Principal;
-use crate::{files, reason, unary};
+use crate::{files, unary};
 use body_deadline::Timely;
 
 /// How often an idle connection is asked whether it lives.

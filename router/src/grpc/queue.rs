@@ -6,11 +6,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
 use bytes::Bytes;
+use hansard_router_base::limits::{GRPC_BYTES, GRPC_FRAMES};
 use tokio_stream::Stream;
 use tonic::Status;
 
 use crate::connection::Gone;
-use crate::limits::{GRPC_BYTES, GRPC_FRAMES};
 
 /// A frame, or how the stream ends.
 type Item = Result<Bytes, Status>;

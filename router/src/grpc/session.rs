@@ -6,15 +6,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::status::to_tonic;
+use hansard_router_base::metrics::Carrier;
+use hansard_router_session::codec::{Asked, Codec, FrameFault};
+use hansard_router_session::session::End;
 use hansard_runtime::net::PeerInfo;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::queue::{Giver, Taker, queue};
-use crate::codec::{Asked, Codec, FrameFault};
 use crate::connection::{self, FrameSink, FrameSource, Gone};
 use crate::edge::Edge;
-use crate::metrics::Carrier;
-use crate::session::End;
 
 /// Starts a session over a pair of streams.
 ///

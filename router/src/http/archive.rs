@@ -17,6 +17,12 @@ use hansard_export::{ExportError, Folder, Memory, Writer, attached};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
+use hansard_router_base::http_util::{body, response};
+use hansard_router_base::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
 use hansard_runtime::net::PeerInfo;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prost::{Message, Name};
@@ -28,12 +34,7 @@ use tonic::Code;
 
 use super::permit_body::Held;
 use crate::edge::Edge;
-use crate::http_util::{body, response};
-use crate::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
-use crate::principal::Principal;
-use crate::refuse::{self, Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{admission, files, reason, unary};
+use crate::{admission, files, unary};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/v1/collections/archive";

@@ -9,15 +9,16 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::{body, response};
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::refuse;
 use hansard_runtime::net::PeerInfo;
 use tokio::time::timeout;
 use tracing::Instrument;
 
 use super::permit_body::Held;
 use crate::edge::Edge;
-use crate::http_util::{body, response};
-use crate::limits::UNARY_TIMEOUT;
-use crate::{admission, refuse, unary};
+use crate::{admission, unary};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/v1/call/{service}/{method}";

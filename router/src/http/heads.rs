@@ -6,10 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
+use hansard_router_base::limits::HEAD_TIMEOUT;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
-
-use crate::limits::HEAD_TIMEOUT;
 
 /// What the connection's reader and whoever answers its requests share.
 #[derive(Clone, Debug, Default)]

@@ -17,6 +17,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use axum::{Extension, Router};
 use futures_util::StreamExt;
+use hansard_router_base::limits::{HEADER_BYTES, KEEP_ALIVE};
 use hansard_runtime::Drain;
 use hansard_runtime::net::{Incoming, PeerIo};
 use http::{Request, StatusCode};
@@ -26,7 +27,6 @@ use hyper_util::service::TowerToHyperService;
 use tower::{Layer, ServiceExt};
 
 use crate::edge::Edge;
-use crate::limits::{HEADER_BYTES, KEEP_ALIVE};
 use heads::{Answering, Heads};
 use stall::Stall;
 

@@ -7,11 +7,11 @@ use axum::Router;
 use axum::middleware::map_response;
 use axum::response::Response;
 use axum::routing::{any, post};
+use hansard_router_base::http_util::response;
+use hansard_router_identity::sign_in;
 
 use super::{archive, call, files, policy, scim};
 use crate::edge::Edge;
-use crate::http_util::response;
-use crate::sign_in;
 use crate::websocket;
 
 /// All routes.

@@ -8,15 +8,17 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::body;
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::refuse;
+use hansard_router_identity::scim;
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::shares::Share;
 use tokio::time::timeout;
 
+use crate::admission;
 use crate::edge::Edge;
-use crate::http_util::body;
-use crate::limits::UNARY_TIMEOUT;
-use crate::principal::Principal;
-use crate::{admission, refuse, scim};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";

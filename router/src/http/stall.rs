@@ -4,10 +4,9 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
+use hansard_router_base::limits::ANSWER_STALLED;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
-
-use crate::limits::ANSWER_STALLED;
 
 /// See the module.
 pub(super) struct Stall<T> {

@@ -1,11 +1,12 @@
 //! Hands what nodes send unasked to the directory, the hubs, the sessions and presence. Nothing here may block.
 
 use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
+use hansard_router_base::conn_id::ConnId;
+use hansard_router_base::convert;
+use hansard_router_base::inbox::Soft;
 
-use crate::conn_id::ConnId;
 use crate::edge::Edge;
-use crate::inbox::Soft;
-use crate::{convert, notice};
+use crate::notice;
 
 /// Forgets what was learned over a link that has broken.
 pub(super) fn link_down(edge: &Edge, conn: ConnId) {

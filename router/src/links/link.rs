@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use hansard_proto::cluster::v1::LinkResponse;
+use hansard_router_base::limits::LINK_PAUSE;
+use hansard_router_base::upstream::{Conn, LinkError, OpenLink};
 use prost::Message;
 use tokio::time::Instant;
 use tonic::Streaming;
 
 use super::dispatch;
 use crate::edge::Edge;
-use crate::limits::LINK_PAUSE;
-use crate::upstream::{Conn, LinkError, OpenLink};
 
 /// How often calls whose time is over are looked for.
 const EXPIRY: Duration = Duration::from_millis(250);

@@ -11,12 +11,11 @@ use std::time::Duration;
 
 use hansard_domain::PersonId;
 use hansard_proto::v1::Availability;
+use hansard_router_base::limits::{PRESENCE_INTERVAL, PRESENCES};
 use tokio::time::Instant;
 
 pub(crate) use relay::PresenceRelay;
 use repeats::Repeats;
-
-use crate::limits::{PRESENCE_INTERVAL, PRESENCES};
 
 /// Availability and the time when an answer can be had, seconds since 1970.
 pub(crate) type Presence = (i32, i64);

@@ -6,18 +6,18 @@ use std::time::Duration;
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
+use hansard_router_base::convert;
+use hansard_router_base::directory::Target;
+use hansard_router_base::inbox::{Inbox, Soft};
+use hansard_router_base::limits::PRESENCE_ROOMS;
+use hansard_router_base::sessions::Sessions;
+use hansard_router_base::upstream::Upstream;
+use hansard_router_session::hub::{Hubs, People};
 use hansard_runtime::Clock;
 use prost::Message;
 use tokio::time::Instant;
 
 use super::{Change, Heard, OFFLINE, Presence, Presences, Repeats};
-use crate::convert;
-use crate::directory::Target;
-use crate::hub::{Hubs, People};
-use crate::inbox::{Inbox, Soft};
-use crate::limits::PRESENCE_ROOMS;
-use crate::sessions::Sessions;
-use crate::upstream::Upstream;
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;

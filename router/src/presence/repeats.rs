@@ -5,10 +5,9 @@ use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use hansard_domain::PersonId;
+use hansard_router_base::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESENCE_REPEAT_BYTES};
 use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
-
-use crate::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESENCE_REPEAT_BYTES};
 
 /// Turns that may be missed before what was told ends.
 const MISSED: u32 = 3;

@@ -12,15 +12,15 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::Scopes;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::audit::time_us;
 use super::{Cx, people, policy, views};
-use crate::directory::Target;
-use crate::principal::Scopes;
-use crate::reason;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
 
 /// Longest e-mail address, bytes.
 const MAX_EMAIL: usize = 254;

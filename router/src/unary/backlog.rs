@@ -8,10 +8,10 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{Backlog, QueuedReviews, ReadBacklog};
 use hansard_proto::convert::timestamp;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, wrong_answer};
 
 use super::Cx;
-use crate::directory::Target;
-use crate::refuse::{Fault, wrong_answer};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 4;

@@ -3,12 +3,11 @@
 use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};
 use hansard_proto::v1;
-
-use crate::reason;
-use crate::refuse::Fault;
-use crate::requests::fields;
-use crate::requests::proposal::Proposal;
-use crate::requests::proposals::{self, because};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::Fault;
+use hansard_router_base::requests::fields;
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::requests::proposals::{self, because};
 
 type Change = Result<Proposal, Fault>;
 
@@ -90,7 +89,7 @@ pub(super) fn set_notify(asked: &v1::SetRoomNotifyRequest) -> Change {
         Some(number) => hansard_domain::Notify::from_number(number),
         None => {
             let wanted = "`notify` must be ROOM_NOTIFY_ALL, ROOM_NOTIFY_MENTIONS or ROOM_NOTIFY_NOTHING, or unsaid";
-            return Err(crate::refuse::field(reason::INVALID_ARGUMENT, "notify", wanted));
+            return Err(hansard_router_base::refuse::field(reason::INVALID_ARGUMENT, "notify", wanted));
         }
     };
     change(&asked.request_id, &asked.room, |room| Action::SetNotify { room, notify }, Bytes::new())

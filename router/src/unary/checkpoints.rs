@@ -8,11 +8,11 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{ReadRecordCheckpoint, RecordSize};
 use hansard_proto::convert::{self, bytes};
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
 
 use super::Cx;
-use crate::directory::Target;
-use crate::reason;
-use crate::refuse::{Fault, field, wrong_answer};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;
@@ -43,7 +43,7 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetCheckpointsRequest) -> Result
         note: told.note,
         consistency: told.consistency,
         voters: told.voters,
-        made: (told.made_us > 0).then(|| crate::convert::timestamp(told.made_us)),
+        made: (told.made_us > 0).then(|| hansard_router_base::convert::timestamp(told.made_us)),
     });
     Ok(v1::GetCheckpointsResponse { checkpoints: checkpoints.collect() })
 }

@@ -13,15 +13,15 @@ use hansard_proto::convert::bytes;
 use hansard_proto::v1;
 use hansard_proto::v1::revoke_token_request::Target as Revoke;
 use hansard_proto::{convert as wire, status as errors};
+use hansard_router_base::directory::Target;
+use hansard_router_base::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, unavailable, wrong_answer};
+use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::Cx;
-use crate::directory::Target;
 use crate::files;
-use crate::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
-use crate::reason;
-use crate::refuse::{Fault, field, unavailable, wrong_answer};
-use crate::requests::fields;
 
 /// Longest shard name or id, bytes.
 const MAX_SHARD_BYTES: usize = 64;

@@ -14,14 +14,14 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::requests::fields;
 
 use super::Cx;
 use super::audit::{one, scan, time};
 use super::audit_reads::{because, entry, look};
-use crate::directory::Target;
-use crate::reason;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::requests::fields;
 
 /// Rooms that are looked at at once.
 const AT_ONCE: usize = 8;

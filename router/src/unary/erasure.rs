@@ -6,13 +6,13 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 
 use super::page::Place;
 use super::{Cx, audit};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 /// Erases a part of one room. A page token has the room before it, and the seq above which this one goes on.
 pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {

@@ -9,14 +9,14 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{ReadHistory, ReadUnread, UnreadView};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::convert;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::requests::{fields, proposals};
 
 use super::Cx;
 use super::page::{self, Place};
-use crate::convert;
-use crate::directory::Target;
 use crate::files;
-use crate::refuse::{Fault, wrong_answer};
-use crate::requests::{fields, proposals};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;

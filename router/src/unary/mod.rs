@@ -32,16 +32,17 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::rpc::Status;
 use hansard_proto::{convert, json, status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::{Principal, Scopes};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::requests::proposal::Proposal;
 use prost::{Message, Name};
 use prost_types::Any;
 use tonic::Code;
 
-use crate::directory::Target;
 use crate::edge::Edge;
-use crate::principal::{Principal, Scopes};
-use crate::refuse::{Fault, field};
-use crate::requests::proposal::Proposal;
-use crate::{notice, reason};
+use crate::notice;
 
 /// Bytes of a request with a rule book, as plain gRPC and HTTP take it: 10,000 groups by names of 100 letters.
 const BOOK_TEXT_BYTES: usize = 1 << 20;

@@ -12,14 +12,14 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 
 use super::Cx;
 use super::audit::time_us;
 use super::page::Place;
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;

@@ -5,9 +5,8 @@ use std::future::Future;
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
 use hansard_domain::RoomId;
-
-use crate::reason;
-use crate::refuse::{Fault, field};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;

@@ -13,14 +13,14 @@ use hansard_proto::cluster::v1::{
 };
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
+use hansard_router_identity::leavers::is_directory;
 use tonic::Code;
 
 use super::Cx;
-use crate::directory::Target;
-use crate::leavers::is_directory;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPeopleRequest) -> Result<v1::GetPeopleResponse, Fault> {
     let wanted = match asked.ids.is_empty() {

@@ -14,15 +14,15 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::read_policy::About;
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::account::{act_done, number};
 use super::page::Place;
 use super::{Cx, people};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 

@@ -7,12 +7,12 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 
 use super::Cx;
-use crate::directory::Target;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 /// Hashes of one answer.
 const HASHES: usize = 1_000;

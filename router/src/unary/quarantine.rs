@@ -6,12 +6,12 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 
 use super::Cx;
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 /// Bytes of the reason why a file is released: it stands where a scanner says what it found.
 const REASON: usize = 500;

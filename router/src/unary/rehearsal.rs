@@ -6,13 +6,13 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::{convert, reason};
 
 use super::audit_reads::because;
 use super::page::Place;
 use super::{Cx, policy};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, reason};
 
 const DAYS: RangeInclusive<u32> = 1..=366;
 

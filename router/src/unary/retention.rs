@@ -5,14 +5,14 @@ use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{AuditAction, Kept, LeastTime, Listed, read_least};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::{status as errors, v1};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::Cx;
 use super::account::{act, act_of};
 use super::audit::{audit, scan, tell_shards};
-use crate::reason;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
 
 pub(super) fn least_words(of: Kept, least: Option<LeastTime>) -> String {
     let strict = if least.is_some_and(|least| least.strict) { ", strictly" } else { "" };

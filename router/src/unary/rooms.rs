@@ -8,15 +8,15 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{Claim, ReadPeople, ReadRoom, ScanMembers, ScanRooms};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::page::{self, Place};
 use super::{Cx, people};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::requests::fields;
-use crate::requests::proposal::Proposal;
-use crate::{convert, reason};
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
 const CLAIM_DIRECT: u32 = 1_001;

@@ -5,12 +5,12 @@ use hansard_domain::meta::accounts::audit::Kept;
 use hansard_domain::meta::accounts::{Account, Act, ActState, Attribute, Credential, CredentialKind, Deed, DigestWish};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::v1;
+use hansard_router_base::convert;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::refuse::{Fault, wrong_answer};
 
 use super::audit::time;
 use super::retention::keep;
-use crate::convert;
-use crate::principal::Principal;
-use crate::refuse::{Fault, wrong_answer};
 
 /// A person, as this one sees them: an absence that has not begun is for those alone who have planned it.
 pub(super) fn to(who: &Principal, person: &wire::PersonView, now_us: i64) -> v1::Person {

@@ -9,11 +9,11 @@ use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{Sink as _, StreamExt};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::{FrameIds, status};
+use hansard_router_base::reason;
+use hansard_router_session::codec::{Asked, Codec, FrameFault};
+use hansard_router_session::session::End;
 
-use crate::codec::{Asked, Codec, FrameFault};
 use crate::connection::{FrameSink, FrameSource, Gone};
-use crate::reason;
-use crate::session::End;
 
 /// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
 const MAX_CLOSE_REASON: usize = 120;

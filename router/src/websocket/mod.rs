@@ -10,13 +10,13 @@ use axum::extract::ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
 use futures_util::StreamExt;
+use hansard_router_base::limits::REPLY_BYTES;
+use hansard_router_base::metrics::Carrier;
+use hansard_router_session::codec::Codec;
 use hansard_runtime::net::PeerInfo;
 
-use crate::codec::Codec;
 use crate::connection;
 use crate::edge::Edge;
-use crate::limits::REPLY_BYTES;
-use crate::metrics::Carrier;
 
 /// Where sessions are.
 pub(crate) const PATH: &str = "/v1/connect";

@@ -10,14 +10,14 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ScanMemberships, Search};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use self::text::{Now, Typed};
 use super::{Cx, people, rooms};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::requests::fields;
-use crate::{convert, reason};
 
 /// People whom one name may mean.
 const NAMESAKES: u32 = 20;

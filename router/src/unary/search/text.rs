@@ -2,10 +2,9 @@
 
 use std::ops::Range;
 
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
 use prost_types::Timestamp;
-
-use crate::reason;
-use crate::refuse::{Fault, field};
 
 /// Microseconds of a minute, and of a day.
 const MINUTE_US: i64 = 60_000_000;

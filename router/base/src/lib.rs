@@ -1,0 +1,19 @@
+//! What all parts of a router stand on: settings, limits, metrics, the directory of the cluster, and calls to nodes.
+
+pub mod config;
+pub mod conn_id;
+pub mod convert;
+pub mod directory;
+pub mod http_util;
+pub mod inbox;
+pub mod limits;
+pub mod metrics;
+pub mod pace;
+pub mod principal;
+pub mod reason;
+pub mod refusals;
+pub mod refuse;
+pub mod requests;
+pub mod seams;
+pub mod sessions;
+pub mod upstream;

@@ -1,0 +1,417 @@
+//! Accounts, for whoever signs people in and for calls about them. [`Edge::accounts`] has all of it.
+//!
+//! **Who somebody is.** [`Accounts::person`] finds the person for an issuer's subject, as the company's sign-in says it, and makes one
+//! known who never came; [`Accounts::by_user_name`] finds who has an account. What comes back is a
+//! [`Holder`]: [`Holder::check_active`] refuses whoever has left the company.
+//!
+//! **Signing in.** [`Accounts::begin_session`] makes a browser's session: its [`Secret`] goes into the cookie, and the server keeps the
+//! hash. [`Accounts::held`] finds who holds a secret, be it of a browser or an invitation. [`Accounts::page_token`] derives what a page
+//! shows instead, for an hour, without a write. [`Accounts::end`] ends one credential and [`Accounts::end_all`] all of a person's; live
+//! sessions are cut within a second.
+//!
+//! **Passwords and passkeys** are kept as texts and bytes that this module does not look into: [`Accounts::password`],
+//! [`Accounts::set_password`], [`Accounts::passkey`], [`Accounts::add_passkey`].
+//!
+//! **Invitations.** [`Accounts::held`] says who is invited, and [`Accounts::accept`] gives them an account.
+//!
+//! Every change has a request id, which whoever repeats it gives again.
+
+mod secret;
+
+use bytes::Bytes;
+use data_encoding::BASE64URL_NOPAD;
+use std::time::Duration;
+
+use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
+use hansard_domain::meta::accounts::{
+    Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, passkey_id, password_id,
+};
+use hansard_domain::meta::book::Zone;
+use hansard_domain::{CredentialId, Kind, PersonId, Refusal, RequestId};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::bytes;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::{Principal, Scopes};
+use hansard_router_base::refuse::wrong_answer;
+use hansard_router_base::upstream::Upstream;
+use hansard_runtime::{Clock, Entropy};
+
+pub(crate) use secret::{PageToken, Secret, sha256};
+
+/// Longest name of a session or a passkey that is kept, bytes: providers stay below 50, and authenticators below 100.
+const MAX_NAME_BYTES: usize = 256;
+
+/// See the module.
+#[derive(Clone, Copy)]
+pub(crate) struct Accounts<'a> {
+    upstream: &'a Upstream,
+    clock: &'a dyn Clock,
+    entropy: &'a dyn Entropy,
+}
+
+/// Somebody, as meta knows them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Holder {
+    /// The person.
+    pub(crate) person: PersonId,
+    /// The person's epoch.
+    pub(crate) epoch: u64,
+    /// What is known of the person; nothing, if they have no account.
+    pub(crate) account: Account,
+    /// The newest notice that the person has accepted; a bot's owner, for it.
+    pub(crate) notice: u64,
+}
+
+/// A credential and whom it lets in; for an invitation, who invited.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Held {
+    /// Its id.
+    pub(crate) id: CredentialId,
+    /// What it is.
+    pub(crate) credential: Credential,
+    /// Who; none for an invitation that was made on a node's machine.
+    pub(crate) holder: Option<Holder>,
+}
+
+impl Holder {
+    /// Somebody, as a node says.
+    pub(crate) fn read(view: &wire::PersonView) -> Result<Self, Status> {
+        let damaged = || wrong_answer().into_status();
+        let account = match view.account.is_empty() {
+            true => Account::default(),
+            false => Account::decode(&view.account).map_err(|_| damaged())?,
+        };
+        let person = PersonId::from_slice(&view.person).map_err(|_| damaged())?;
+        Ok(Self { person, epoch: view.epoch, account, notice: view.notice })
+    }
+
+    /// What the person is called: by name, or as they sign in.
+    pub(crate) fn name(&self) -> &str {
+        match self.account.attributes.text(Attribute::Name) {
+            "" => self.account.attributes.text(Attribute::UserName),
+            name => name,
+        }
+    }
+
+    /// Whether the person may come in.
+    ///
+    /// # Errors
+    /// `PERSON_INACTIVE`.
+    pub(crate) fn check_active(&self) -> Result<(), Status> {
+        match self.account.attributes.has(Attribute::Inactive) {
+            true => Err(status::from_refusal(Refusal::PersonInactive)),
+            false => Ok(()),
+        }
+    }
+
+    /// Where the person belongs.
+    pub(crate) fn zone(&self) -> Zone {
+        self.account.attributes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default()
+    }
+
+    /// The person, for calls about their own account while they sign in.
+    pub(crate) fn principal(&self) -> Principal {
+        Principal {
+            person: self.person,
+            epoch: self.epoch,
+            operator: false,
+            issuer: "".into(),
+            token_id: None,
+            issued_s: 0,
+            expires_s: 0,
+            scopes: Scopes::ALL,
+            notice: self.notice,
+            program: false,
+            owner: self.account.attributes.id(Attribute::Owner),
+        }
+    }
+}
+
+impl<'a> Accounts<'a> {
+    pub(crate) fn new(upstream: &'a Upstream, clock: &'a dyn Clock, entropy: &'a dyn Entropy) -> Self {
+        Self { upstream, clock, entropy }
+    }
+
+    /// The person who is this issuer's subject; who never came gets an id now. `former`: what else the issuer calls the person, by which
+    /// they may have been known before; empty if there is nothing.
+    pub(crate) async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
+        let call = Call::ResolvePerson(wire::ResolvePerson {
+            issuer: issuer.to_owned(),
+            subject: subject.to_owned(),
+            former_subject: former.to_owned(),
+            ..wire::ResolvePerson::default()
+        });
+        match self.upstream.call(None, Target::Meta, call).await? {
+            Outcome::Person(view) => Holder::read(&view),
+            _ => Err(wrong_answer().into_status()),
+        }
+    }
+
+    /// The same, but nobody gets an id by being asked for.
+    pub(crate) async fn known(&self, issuer: &str, subject: &str) -> Result<Option<Holder>, Status> {
+        let call = Call::ResolvePerson(wire::ResolvePerson {
+            issuer: issuer.to_owned(),
+            subject: subject.to_owned(),
+            only_known: true,
+            ..wire::ResolvePerson::default()
+        });
+        match self.upstream.call(None, Target::Meta, call).await {
+            Ok(Outcome::Person(view)) => Holder::read(&view).map(Some),
+            Ok(_) => Err(wrong_answer().into_status()),
+            Err(refused) if status::has_reason(&refused, Refusal::PersonUnknown.reason()) => Ok(None),
+            Err(refused) => Err(refused),
+        }
+    }
+
+    /// The person with this user name, whatever its case.
+    pub(crate) async fn by_user_name(&self, name: &str) -> Result<Option<Holder>, Status> {
+        self.find(wire::FindAccounts { user_name: name.to_owned(), ..wire::FindAccounts::default() }).await
+    }
+
+    async fn find(&self, wanted: wire::FindAccounts) -> Result<Option<Holder>, Status> {
+        self.look_up(wanted).await?.as_ref().map(Holder::read).transpose()
+    }
+
+    /// The same as nodes say it.
+    pub(crate) async fn look_up(&self, wanted: wire::FindAccounts) -> Result<Option<wire::PersonView>, Status> {
+        if wanted.user_name.is_empty() && wanted.external_id.is_empty() {
+            return Ok(None);
+        }
+        match self.upstream.call(None, Target::Meta, Call::FindAccounts(wanted)).await? {
+            Outcome::People(page) => Ok(page.people.into_iter().next()),
+            _ => Err(wrong_answer().into_status()),
+        }
+    }
+
+    /// Makes a browser's session of so many seconds, 400 days at most. `label`: what the browser is called in the person's list. `operator`:
+    /// the company's sign-in says that the person is one, as long as the session lasts. `named`: what it calls the session; empty if it does not.
+    pub(crate) async fn begin_session(
+        &self,
+        holder: &Holder,
+        request: RequestId,
+        label: &str,
+        life_s: i64,
+        (operator, named): (bool, &str),
+    ) -> Result<(Secret, i64), Status> {
+        holder.check_active()?;
+        let secret = Secret::draw(self.entropy);
+        let expires_s = self.now_s() + life_s;
+        let mut attributes = Attributes::default()
+            .with(Attribute::Label, cut(label, 128))
+            .with(Attribute::SecretHash, secret.hash())
+            .with(Attribute::PageKey, secret.page_key());
+        if !named.is_empty() && named.len() <= MAX_NAME_BYTES {
+            attributes.set(Attribute::ExternalId, named);
+        }
+        attributes.set_number(Attribute::ExpiresS, Some(expires_s));
+        attributes.set_flag(Attribute::Operator, operator);
+        let (id, person) = (secret.id(), holder.person);
+        let kind = CredentialKind::Browser;
+        let make = AccountAction::MakeCredential { id, kind, person, attributes, data: "".into() };
+        self.change(Some(&holder.principal()), request, &make).await?;
+        Ok((secret, expires_s))
+    }
+
+    /// Who holds this secret, if it is good for anything.
+    pub(crate) async fn held(&self, secret: &Secret) -> Result<Option<Held>, Status> {
+        let found = self.credential(secret.id()).await?;
+        let good = |held: &Held| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
+        Ok(found.filter(|held| good(held) && held.credential.expires_s() > self.now_s()))
+    }
+
+    /// Whose browser's session the company's sign-in calls so.
+    pub(crate) async fn by_session(&self, named: &str) -> Result<Option<Holder>, Status> {
+        if named.is_empty() {
+            return Ok(None);
+        }
+        let wanted = wire::ReadCredentials { session: named.to_owned(), ..wire::ReadCredentials::default() };
+        Ok(read_credential(self.upstream, wanted).await?.and_then(|held| held.holder))
+    }
+
+    /// All of one kind by which a person comes in.
+    pub(crate) async fn credentials(
+        &self,
+        holder: &Holder,
+        kind: CredentialKind,
+    ) -> Result<Vec<(CredentialId, Credential)>, Status> {
+        let wanted = wire::ReadCredentials { person: bytes(holder.person), ..wire::ReadCredentials::default() };
+        let call = Call::ReadCredentials(wanted);
+        let Outcome::Credentials(page) = self.upstream.call(Some(&holder.principal()), Target::Meta, call).await?
+        else {
+            return Err(wrong_answer().into_status());
+        };
+        let read = |view: &wire::CredentialView| {
+            let row = Credential::decode(&view.row).ok()?;
+            Some((CredentialId::from_slice(&view.id).ok()?, row))
+        };
+        let all = page.credentials.iter().map(|view| read(view).ok_or_else(|| wrong_answer().into_status()));
+        let all = all.collect::<Result<Vec<_>, _>>()?;
+        Ok(all.into_iter().filter(|(_, row)| row.kind == kind).collect())
+    }
+
+    /// What a page shows instead of its browser's session, and when that ends: in an hour, or with the session.
+    pub(crate) fn page_token(&self, secret: &Secret, session: &Credential) -> (String, i64) {
+        let expires_s = session.expires_s().min(self.now_s() + DERIVED_TOKEN_LIFE_S);
+        (secret.page_token(expires_s), expires_s)
+    }
+
+    /// Ends a credential of the person's.
+    pub(crate) async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
+        self.change(Some(&holder.principal()), request, &AccountAction::EndCredential(id)).await.map(drop)
+    }
+
+    /// Ends all by which the person came in until now, but for passwords and passkeys.
+    pub(crate) async fn end_all(&self, holder: &Holder, request: RequestId) -> Result<(), Status> {
+        let command = wire::operate::Command::RevokePerson(bytes(holder.person));
+        let call = Call::Operate(wire::Operate { request_id: bytes(request), command: Some(command) });
+        // What operators may do to everybody, people may do to themselves.
+        let who = Principal { operator: true, ..holder.principal() };
+        self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
+    }
+
+    /// The hash of the person's password, as [`Accounts::set_password`] was given it.
+    pub(crate) async fn password(&self, person: PersonId) -> Result<Option<String>, Status> {
+        let found = self.credential(password_id(person)).await?;
+        Ok(found.and_then(|held| String::from_utf8(held.credential.data.to_vec()).ok()))
+    }
+
+    /// Counts a try of a password over all routers, before it is looked at: how long to wait, if there were too many. `right`: it was looked
+    /// at, and does not count. `most`: the company's directory looks at it, and locks accounts after more than so many; 0 for passwords of the cluster's own.
+    pub(crate) async fn count_guess(
+        &self,
+        account: &str,
+        address: &str,
+        right: bool,
+        most: u32,
+    ) -> Result<Option<Duration>, Status> {
+        let (account, address) = (cut(account, 256).to_owned(), address.to_owned());
+        let tried = Call::CountGuess(wire::CountGuess { account, address, right, most });
+        match self.upstream.call(None, Target::Meta, tried).await? {
+            Outcome::Guess(told) => Ok((told.wait_ms > 0).then(|| Duration::from_millis(told.wait_ms.into()))),
+            _ => Err(wrong_answer().into_status()),
+        }
+    }
+
+    /// Gives the person a password, or another one.
+    pub(crate) async fn set_password(&self, holder: &Holder, request: RequestId, hash: &str) -> Result<(), Status> {
+        let (id, kind) = (password_id(holder.person), CredentialKind::Password);
+        self.keep(holder, request, (id, kind), Attributes::default(), hash.as_bytes()).await
+    }
+
+    /// A passkey, by the id that its authenticator gave it, with what [`Accounts::add_passkey`] was given.
+    pub(crate) async fn passkey(&self, raw_id: &[u8]) -> Result<Option<Held>, Status> {
+        self.credential(passkey_id(raw_id)).await
+    }
+
+    /// Gives the person one more passkey, or puts another state into the place of the same one's.
+    pub(crate) async fn add_passkey(
+        &self,
+        holder: &Holder,
+        request: RequestId,
+        raw_id: &[u8],
+        label: &str,
+        state: &[u8],
+    ) -> Result<(), Status> {
+        let mut attributes = Attributes::default().with(Attribute::Label, cut(label, 128));
+        // By it an authenticator is told which ones it has.
+        let name = BASE64URL_NOPAD.encode(raw_id);
+        if name.len() <= MAX_NAME_BYTES {
+            attributes.set(Attribute::ExternalId, name);
+        }
+        self.keep(holder, request, (passkey_id(raw_id), CredentialKind::Passkey), attributes, state).await
+    }
+
+    async fn keep(
+        &self,
+        holder: &Holder,
+        request: RequestId,
+        (id, kind): (CredentialId, CredentialKind),
+        attributes: Attributes,
+        data: &[u8],
+    ) -> Result<(), Status> {
+        let (person, data) = (holder.person, data.to_vec().into());
+        let make = AccountAction::MakeCredential { id, kind, person, attributes, data };
+        self.change(Some(&holder.principal()), request, &make).await.map(drop)
+    }
+
+    /// Somebody comes by an invitation, under this user name, and with this hash of a password; empty for who makes a passkey instead.
+    /// Repeated with the same secret it is the same person.
+    pub(crate) async fn accept(
+        &self,
+        invitation: &Secret,
+        user_name: &str,
+        name: &str,
+        password: &str,
+    ) -> Result<Holder, Status> {
+        let names = sha256(&[b"hansard invitation", &invitation.hash(), user_name.as_bytes()]);
+        let request = RequestId::from_bytes(*names.first_chunk().expect("32 bytes begin with 16"));
+        let accept = AccountAction::AcceptInvitation {
+            invitation: invitation.id(),
+            person: PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.id().as_bytes())),
+            attributes: Attributes::default().with(Attribute::UserName, user_name).with(Attribute::Name, name),
+            data: password.as_bytes().to_vec().into(),
+        };
+        let done = self.change(None, request, &accept).await?;
+        Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?)
+    }
+
+    /// Has a command about accounts committed.
+    pub(crate) async fn change(
+        &self,
+        who: Option<&Principal>,
+        request: RequestId,
+        action: &AccountAction,
+    ) -> Result<wire::MetaChanged, Status> {
+        self.change_meta(who, request, action.kind(), action.content()).await
+    }
+
+    /// The same for whatever people may ask of meta, by its kind and content.
+    pub(crate) async fn change_meta(
+        &self,
+        who: Option<&Principal>,
+        request: RequestId,
+        kind: Kind,
+        content: Bytes,
+    ) -> Result<wire::MetaChanged, Status> {
+        let call =
+            Call::ChangeMeta(wire::ChangeMeta { request_id: bytes(request), kind: kind.number().into(), content });
+        match self.upstream.call(who, Target::Meta, call).await? {
+            Outcome::MetaChanged(done) => Ok(done),
+            _ => Err(wrong_answer().into_status()),
+        }
+    }
+
+    async fn credential(&self, id: CredentialId) -> Result<Option<Held>, Status> {
+        credential(self.upstream, id, false).await
+    }
+
+    fn now_s(&self) -> i64 {
+        self.clock.now_us().div_euclid(1_000_000)
+    }
+}
+
+/// The credential with this id, with whom it lets in. `confirmed`: as a quorum of meta knows it, not as a replica did a moment ago.
+pub(crate) async fn credential(upstream: &Upstream, id: CredentialId, confirmed: bool) -> Result<Option<Held>, Status> {
+    let wanted = wire::ReadCredentials { ids: vec![bytes(id)], confirmed, ..wire::ReadCredentials::default() };
+    read_credential(upstream, wanted).await
+}
+
+async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<Held>, Status> {
+    let call = Call::ReadCredentials(wanted);
+    let Outcome::Credentials(page) = upstream.call(None, Target::Meta, call).await? else {
+        return Err(wrong_answer().into_status());
+    };
+    let Some(found) = page.credentials.first() else { return Ok(None) };
+    let id = CredentialId::from_slice(&found.id).map_err(|_| wrong_answer().into_status())?;
+    let credential = Credential::decode(&found.row).map_err(|_| wrong_answer().into_status())?;
+    Ok(Some(Held { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
+}
+
+/// The beginning of a text that has so many bytes at most.
+pub(crate) fn cut(text: &str, bytes: usize) -> &str {
+    &text[..text.floor_char_boundary(bytes)]
+}

@@ -1,0 +1,316 @@
+//! What a token says, and whether that is good enough.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_domain::limits::{MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::limits::{SIGN_IN_LEEWAY_S, TOKEN_LEEWAY_S, UNKNOWN_KEYS_PER_ADDRESS};
+use hansard_router_base::{convert, reason, refuse};
+use serde_json::{Map, Value};
+use tonic::Code;
+
+use super::roles::OperatorRule;
+
+/// Why a token is not admitted. Says what is wanted, and nothing of what is in the token.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum TokenError {
+    /// It is none that can be read.
+    #[error(
+        "this is neither a signed JWT nor a token of this cluster; other opaque and encrypted tokens cannot be checked here"
+    )]
+    Malformed,
+    /// It is signed in a way that is not taken.
+    #[error("the token's `alg` must be RS256, PS256, ES256, ES384, EdDSA or Ed25519")]
+    Algorithm,
+    /// It asks for something that is not understood here.
+    #[error("the token's header has `crit`, and nothing that it could ask for is known here")]
+    Critical,
+    /// Its key is not among those that are trusted.
+    #[error("the token's key is not known here; is it of the right issuer?")]
+    UnknownKey,
+    /// Its key is not known here, and too many others from there wait until that was looked into.
+    #[error("too many tokens that are not known come from this address")]
+    TooManyUnknown,
+    /// No key is known at all, as the provider does not tell any.
+    #[error("the identity provider does not answer, so no token can be checked: try again later")]
+    NoKeys,
+    /// It is a token of the cluster's own, and none that there is.
+    #[error("no token like this is known here: it has ended, or never was one")]
+    Unknown,
+    /// Its signature does not fit.
+    #[error("the token's signature does not fit its key")]
+    Forged,
+    /// A claim that must be there is missing, or is of another form.
+    #[error("the token needs the claim `{claim}`, {wanted}")]
+    Claim {
+        /// Its name.
+        claim: &'static str,
+        /// What it must be.
+        wanted: &'static str,
+    },
+    /// The claim that names people is missing.
+    #[error("the token needs the claim `{0}`, a text of 1 to 256 bytes, which names the person here")]
+    NoPerson(String),
+    /// It is of another issuer.
+    #[error("the token is of another issuer: its `iss` must be exactly {0:?}")]
+    WrongIssuer(String),
+    /// It is for another audience.
+    #[error("the token is for another audience: {0:?} must be in its `aud`")]
+    WrongAudience(String),
+    /// Its time is over.
+    #[error("{}", refuse::EXPIRED_TEXT)]
+    Expired,
+    /// Its time has not come.
+    #[error("the token is not valid yet; are the clocks right?")]
+    TooEarly,
+    /// It says who has signed in or out somewhere, and is no leave to call.
+    #[error("this token tells of somebody who signs in or out by a browser; calls need an access token")]
+    OtherPurpose,
+    /// It was revoked.
+    #[error("{}", refuse::REVOKED_TEXT)]
+    Revoked,
+    /// The person's tokens were revoked just now, and new ones are not good yet.
+    #[error(
+        "the person's tokens were revoked; come back with one that is issued at {} or later",
+        convert::timestamp_s(*good_from_s)
+    )]
+    RevokedUntil {
+        /// From when on they are, seconds since 1970.
+        good_from_s: i64,
+        /// When that was said.
+        now_s: i64,
+    },
+}
+
+impl TokenError {
+    /// The reason that clients are told.
+    pub(crate) const fn reason(&self) -> &'static str {
+        match self {
+            Self::Malformed
+            | Self::Algorithm
+            | Self::Critical
+            | Self::UnknownKey
+            | Self::Unknown
+            | Self::Forged
+            | Self::Claim { .. }
+            | Self::NoPerson(_)
+            | Self::OtherPurpose
+            | Self::TooEarly => reason::TOKEN_INVALID,
+            Self::TooManyUnknown => reason::OVERLOADED,
+            Self::NoKeys => reason::PROVIDER_AWAY,
+            Self::WrongIssuer(_) => reason::TOKEN_WRONG_ISSUER,
+            Self::WrongAudience(_) => reason::TOKEN_WRONG_AUDIENCE,
+            Self::Expired => reason::TOKEN_EXPIRED,
+            Self::Revoked | Self::RevokedUntil { .. } => reason::TOKEN_REVOKED,
+        }
+    }
+
+    /// The label that metrics count it under; finer than the reason.
+    pub(crate) const fn label(&self) -> &'static str {
+        match self {
+            Self::Malformed | Self::Algorithm | Self::Critical => "malformed",
+            Self::UnknownKey | Self::TooManyUnknown => "unknown_key",
+            Self::NoKeys => "no_keys",
+            Self::Unknown => "unknown",
+            Self::Forged => "forged",
+            Self::Claim { .. } | Self::NoPerson(_) => "incomplete",
+            Self::WrongIssuer(_) => "wrong_issuer",
+            Self::WrongAudience(_) => "wrong_audience",
+            Self::Expired => "expired",
+            Self::TooEarly => "too_early",
+            Self::OtherPurpose => "other_purpose",
+            Self::Revoked | Self::RevokedUntil { .. } => "revoked",
+        }
+    }
+
+    /// What clients are told.
+    pub(crate) fn into_status(self) -> Status {
+        match &self {
+            Self::RevokedUntil { good_from_s, now_s } => {
+                let wait = Duration::from_secs(u64::try_from(good_from_s.saturating_sub(*now_s)).unwrap_or(0));
+                status::retryable(Code::Unauthenticated, self.reason(), self.to_string(), wait)
+            }
+            Self::TooManyUnknown => refuse::overloaded(&self.to_string(), UNKNOWN_KEYS_PER_ADDRESS),
+            Self::NoKeys => refuse::unavailable(self.reason(), self.to_string()),
+            _ => refuse::unauthenticated(self.reason(), &self.to_string()),
+        }
+    }
+}
+
+/// A token's claims. Not printable: they are nobody's business.
+pub(crate) struct Claims(pub(super) Map<String, Value>);
+
+/// Claims that hold.
+pub(crate) struct Checked {
+    pub(crate) issuer: Arc<str>,
+    /// What names the person: `sub`, or the claim that the settings say.
+    pub(crate) subject: String,
+    /// `sub`, where another claim names the person; else empty.
+    pub(crate) former_subject: String,
+    pub(crate) token_id: Option<Arc<str>>,
+    pub(crate) issued_s: i64,
+    pub(crate) expires_s: i64,
+    pub(crate) operator: bool,
+}
+
+/// Whom tokens must be of and for, and what they say of operators.
+pub(crate) struct Wanted {
+    pub(crate) issuer: String,
+    pub(crate) audience: String,
+    /// The claim that names a person.
+    pub(crate) person_claim: String,
+    pub(crate) operators: OperatorRule,
+    pub(crate) leeway: Leeway,
+}
+
+/// By how many seconds the issuer's clock may differ.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Leeway {
+    ahead_s: i64,
+    behind_s: i64,
+}
+
+impl Leeway {
+    /// For tokens that programs bring: a token of before a revocation must not say that it is of long after it.
+    pub(crate) const OF_CALLS: Self = Self { ahead_s: TOKEN_LEEWAY_S, behind_s: 0 };
+    /// For tokens that the provider hands over itself while somebody signs in or out.
+    pub(crate) const OF_SIGN_IN: Self = Self { ahead_s: SIGN_IN_LEEWAY_S, behind_s: SIGN_IN_LEEWAY_S };
+}
+
+impl Claims {
+    /// What the issuer says itself, over a connection of its own: nobody has signed it. None: it is no object.
+    pub(crate) fn plain(json: &[u8]) -> Option<Self> {
+        serde_json::from_slice(json).ok().map(Self)
+    }
+
+    /// Checks from whom a token is whose signature holds, and for whom.
+    pub(crate) fn check_parties(&self, wanted: &Wanted) -> Result<(), TokenError> {
+        let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a text" })?;
+        if issuer != wanted.issuer {
+            return Err(TokenError::WrongIssuer(wanted.issuer.clone()));
+        }
+        match self.is_for(&wanted.audience)? {
+            true => Ok(()),
+            false => Err(TokenError::WrongAudience(wanted.audience.clone())),
+        }
+    }
+
+    /// Checks that a token is good now: when it was issued, and when it ends, if it says that.
+    pub(crate) fn check_times(&self, leeway: Leeway, now_us: i64) -> Result<(i64, Option<i64>), TokenError> {
+        let now_s = now_us.div_euclid(1_000_000);
+        let expires_s = self.time("exp")?;
+        let issued_s = self.time("iat")?.ok_or(TokenError::Claim { claim: "iat", wanted: SECONDS })?;
+        if expires_s.is_some_and(|expires_s| expires_s.saturating_add(leeway.behind_s) <= now_s) {
+            return Err(TokenError::Expired);
+        }
+        let begins_s = self.time("nbf")?.map_or(issued_s, |begins| begins.max(issued_s));
+        match begins_s > now_s.saturating_add(leeway.ahead_s) {
+            true => Err(TokenError::TooEarly),
+            false => Ok((issued_s, expires_s)),
+        }
+    }
+
+    /// All of that, and who holds it. What everybody needs must be there and right; the others, of whatever form, bar nobody.
+    pub(crate) fn check(&self, wanted: &Wanted, now_us: i64) -> Result<Checked, TokenError> {
+        self.check_parties(wanted)?;
+        let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
+        let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
+        let name = |claim| self.text(claim).filter(|name| (1..=MAX_SUBJECT_BYTES).contains(&name.len()));
+        let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a text of 1 to 256 bytes" })?;
+        // Whoever was known by `sub` before stays the same person.
+        let (subject, former_subject) = match wanted.person_claim.as_str() {
+            "sub" => (subject, ""),
+            other => (name(other).ok_or_else(|| TokenError::NoPerson(other.to_owned()))?, subject),
+        };
+        Ok(Checked {
+            issuer: wanted.issuer.as_str().into(),
+            subject: subject.to_owned(),
+            former_subject: former_subject.to_owned(),
+            // One that no revocation can name is none.
+            token_id: self.text("jti").filter(|id| (1..=MAX_TOKEN_ID_BYTES).contains(&id.len())).map(Into::into),
+            issued_s: issued_at(&wanted.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
+            expires_s,
+            operator: wanted.operators.holds(&self.0),
+        })
+    }
+
+    /// Whether the claims say anything of operators.
+    pub(crate) fn tells_operators(&self, rule: &OperatorRule) -> bool {
+        rule.is_told(&self.0)
+    }
+
+    /// Whether the claims say that their holder is an operator.
+    pub(crate) fn names_operator(&self, rule: &OperatorRule) -> bool {
+        rule.holds(&self.0)
+    }
+
+    /// Refuses what the issuer has signed for something else than calls (RFC 8725, 3.12). `kind`: of the token's header.
+    pub(super) fn check_purpose(&self, kind: &str) -> Result<(), TokenError> {
+        let kind = kind.to_ascii_lowercase();
+        let kind = kind.strip_prefix("application/").unwrap_or(&kind);
+        let is_access = kind == "at+jwt";
+        if (kind.ends_with("+jwt") && !is_access) || self.get("events").is_some() {
+            return Err(TokenError::OtherPurpose);
+        }
+        // An ID token has the `nonce` of the browser that signed in. Keycloak's access tokens had it, too, before release 25.
+        let is_access =
+            is_access || self.text("typ") == Some("Bearer") || ["scope", "scp"].iter().any(|it| self.get(it).is_some());
+        if self.get("nonce").is_some() && !is_access { Err(TokenError::OtherPurpose) } else { Ok(()) }
+    }
+
+    /// Whatever it says there.
+    pub(crate) fn get(&self, claim: &str) -> Option<&Value> {
+        self.0.get(claim)
+    }
+
+    /// A text, if there is one.
+    pub(crate) fn text(&self, claim: &str) -> Option<&str> {
+        self.get(claim)?.as_str()
+    }
+
+    /// A time, if there is one. One that can't be read is not passed over: it limits the token.
+    fn time(&self, claim: &'static str) -> Result<Option<i64>, TokenError> {
+        match self.0.get(claim) {
+            None | Some(Value::Null) => Ok(None),
+            // A saturating cast: absurd times stay absurd.
+            Some(time) => match time.as_f64() {
+                Some(seconds) => Ok(Some(seconds as i64)),
+                None => Err(TokenError::Claim { claim, wanted: SECONDS }),
+            },
+        }
+    }
+
+    /// Whether the token is for this audience, maybe among others.
+    fn is_for(&self, audience: &str) -> Result<bool, TokenError> {
+        match self.0.get("aud") {
+            Some(Value::String(one)) => Ok(one == audience),
+            Some(Value::Array(many)) => Ok(many.iter().any(|one| one.as_str() == Some(audience))),
+            _ => Err(TokenError::Claim { claim: "aud", wanted: "a text or a list of texts" }),
+        }
+    }
+}
+
+const SECONDS: &str = "a number of seconds since 1970";
+
+/// Where Entra ID issues tokens: for everybody, for the United States' government, in China, and in its first version.
+const ENTRA_ID: [&str; 4] = [
+    "https://login.microsoftonline.com/",
+    "https://login.microsoftonline.us/",
+    "https://login.partner.microsoftonline.cn/",
+    "https://sts.windows.net/",
+];
+/// Entra ID dates its tokens back by so many seconds: `iat` and `nbf` lie that long before they are issued.
+const DATED_BACK_S: i64 = 300;
+/// Its tokens are good for an hour or more from then on.
+const ENTRA_LIFE_S: i64 = 3_600;
+
+/// When a token was issued in truth, by which it is told whether that was before a revocation.
+fn issued_at(issuer: &str, said_s: i64, expires_s: i64, now_s: i64) -> i64 {
+    let is_dated_back = ENTRA_ID.iter().any(|place| issuer.starts_with(place))
+        && expires_s.saturating_sub(said_s) >= DATED_BACK_S + ENTRA_LIFE_S
+        // Nobody holds a token that is not issued yet.
+        && said_s.saturating_add(DATED_BACK_S) <= now_s.saturating_add(TOKEN_LEEWAY_S);
+    if is_dated_back { said_s + DATED_BACK_S } else { said_s }
+}

@@ -1,0 +1,251 @@
+//! Asks an identity provider over HTTP or HTTPS, through the transport seam.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::pin::pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::Body;
+use hansard_router_base::limits::JWKS_BYTES;
+use hansard_runtime::net::{BoxIo, Transport};
+use hansard_runtime::text;
+use http::request::Builder;
+use http::{Request, StatusCode, Uri, header};
+use hyper::client::conn::http1;
+use hyper_util::rt::TokioIo;
+use tokio_rustls::TlsConnector;
+use tokio_rustls::rustls::crypto::aws_lc_rs;
+use tokio_rustls::rustls::pki_types::pem::PemObject;
+use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
+use tokio_rustls::rustls::{ClientConfig, RootCertStore};
+
+/// The longest that a fetch may take.
+const TIMEOUT: Duration = Duration::from_secs(10);
+/// Where Debian keeps the authorities that the machine trusts.
+const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
+/// Some firewalls let nobody pass who does not say what they are.
+const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
+
+/// Why a key set cannot be fetched.
+#[derive(Debug, thiserror::Error)]
+pub enum FetchError {
+    /// The URL cannot be used.
+    #[error("{url:?} is no http or https URL: {why}")]
+    Url {
+        /// The URL.
+        url: String,
+        /// Why.
+        why: String,
+    },
+    /// The authorities cannot be read.
+    #[error("cannot read the authorities in {path}: {why}; name a PEM file with `jwks_ca`")]
+    Roots {
+        /// The file.
+        path: PathBuf,
+        /// Why.
+        why: String,
+    },
+    /// The provider goes by another name than the settings have.
+    #[error("{url} is that of the issuer {issuer:?}; set `issuer` to exactly that, if it is the right one")]
+    OtherIssuer {
+        /// Where it says so.
+        url: String,
+        /// What it calls itself.
+        issuer: String,
+    },
+    /// The exchange failed.
+    #[error("cannot fetch {url}: {why}")]
+    Exchange {
+        /// The URL.
+        url: String,
+        /// Why.
+        why: String,
+    },
+}
+
+/// A URL that can be fetched again and again.
+pub(crate) struct Fetch {
+    url: String,
+    host: String,
+    /// Host and port as the URL has them: providers build their issuer's name from that.
+    authority: String,
+    address: String,
+    path: String,
+    /// The file of the authorities that a https URL's certificate must come from.
+    roots: Option<PathBuf>,
+    transport: Arc<dyn Transport>,
+}
+
+impl Fetch {
+    /// Reads the URL, and for https the authorities: those in `roots`, or the machine's.
+    pub(crate) fn new(url: &str, roots: Option<&Path>, transport: Arc<dyn Transport>) -> Result<Self, FetchError> {
+        let wrong = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
+        let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| wrong(&error.to_string()))?;
+        let authority = uri.authority().map(|all| all.as_str().rsplit('@').next().unwrap_or_default().to_owned());
+        let (host, authority) = uri.host().zip(authority).ok_or_else(|| wrong("it names no host"))?;
+        let (roots, port) = match uri.scheme_str() {
+            Some("http") => (None, 80),
+            Some("https") => (Some(roots.unwrap_or(Path::new(SYSTEM_ROOTS)).to_owned()), 443),
+            _ => return Err(wrong("its scheme is neither")),
+        };
+        if let Some(roots) = &roots {
+            connector(roots)?;
+        }
+        let address = format!("{host}:{}", uri.port_u16().unwrap_or(port));
+        let path = uri.path_and_query().map_or_else(|| "/".to_owned(), ToString::to_string);
+        // A certificate names an address without the brackets that a URL has around it.
+        let host = host.trim_matches(['[', ']']).to_owned();
+        Ok(Self { url: url.to_owned(), host, authority, address, path, roots, transport })
+    }
+
+    pub(crate) fn url(&self) -> &str {
+        &self.url
+    }
+
+    /// Whether another URL is of the same server.
+    pub(super) fn is_beside(&self, url: &str) -> bool {
+        let server =
+            |url: &str| url.parse::<Uri>().ok().and_then(|uri| Some((uri.scheme()?.clone(), uri.authority()?.clone())));
+        server(url).is_some_and(|there| server(&self.url) == Some(there))
+    }
+
+    /// What is there.
+    pub(crate) async fn get(&self) -> Result<Vec<u8>, FetchError> {
+        self.get_by(None).await
+    }
+
+    /// What is there for who has this token.
+    pub(crate) async fn get_by(&self, token: Option<&str>) -> Result<Vec<u8>, FetchError> {
+        let mut request = Request::get(&self.path);
+        if let Some(token) = token {
+            request = request.header(header::AUTHORIZATION, format!("Bearer {token}"));
+        }
+        match self.ask(request, Body::empty()).await? {
+            (StatusCode::OK, answer) => Ok(answer),
+            (code, _) => Err(self.failed(format!("the answer is {code}"))),
+        }
+    }
+
+    /// What is answered to a form, and by which code.
+    pub(crate) async fn post(
+        &self,
+        authorization: Option<String>,
+        form: String,
+    ) -> Result<(StatusCode, Vec<u8>), FetchError> {
+        let mut request = Request::post(&self.path).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
+        if let Some(authorization) = authorization {
+            request = request.header(header::AUTHORIZATION, authorization);
+        }
+        self.ask(request, form.into()).await
+    }
+
+    async fn ask(&self, request: Builder, body: Body) -> Result<(StatusCode, Vec<u8>), FetchError> {
+        // Read for each fetch, as authorities are renewed while routers run; fetches are rare.
+        let tls = self.roots.as_deref().map(connector).transpose()?;
+        let request = request.header(header::HOST, &self.authority).header(header::USER_AGENT, USER_AGENT);
+        let request = request.header(header::ACCEPT, "application/json");
+        let request = request.body(body).map_err(|error| self.failed(error.to_string()))?;
+        match tokio::time::timeout(TIMEOUT, self.exchange(tls, request)).await {
+            Ok(exchanged) => exchanged.map_err(|error| self.failed(error.to_string())),
+            Err(_) => Err(self.failed(format!("no answer within {} s", TIMEOUT.as_secs()))),
+        }
+    }
+
+    fn failed(&self, why: String) -> FetchError {
+        FetchError::Exchange { url: self.url.clone(), why }
+    }
+
+    async fn exchange(&self, tls: Option<TlsConnector>, request: Request<Body>) -> io::Result<(StatusCode, Vec<u8>)> {
+        let plain = self.transport.connect(&self.address).await?;
+        let io: BoxIo = match tls {
+            None => plain,
+            Some(tls) => {
+                let name = ServerName::try_from(self.host.clone()).map_err(io::Error::other)?;
+                Box::new(tls.connect(name, plain).await?)
+            }
+        };
+        let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(io::Error::other)?;
+        let ask = async {
+            let response = sender.send_request(request).await.map_err(io::Error::other)?;
+            let code = response.status();
+            let body = axum::body::to_bytes(Body::new(response.into_body()), JWKS_BYTES).await;
+            Ok((code, body.map_err(io::Error::other)?.into()))
+        };
+        let mut ask = pin!(ask);
+        tokio::select! {
+            answer = &mut ask => answer,
+            // A server may close right behind its answer; if it did so before, the answer says that.
+            _ = connection => ask.await,
+        }
+    }
+}
+
+fn connector(roots: &Path) -> Result<TlsConnector, FetchError> {
+    let failed = |why: String| FetchError::Roots { path: roots.to_owned(), why };
+    let mut store = RootCertStore::empty();
+    let pem = text::utf8(std::fs::read(roots).map_err(|error| failed(error.to_string()))?);
+    // Bundles hold some that cannot be read, or that this TLS library refuses; the others still count.
+    store.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).flatten());
+    if store.is_empty() {
+        return Err(failed("there is none in it".to_owned()));
+    }
+    let config = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()
+        .map_err(|error| failed(error.to_string()))?
+        .with_root_certificates(store)
+        .with_no_client_auth();
+    Ok(TlsConnector::from(Arc::new(config)))
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::FutureExt;
+    use futures_util::future::BoxFuture;
+    use hansard_runtime::net::Listener;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+    use tokio::sync::mpsc;
+
+    use super::*;
+
+    /// Hands each connection's other end to a test.
+    struct Wire(mpsc::UnboundedSender<(String, DuplexStream)>);
+
+    impl Transport for Wire {
+        fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
+            let (here, there) = tokio::io::duplex(1 << 16);
+            let sent = self.0.send((address.to_owned(), there));
+            async move { sent.map(|()| Box::new(here) as BoxIo).map_err(io::Error::other) }.boxed()
+        }
+
+        fn listen(&self, _: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
+            async { Err(io::ErrorKind::Unsupported.into()) }.boxed()
+        }
+    }
+
+    #[tokio::test]
+    async fn a_server_hears_the_name_by_which_it_is_asked() {
+        for (url, authority, address) in [
+            ("http://id.example/a?b=c", "id.example", "id.example:80"),
+            ("http://id.example:80/", "id.example:80", "id.example:80"),
+            ("http://[::1]:8080", "[::1]:8080", "[::1]:8080"),
+        ] {
+            let (sender, mut connections) = mpsc::unbounded_channel();
+            let fetch = Fetch::new(url, None, Arc::new(Wire(sender))).unwrap();
+            let serve = async {
+                let (dialled, mut there) = connections.recv().await.unwrap();
+                let mut head = Vec::new();
+                while !head.ends_with(b"\r\n\r\n") {
+                    head.push(there.read_u8().await.unwrap());
+                }
+                there.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\nhi").await.unwrap();
+                (dialled, String::from_utf8(head).unwrap().to_ascii_lowercase())
+            };
+            let (answer, (dialled, head)) = tokio::join!(fetch.get_by(Some("t0k")), serve);
+            assert_eq!((answer.unwrap().as_slice(), dialled.as_str()), (&b"hi"[..], address));
+            let has = |line: &str| head.lines().any(|one| one == line);
+            assert!(has(&format!("host: {authority}")) && has("authorization: bearer t0k"), "{head}");
+            assert!(head.contains("\r\nuser-agent: hansard/"), "{head}");
+        }
+    }
+}

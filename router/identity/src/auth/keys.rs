@@ -1,0 +1,272 @@
+//! The keys that tokens may be signed with, read again and again from where they are kept.
+
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use bytes::Bytes;
+use hansard_proto::cluster::v1::ProviderKeys;
+use hansard_router_base::limits::{
+    JWKS_FILE_INTERVAL, JWKS_TRUST_US, JWKS_UNKNOWN_INTERVAL, JWKS_URL_INTERVAL, UNKNOWN_KEYS_PER_ADDRESS,
+};
+use hansard_router_base::metrics::Metrics;
+use hansard_runtime::Clock;
+use hansard_runtime::shares::Shares;
+use tokio::time::Instant;
+
+use super::claims::{Claims, TokenError};
+use super::discovery::Issuer;
+use super::fetch::{Fetch, FetchError};
+use super::key_set::KeySet;
+use super::token::Unverified;
+
+/// Why keys cannot be had.
+#[derive(Debug, thiserror::Error)]
+pub enum KeysError {
+    /// The file cannot be read.
+    #[error("cannot read the key set {path}: {source}")]
+    Read {
+        /// The file.
+        path: PathBuf,
+        /// Why.
+        source: std::io::Error,
+    },
+    /// It is no JWKS.
+    #[error("{origin} is no JSON Web Key Set: {source}")]
+    Format {
+        /// Where it is from.
+        origin: String,
+        /// Why.
+        source: serde_json::Error,
+    },
+    /// There is no key in it that can be used.
+    #[error(
+        "{0} has no usable key: RSA keys of at least 2,048 bit, P-256 and P-384 (EC) and Ed25519 (OKP) keys are taken, \
+         unless they are for encryption"
+    )]
+    Empty(String),
+    /// It cannot be fetched.
+    #[error(transparent)]
+    Fetch(#[from] FetchError),
+}
+
+/// The keys in a file.
+pub(super) fn read_file(path: &Path) -> Result<KeySet, KeysError> {
+    let bytes = std::fs::read(path).map_err(|source| KeysError::Read { path: path.to_owned(), source })?;
+    KeySet::read(&path.display().to_string(), &bytes)
+}
+
+/// Where keys are from.
+pub(super) enum Source {
+    File(PathBuf),
+    Url(Fetch),
+    /// Where the issuer says.
+    Issuer(Issuer),
+    /// There are none: all people are our own.
+    Nowhere,
+}
+
+pub(super) struct Keys {
+    source: Source,
+    known: RwLock<Known>,
+    /// When they were last asked for, whatever came of it.
+    asked: tokio::sync::Mutex<Option<Instant>>,
+    /// By host, those who wait until they were.
+    askers: Shares<String>,
+    /// Who can say whether the settings name the right issuer, if that is not asked for the keys themselves.
+    issuer: Option<Issuer>,
+    /// The nodes were asked for what they know, whatever came of it.
+    nodes_asked: AtomicBool,
+    metrics: Arc<Metrics>,
+    clock: Arc<dyn Clock>,
+}
+
+/// The keys as last told.
+#[derive(Default)]
+struct Known {
+    set: Arc<KeySet>,
+    /// As they were told.
+    text: Bytes,
+    /// When that was, microseconds since 1970.
+    told_us: i64,
+}
+
+impl Keys {
+    /// None are known yet. `issuer`: whose tokens are taken.
+    pub(super) fn new(source: Source, issuer: Issuer, metrics: Arc<Metrics>, clock: Arc<dyn Clock>) -> Self {
+        // Nobody is asked beside whom the settings name for keys.
+        let issuer = match &source {
+            Source::Url(fetch) if fetch.is_beside(issuer.url()) => Some(issuer),
+            _ => None,
+        };
+        let (known, asked, askers) =
+            (RwLock::default(), tokio::sync::Mutex::default(), Shares::new(UNKNOWN_KEYS_PER_ADDRESS));
+        Self { source, known, asked, askers, issuer, nodes_asked: AtomicBool::new(false), metrics, clock }
+    }
+
+    /// The claims of a token that is signed by one of the keys. One that is not known may be new: the source is asked,
+    /// but not too often. It may take long to answer, and anybody can name a key that does not exist: few from one
+    /// `host` wait for it.
+    pub(super) async fn verify(&self, token: &Unverified<'_>, host: &str) -> Result<Claims, TokenError> {
+        match self.trusted().verify(token) {
+            Err(TokenError::UnknownKey) => {}
+            known => return known,
+        }
+        let _place = self.askers.take(host.to_owned()).ok_or(TokenError::TooManyUnknown)?;
+        let pause = match self.source {
+            Source::File(_) => JWKS_FILE_INTERVAL,
+            _ => JWKS_UNKNOWN_INTERVAL,
+        };
+        self.renew(pause).await;
+        let trusted = self.trusted();
+        match self.origin() {
+            Some(_) if trusted.is_empty() => Err(TokenError::NoKeys),
+            _ => trusted.verify(token),
+        }
+    }
+
+    /// Loads keys for the first time.
+    pub(super) async fn start(&self) -> Result<(), KeysError> {
+        let mut asked = self.asked.lock().await;
+        self.load(&mut asked).await
+    }
+
+    /// Loads keys again from time to time, for ever. Failures leave the keys as they are, for as long as they are
+    /// trusted.
+    pub(super) async fn keep(&self) {
+        let interval = match self.source {
+            Source::File(_) => JWKS_FILE_INTERVAL,
+            _ => JWKS_URL_INTERVAL,
+        };
+        loop {
+            self.check_issuer().await;
+            tokio::time::sleep(interval).await;
+            self.renew(interval / 2).await;
+        }
+    }
+
+    /// Says when the provider calls itself something else than the settings do: then it is told in no other way than that nobody comes in.
+    async fn check_issuer(&self) {
+        let Some(issuer) = &self.issuer else { return };
+        match issuer.check().await {
+            // Not every server of keys says who it is.
+            Err(error) if !matches!(error, FetchError::OtherIssuer { .. }) => {
+                tracing::debug!(%error, "the identity provider does not say who it is");
+            }
+            said => self.judge_issuer(said.as_ref().err()),
+        }
+    }
+
+    fn judge_issuer(&self, wrong: Option<&FetchError>) {
+        if let Some(error) = wrong {
+            tracing::error!(%error, "the setting `issuer` is wrong: no token of the identity provider is taken");
+        }
+        self.metrics.issuer_wrong.set(i64::from(wrong.is_some()));
+    }
+
+    /// By what name routers that have the same keys know where they are from; none if nobody need be told.
+    fn origin(&self) -> Option<&str> {
+        match &self.source {
+            Source::Url(fetch) => Some(fetch.url()),
+            Source::Issuer(issuer) => Some(issuer.url()),
+            Source::File(_) | Source::Nowhere => None,
+        }
+    }
+
+    /// What the nodes should know of the keys, for routers that start while the provider is away; none if nobody need be told.
+    pub(super) fn told(&self) -> Option<ProviderKeys> {
+        let origin = self.origin()?.to_owned();
+        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        Some(ProviderKeys { origin, keys: known.text.clone(), told_us: known.told_us })
+    }
+
+    /// Takes over what nodes know from other routers, where it is newer.
+    pub(super) fn learn(&self, answers: impl Iterator<Item = ProviderKeys>) {
+        let newest = answers.filter(|told| Some(told.origin.as_str()) == self.origin()).max_by_key(|told| told.told_us);
+        if let Some(told) = newest
+            && let Ok(set) = KeySet::read(&told.origin, &told.keys)
+        {
+            let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
+            if told.told_us > known.told_us {
+                if known.set.is_empty() {
+                    tracing::warn!("the identity provider's keys are those that the cluster remembers");
+                }
+                *known = Known { set: Arc::new(set), text: told.keys, told_us: told.told_us };
+            }
+        }
+        self.nodes_asked.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether people can come in as far as that depends on keys. While the provider is away the nodes may know them.
+    pub(super) fn are_settled(&self) -> bool {
+        self.origin().is_none() || self.nodes_asked.load(Ordering::Relaxed) || !self.trusted().is_empty()
+    }
+
+    /// Seconds since the provider last told the keys, if it ever did.
+    pub(super) fn age_s(&self) -> Option<f64> {
+        self.origin()?;
+        let told_us = self.known.read().unwrap_or_else(PoisonError::into_inner).told_us;
+        (told_us != 0).then(|| self.clock.now_us().saturating_sub(told_us) as f64 / 1e6)
+    }
+
+    /// Lets the next unknown key ask the source at once.
+    #[cfg(test)]
+    pub(super) async fn forget_when_asked(&self) {
+        *self.asked.lock().await = None;
+    }
+
+    /// Loads keys again unless that was tried within `pause`.
+    async fn renew(&self, pause: Duration) {
+        let mut asked = self.asked.lock().await;
+        if asked.is_some_and(|at| at.elapsed() < pause) {
+            return;
+        }
+        if let Err(error) = self.load(&mut asked).await {
+            tracing::warn!(%error, "keys cannot be renewed; those that are known stay in use");
+        }
+    }
+
+    async fn load(&self, asked: &mut Option<Instant>) -> Result<(), KeysError> {
+        let done = self.read().await;
+        // From its end on: a source that is slow to fail is not asked all the time.
+        *asked = Some(Instant::now());
+        match done {
+            Ok((set, text)) => {
+                let known = Known { set: Arc::new(set), text, told_us: self.clock.now_us() };
+                *self.known.write().unwrap_or_else(PoisonError::into_inner) = known;
+                Ok(())
+            }
+            Err(error) => {
+                self.metrics.jwks_failures.inc();
+                Err(error)
+            }
+        }
+    }
+
+    async fn read(&self) -> Result<(KeySet, Bytes), KeysError> {
+        let found;
+        let fetch = match &self.source {
+            Source::File(path) => return Ok((read_file(path)?, Bytes::new())),
+            Source::Nowhere => return Ok(Default::default()),
+            Source::Url(fetch) => fetch,
+            Source::Issuer(issuer) => {
+                let said = issuer.discover().await;
+                if let Ok(_) | Err(FetchError::OtherIssuer { .. }) = &said {
+                    self.judge_issuer(said.as_ref().err());
+                }
+                found = issuer.fetch(&said?.jwks_uri)?;
+                &found
+            }
+        };
+        let text = Bytes::from(fetch.get().await?);
+        Ok((KeySet::read(fetch.url(), &text)?, text))
+    }
+
+    /// The keys, or none if nothing was heard of them for so long that they may have been withdrawn.
+    fn trusted(&self) -> Arc<KeySet> {
+        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        let age_us = self.clock.now_us().saturating_sub(known.told_us);
+        if age_us < JWKS_TRUST_US { known.set.clone() } else { Arc::default() }
+    }
+}

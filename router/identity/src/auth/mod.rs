@@ -1,0 +1,420 @@
+//! Who holds a token. No token and no claim of one is ever logged.
+
+mod claims;
+mod discovery;
+mod fetch;
+mod generations;
+mod key_set;
+mod keys;
+mod own_tokens;
+mod person_cache;
+mod roles;
+#[cfg(test)]
+mod tests;
+mod token;
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, OWN_ISSUER};
+use hansard_domain::meta::book::Zone;
+use hansard_domain::{PersonId, Refusal};
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::cluster::v1::{ChangeMeta, ResolvePerson};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::config::RouterConfig;
+use hansard_router_base::directory::{Directory, Target};
+use hansard_router_base::limits::TOKEN_LEEWAY_S;
+use hansard_router_base::metrics::{Metrics, Why};
+use hansard_router_base::principal::{Principal, Scopes};
+use hansard_router_base::refuse;
+use hansard_router_base::upstream::Upstream;
+use hansard_runtime::Clock;
+use hansard_runtime::net::{TcpTransport, Transport};
+
+pub(crate) use claims::{Checked, Claims, Leeway, TokenError, Wanted};
+pub(crate) use discovery::{Discovered, Issuer};
+pub use fetch::FetchError;
+pub(crate) use key_set::KeySet;
+pub use keys::KeysError;
+pub(crate) use roles::OperatorRule;
+pub(crate) use token::Unverified;
+
+use crate::accounts::Holder;
+use fetch::Fetch;
+use keys::{Keys, Source};
+use own_tokens::OwnTokens;
+use person_cache::{Known, People};
+
+/// How old a note may be that the company says that somebody is an operator, seconds: half as old as it counts.
+const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
+/// How long nodes may take to say which keys they know, and how often it is looked whether there is one to ask.
+const SHARE_KEYS: Duration = Duration::from_secs(3);
+const SHARE_ROUND: Duration = Duration::from_millis(250);
+/// How long a router goes without looking at that note, seconds.
+const CLAIM_CHECKED_S: i64 = 24 * 3_600;
+/// An operator whose id nobody can be asked for. Nobody has it.
+const SOMEBODY: PersonId = PersonId::from_bytes([0xff; 16]);
+
+/// Checks the files that keys come from, or by whose authorities they are fetched; nobody is asked for any.
+///
+/// # Errors
+/// When a router would not start with them.
+pub fn check_keys(config: &RouterConfig) -> Result<(), KeysError> {
+    match source(config, Arc::new(TcpTransport))? {
+        Source::File(path) => keys::read_file(&path).map(drop),
+        _ => Ok(()),
+    }
+}
+
+fn source(config: &RouterConfig, transport: Arc<dyn Transport>) -> Result<Source, KeysError> {
+    let jwks = config.jwks.as_str();
+    if jwks.is_empty() {
+        return Ok(match config.sign_in.oidc_client_id {
+            Some(_) => Source::Issuer(Issuer::new(&config.issuer, config.jwks_ca.clone(), transport)),
+            None => Source::Nowhere,
+        });
+    }
+    Ok(match jwks.starts_with("http://") || jwks.starts_with("https://") {
+        true => Source::Url(Fetch::new(jwks, config.jwks_ca.as_deref(), transport)?),
+        false => Source::File(PathBuf::from(jwks)),
+    })
+}
+
+/// A token that was looked at.
+pub(crate) enum Presented {
+    /// Signed by the company's sign-in, and good.
+    Signed(Box<Checked>),
+    /// One that the cluster knows, or does not.
+    Own(own_tokens::Token),
+}
+
+/// Checks tokens and finds out who holds them.
+pub(crate) struct Auth {
+    keys: Keys,
+    wanted: Wanted,
+    people: People,
+    own: OwnTokens,
+    directory: Arc<Directory>,
+    clock: Arc<dyn Clock>,
+    metrics: Arc<Metrics>,
+    /// Of this router: people from outside sign in at those of the DMZ.
+    zone: Zone,
+}
+
+impl Auth {
+    /// Loads the keys; a URL that does not answer yet is asked again later.
+    ///
+    /// # Errors
+    /// When the file or the URL cannot be used.
+    pub(crate) async fn new(
+        config: &RouterConfig,
+        directory: Arc<Directory>,
+        transport: Arc<dyn Transport>,
+        clock: Arc<dyn Clock>,
+        metrics: Arc<Metrics>,
+    ) -> Result<Self, KeysError> {
+        let issuer = Issuer::new(&config.issuer, config.jwks_ca.clone(), transport.clone());
+        let source = source(config, transport)?;
+        let remote = !matches!(source, Source::File(_));
+        let keys = Keys::new(source, issuer, metrics.clone(), clock.clone());
+        match keys.start().await {
+            Err(error) if remote => {
+                tracing::warn!(%error, "the identity provider tells no keys: the nodes are asked for those that routers had last");
+            }
+            started => started?,
+        }
+        let wanted = Wanted {
+            issuer: config.issuer.clone(),
+            audience: config.audience.clone(),
+            person_claim: config.person_claim.clone(),
+            operators: OperatorRule { claim: config.operator_claim.clone(), values: config.operator_values.clone() },
+            leeway: Leeway::OF_CALLS,
+        };
+        let (people, own) = (People::default(), OwnTokens::default());
+        Ok(Self { keys, wanted, people, own, directory, clock, metrics, zone: config.zone() })
+    }
+
+    /// Whom the company's tokens are of; the cluster itself, where there is no such issuer.
+    pub(crate) fn issuer(&self) -> &str {
+        if self.wanted.issuer.is_empty() { OWN_ISSUER } else { &self.wanted.issuer }
+    }
+
+    /// Renews the keys, for ever.
+    pub(crate) async fn keep(&self, upstream: &Upstream) {
+        tokio::join!(self.keys.keep(), self.share_keys(upstream));
+    }
+
+    /// Tells the provider's keys to each node that is linked anew, and whenever they were renewed, and learns what the nodes know.
+    async fn share_keys(&self, upstream: &Upstream) {
+        let mut shared = None;
+        while let Some(told) = self.keys.told() {
+            let now = (upstream.links(), told.told_us);
+            if !now.0.is_empty() && shared.as_ref() != Some(&now) {
+                let answers = upstream.ask_all(None, Call::ShareKeys(told), SHARE_KEYS).await;
+                let answered = !answers.is_empty();
+                self.keys.learn(answers.into_iter().filter_map(|answer| match answer {
+                    Outcome::ProviderKeys(told) => Some(told),
+                    _ => None,
+                }));
+                if answered {
+                    shared = Some(now);
+                } else {
+                    // While the provider is away, a router that has started has no other source of keys.
+                    tokio::time::sleep(SHARE_KEYS).await;
+                }
+            }
+            tokio::time::sleep(SHARE_ROUND).await;
+        }
+    }
+
+    /// Whether people can come in, as far as that depends on the identity provider's keys.
+    ///
+    /// # Errors
+    /// What is waited for.
+    pub(crate) fn check_settled(&self) -> Result<(), String> {
+        let waits = "it has no keys of the identity provider, and asks the nodes for those that routers had last";
+        if let Some(age_s) = self.keys.age_s() {
+            self.metrics.keys_age.set(age_s);
+        }
+        if self.keys.are_settled() { Ok(()) } else { Err(waits.to_owned()) }
+    }
+
+    /// Checks a token that came from `host`. May take as long as the keys' source does.
+    ///
+    /// # Errors
+    /// `UNAUTHENTICATED` with the reason, or `UNAVAILABLE` when nobody can be admitted now.
+    pub(crate) async fn check(&self, token: &str, host: &str) -> Result<Presented, Status> {
+        self.directory.check_fresh()?;
+        let presented = match self.own.present(token, host).await {
+            Some(own) => own.map(Presented::Own),
+            None => self.verify(token, host).await.map(|claims| Presented::Signed(Box::new(claims))),
+        };
+        presented.map_err(|error| self.rejected(error))
+    }
+
+    /// Finds out who holds a token that was checked.
+    ///
+    /// # Errors
+    /// As [`Auth::check`], or `PERSON_INACTIVE`.
+    pub(crate) async fn identify(&self, presented: Presented, upstream: &Upstream) -> Result<Principal, Status> {
+        let checked = match presented {
+            Presented::Own(token) => return self.identify_own(token, upstream).await,
+            Presented::Signed(checked) => checked,
+        };
+        let known = self.resolve(&checked, upstream).await?;
+        let principal = Principal {
+            person: known.person,
+            epoch: known.epoch.max(self.directory.person_revoked(known.person).1),
+            operator: (checked.operator && !known.denied) || known.operator,
+            issuer: checked.issuer,
+            token_id: checked.token_id,
+            issued_s: checked.issued_s,
+            expires_s: checked.expires_s,
+            scopes: Scopes::ALL,
+            notice: known.notice,
+            program: true,
+            owner: None,
+        };
+        self.check_revoked(&principal, known.not_before_s).map_err(|error| self.rejected(error))?;
+        self.metrics.admitted.inc();
+        Ok(principal)
+    }
+
+    /// Who holds a token that the cluster itself knows.
+    async fn identify_own(&self, token: own_tokens::Token, upstream: &Upstream) -> Result<Principal, Status> {
+        let now_s = self.clock.now_us().div_euclid(1_000_000);
+        let newest = |person| self.directory.person_revoked(person).1;
+        if self.directory.token_revoked(&token.id().to_string()) {
+            return Err(self.rejected(TokenError::Revoked));
+        }
+        let held = self.own.find(&token, now_s, newest, upstream).await?;
+        let held = held.ok_or_else(|| self.rejected(TokenError::Unknown))?;
+        let expires_s = token.check(&held, now_s).map_err(|error| self.rejected(error))?;
+        let holder = held.holder.as_ref().ok_or_else(|| self.rejected(TokenError::Malformed))?;
+        let (account, has_role) = (&holder.account.attributes, |of: &Attributes| of.has(Attribute::Operator));
+        let denied = account.number(Attribute::Claimed).is_some_and(|claimed_s| claimed_s < 0);
+        let scopes = Scopes::read(held.credential.attributes.text(Attribute::Scopes));
+        let principal = Principal {
+            person: holder.person,
+            epoch: holder.epoch.max(newest(holder.person)),
+            operator: scopes.operate && (has_role(account) || (has_role(&held.credential.attributes) && !denied)),
+            // Subjects that the person speaks of are those of the company.
+            issuer: self.issuer().into(),
+            token_id: Some(held.id.to_string().into()),
+            // It was made by the clock that revocations go by, so nothing need be forgiven.
+            issued_s: held.credential.created_us.div_euclid(1_000_000) + TOKEN_LEEWAY_S,
+            expires_s,
+            scopes,
+            notice: holder.notice,
+            program: held.credential.kind != CredentialKind::Browser,
+            owner: account.id(Attribute::Owner),
+        };
+        holder.check_active()?;
+        self.check_zone(holder)?;
+        self.check_revoked(&principal, 0).map_err(|error| self.rejected(error))?;
+        self.metrics.admitted.inc();
+        Ok(principal)
+    }
+
+    /// Who may look at the cluster while nobody is admitted, since revocations may be missed: an operator whose token is good and not
+    /// known to be revoked, as one of the people and no more.
+    ///
+    /// # Errors
+    /// As [`Auth::check`].
+    pub(crate) async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
+        if self.own.present(token, host).await.is_some() {
+            // Only the cluster knows whose it is.
+            self.directory.check_fresh()?;
+        }
+        let checked = self.verify(token, host).await.map_err(|error| self.rejected(error))?;
+        let known = self.people.get(&checked.issuer, &checked.subject);
+        let denied = known.as_ref().is_some_and(|known| known.denied);
+        if (!checked.operator || denied) && !known.as_ref().is_some_and(|known| known.operator) {
+            self.directory.check_fresh()?;
+        }
+        let (epoch, not_before_s) = known.as_ref().map_or((0, 0), |known| (known.epoch, known.not_before_s));
+        let principal = Principal {
+            person: known.map_or(SOMEBODY, |known| known.person),
+            epoch,
+            operator: false,
+            issuer: checked.issuer,
+            token_id: checked.token_id,
+            issued_s: checked.issued_s,
+            expires_s: checked.expires_s,
+            scopes: Scopes::ALL,
+            notice: known.map_or(0, |known| known.notice),
+            program: true,
+            owner: None,
+        };
+        self.check_revoked(&principal, not_before_s).map_err(|error| self.rejected(error))?;
+        Ok(principal)
+    }
+
+    /// Whether a principal's token has been revoked; `not_before_s` is what meta said at login.
+    ///
+    /// # Errors
+    /// [`TokenError::Revoked`].
+    pub(crate) fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
+        let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
+        // The issuer's clock may be ahead: a token of before the revocation says that it is of a little after it.
+        let good_from_s = match of_person_s.max(not_before_s) {
+            0 => 0,
+            not_before_s => not_before_s.saturating_add(TOKEN_LEEWAY_S),
+        };
+        let now_s = self.clock.now_us().div_euclid(1_000_000);
+        if good_from_s > principal.issued_s && good_from_s > now_s {
+            return Err(TokenError::RevokedUntil { good_from_s, now_s });
+        }
+        let by_id = principal.token_id.as_deref().is_some_and(|id| self.directory.token_revoked(id));
+        let by_person = good_from_s > principal.issued_s || epoch > principal.epoch;
+        if by_id || by_person { Err(TokenError::Revoked) } else { Ok(()) }
+    }
+
+    /// The claims of a token that its issuer has signed, for whatever it is. It came from `host`.
+    ///
+    /// # Errors
+    /// When it is no token, or of another key.
+    pub(crate) async fn signed(&self, token: &str, host: &str) -> Result<Claims, TokenError> {
+        self.keys.verify(&Unverified::read(token)?, host).await
+    }
+
+    /// The same for a token that may be opaque, or of another issuer: of such a one nothing is known, and no key is asked for.
+    pub(crate) async fn signed_by(&self, issuer: &str, token: &str) -> Option<Claims> {
+        let unverified = Unverified::read(token).ok()?;
+        if unverified.claims().ok()?.text("iss") != Some(issuer) {
+            return None;
+        }
+        self.keys.verify(&unverified, "").await.ok()
+    }
+
+    /// Checks a token's signature and claims.
+    async fn verify(&self, token: &str, host: &str) -> Result<Checked, TokenError> {
+        let unverified = Unverified::read(token)?;
+        let claims = self.keys.verify(&unverified, host).await?;
+        claims.check_purpose(&unverified.kind)?;
+        claims.check(&self.wanted, self.clock.now_us())
+    }
+
+    async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<Known, Status> {
+        let newest = |person| self.directory.person_revoked(person).1;
+        let known = self.people.get(&checked.issuer, &checked.subject);
+        // Whose tokens were revoked since then may have left, or have another role.
+        if let Some(known) = known.filter(|known| known.epoch >= newest(known.person)) {
+            let now_s = self.clock.now_us().div_euclid(1_000_000);
+            if !checked.operator || known.operator || known.denied || known.told_s > now_s - CLAIM_CHECKED_S {
+                return Ok(known);
+            }
+        }
+        let mut known = self.ask(checked, false, upstream).await?;
+        if known.epoch < newest(known.person) {
+            known = self.ask(checked, true, upstream).await?;
+        }
+        self.people.put(checked.issuer.clone(), checked.subject.clone(), known);
+        Ok(known)
+    }
+
+    async fn ask(&self, checked: &Checked, confirmed: bool, upstream: &Upstream) -> Result<Known, Status> {
+        let call = Call::ResolvePerson(ResolvePerson {
+            issuer: checked.issuer.to_string(),
+            subject: checked.subject.clone(),
+            former_subject: checked.former_subject.clone(),
+            only_known: false,
+            confirmed,
+        });
+        let Outcome::Person(view) = upstream.call(None, Target::Meta, call).await? else {
+            return Err(refuse::wrong_answer().into_status());
+        };
+        let holder = Holder::read(&view)?;
+        holder.check_active()?;
+        self.check_zone(&holder)?;
+        let known = &holder.account.attributes;
+        let (operator, claimed_s) = (known.has(Attribute::Operator), known.number(Attribute::Claimed).unwrap_or(0));
+        let denied = claimed_s < 0;
+        if checked.operator && !operator && !denied {
+            self.note_claim(&holder, claimed_s, upstream).await;
+        }
+        let Holder { person, epoch, notice, .. } = holder;
+        let told_s = self.clock.now_us().div_euclid(1_000_000);
+        Ok(Known { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
+    }
+
+    /// Notes, once a month, that the company says that somebody is an operator: so no other one alone can lock them out.
+    async fn note_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
+        let now_s = self.clock.now_us().div_euclid(1_000_000);
+        if noted_s > now_s - CLAIM_NOTED_S {
+            return;
+        }
+        let mut changes = Attributes::default();
+        changes.set_number(Attribute::Claimed, Some(now_s));
+        let note = AccountAction::ChangeAccount { person: holder.person, revision: 0, changes };
+        let mut request = [0; 16];
+        request[..8].copy_from_slice(&now_s.to_be_bytes());
+        request[8..].copy_from_slice(b"operator");
+        let call = Call::ChangeMeta(ChangeMeta {
+            request_id: request.to_vec().into(),
+            kind: note.kind().number().into(),
+            content: note.content(),
+        });
+        let who = Principal { operator: true, ..holder.principal() };
+        // A cluster that can't note it yet keeps nobody out for that.
+        if let Err(status) = upstream.call(Some(&who), Target::Meta, call).await {
+            tracing::debug!(message = status.message, "it is not noted that the company names an operator");
+        }
+    }
+
+    fn check_zone(&self, holder: &Holder) -> Result<(), Status> {
+        match holder.zone() == Zone::Outside && self.zone != Zone::Dmz {
+            true => Err(status::from_refusal(Refusal::WrongZone)),
+            false => Ok(()),
+        }
+    }
+
+    fn rejected(&self, error: TokenError) -> Status {
+        self.metrics.rejected.get_or_create(&Why { reason: error.label().to_owned() }).inc();
+        error.into_status()
+    }
+}

@@ -1,0 +1,165 @@
+//! Tokens that the cluster itself knows: of people, of bots, and of pages whose browser is signed in.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hansard_domain::meta::accounts::{Attribute, CredentialKind};
+use hansard_domain::{CredentialId, PersonId};
+use hansard_proto::rpc::Status;
+use hansard_router_base::limits::{CALL_TIMEOUT, CREDENTIAL_TRUST_S, CREDENTIALS_CACHE, UNKNOWN_KEYS_PER_ADDRESS};
+use hansard_router_base::upstream::Upstream;
+use hansard_runtime::shares::{Share, Shares};
+use tokio::time::Instant;
+
+use super::TokenError;
+use super::generations::Generations;
+use crate::accounts::{Held, PageToken, Secret, credential};
+
+/// A token of the cluster's own, on its way to be looked up.
+pub(crate) struct Token {
+    what: What,
+    /// Anybody can make one up, and nodes are asked for what is not known: few from one address at a time.
+    _place: Option<Share>,
+}
+
+enum What {
+    Secret(Secret),
+    Page(PageToken),
+}
+
+/// A credential, and when a node said so, seconds since 1970.
+type Known = (Arc<Held>, i64);
+
+/// See the module.
+#[derive(Debug)]
+pub(super) struct OwnTokens {
+    known: Mutex<Generations<CredentialId, Known>>,
+    /// By host, those whose tokens are being looked up.
+    askers: Shares<String>,
+}
+
+impl Default for OwnTokens {
+    fn default() -> Self {
+        let known = Mutex::new(Generations::new(CREDENTIALS_CACHE));
+        Self { known, askers: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
+    }
+}
+
+impl OwnTokens {
+    /// Takes a token that has the form of one of these. One that is not known waits for its turn among those of its `host`: many people
+    /// may come back at once through one proxy.
+    pub(super) async fn present(&self, text: &str, host: &str) -> Option<Result<Token, TokenError>> {
+        let what = Secret::read(text).map(What::Secret).or_else(|| PageToken::read(text).map(What::Page))?;
+        let token = Token { what, _place: None };
+        if self.lock().get(&token.id()).is_some() {
+            return Some(Ok(token));
+        }
+        let place = self.askers.wait(host.to_owned(), Instant::now() + CALL_TIMEOUT).await;
+        Some(place.map(|place| Token { _place: Some(place), ..token }).ok_or(TokenError::TooManyUnknown))
+    }
+
+    /// The credential that a token is of, if there is one. `newest`: a person's epoch, as far as it was told here.
+    pub(super) async fn find(
+        &self,
+        token: &Token,
+        now_s: i64,
+        newest: impl Fn(PersonId) -> u64,
+        upstream: &Upstream,
+    ) -> Result<Option<Arc<Held>>, Status> {
+        let is_new = |held: &Held| held.holder.as_ref().is_none_or(|holder| holder.epoch >= newest(holder.person));
+        let known = self.lock().get(&token.id()).filter(|(held, told_s)| {
+            // A clock that was put back makes nothing new again.
+            (0..CREDENTIAL_TRUST_S).contains(&(now_s - told_s)) && is_new(held)
+        });
+        if let Some((held, _)) = known {
+            return Ok(Some(held));
+        }
+        let mut found = credential(upstream, token.id(), false).await?;
+        if found.as_ref().is_some_and(|held| !is_new(held)) {
+            found = credential(upstream, token.id(), true).await?;
+        }
+        let Some(held) = found.map(Arc::new) else { return Ok(None) };
+        self.lock().put(token.id(), (held.clone(), now_s));
+        Ok(Some(held))
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Generations<CredentialId, Known>> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Token {
+    /// The credential that it says it is of.
+    pub(super) fn id(&self) -> CredentialId {
+        match &self.what {
+            What::Secret(secret) => secret.id(),
+            What::Page(token) => token.id(),
+        }
+    }
+
+    /// When it ends, seconds since 1970.
+    ///
+    /// # Errors
+    /// It is not of this credential, or has ended.
+    pub(super) fn check(&self, held: &Held, now_s: i64) -> Result<i64, TokenError> {
+        let (credential, ends_s) = (&held.credential, held.credential.expires_s());
+        let (good, expires_s) = match &self.what {
+            What::Secret(secret) => {
+                let same = credential.attributes.get(Attribute::SecretHash) == secret.hash();
+                (same && credential.kind == CredentialKind::Token, ends_s)
+            }
+            What::Page(token) => {
+                let same = token.is_signed_by(credential.attributes.get(Attribute::PageKey));
+                (same && credential.kind == CredentialKind::Browser, ends_s.min(token.expires_s()))
+            }
+        };
+        match good {
+            false => Err(TokenError::Unknown),
+            true if expires_s <= now_s => Err(TokenError::Expired),
+            true => Ok(expires_s),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::meta::accounts::{Attributes, Credential};
+    use hansard_runtime::OsEntropy;
+
+    use super::*;
+
+    fn held(secret: &Secret, kind: CredentialKind) -> Held {
+        let mut attributes = Attributes::default()
+            .with(Attribute::SecretHash, secret.hash())
+            .with(Attribute::PageKey, secret.page_key());
+        attributes.set_number(Attribute::ExpiresS, Some(1_000));
+        let person = PersonId::from_bytes([1; 16]);
+        let credential = Credential { kind, person, created_us: 0, attributes, data: "".into() };
+        Held { id: secret.id(), credential, holder: None }
+    }
+
+    async fn presented(text: &str) -> Token {
+        let Some(Ok(token)) = OwnTokens::default().present(text, "here").await else { panic!("{text} is one") };
+        token
+    }
+
+    #[tokio::test]
+    async fn a_token_is_good_for_what_it_is_of_and_until_its_end() {
+        let (secret, other) = (Secret::draw(&OsEntropy), Secret::draw(&OsEntropy));
+        let (browser, script) = (held(&secret, CredentialKind::Browser), held(&secret, CredentialKind::Token));
+        let token = presented(&secret.text()).await;
+        assert_eq!((token.check(&script, 999), token.check(&script, 1_000)), (Ok(1_000), Err(TokenError::Expired)));
+        // What is in a cookie is no token, and an invitation lets nobody in by itself.
+        assert_eq!(token.check(&browser, 0), Err(TokenError::Unknown));
+        assert_eq!(token.check(&held(&secret, CredentialKind::Invitation), 0), Err(TokenError::Unknown));
+        assert_eq!(presented(&other.text()).await.check(&script, 0), Err(TokenError::Unknown));
+        let page = presented(&secret.page_token(500)).await;
+        assert_eq!((page.check(&browser, 499), page.check(&browser, 500)), (Ok(500), Err(TokenError::Expired)));
+        assert_eq!(
+            presented(&secret.page_token(5_000)).await.check(&browser, 0),
+            Ok(1_000),
+            "not longer than its session"
+        );
+        assert_eq!(page.check(&held(&other, CredentialKind::Browser), 0), Err(TokenError::Unknown));
+        assert!(OwnTokens::default().present("eyJ.a.b", "here").await.is_none(), "others are read elsewhere");
+    }
+}

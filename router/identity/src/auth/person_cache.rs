@@ -1,0 +1,45 @@
+//! Who was resolved lately, so that a reconnect storm does not fall on the meta group.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use hansard_domain::PersonId;
+use hansard_router_base::limits::PEOPLE_CACHE;
+
+use super::generations::Generations;
+
+/// A person as last told by meta.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Known {
+    pub(super) person: PersonId,
+    pub(super) epoch: u64,
+    pub(super) not_before_s: i64,
+    /// The account says so.
+    pub(super) operator: bool,
+    /// Two people have taken the role: the token's word counts for nothing.
+    pub(super) denied: bool,
+    /// The newest notice that the person has accepted.
+    pub(super) notice: u64,
+    /// When meta told it, seconds UTC.
+    pub(super) told_s: i64,
+}
+
+/// People by issuer and subject.
+#[derive(Debug)]
+pub(super) struct People(Mutex<Generations<(Arc<str>, String), Known>>);
+
+impl Default for People {
+    fn default() -> Self {
+        Self(Mutex::new(Generations::new(PEOPLE_CACHE)))
+    }
+}
+
+impl People {
+    pub(super) fn get(&self, issuer: &Arc<str>, subject: &str) -> Option<Known> {
+        let key = (issuer.clone(), subject.to_owned());
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&key)
+    }
+
+    pub(super) fn put(&self, issuer: Arc<str>, subject: String, known: Known) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).put((issuer, subject), known);
+    }
+}

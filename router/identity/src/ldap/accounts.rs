@@ -1,0 +1,199 @@
+//! Somebody of the directory, as they are here.
+
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
+use hansard_domain::{PersonId, Refusal, RequestId};
+use hansard_ldap::Person;
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::wrong_answer;
+use tonic::Code;
+
+use crate::accounts::{Holder, cut};
+use crate::context::Identity;
+
+/// How often a change is tried again that met another one.
+const TRIES: usize = 5;
+/// Of [`Attribute::Ldap`]: the directory has the person.
+pub(super) const THERE: &str = "there";
+/// It has locked the person out, and lets them in again; whom an operator has locked out it does not.
+const OUT: &str = "out";
+
+/// Gives somebody an account, or brings it up to date. Whoever came by the company's sign-in before, or by SCIM, stays the same person.
+/// `readmits`: whom the directory has locked out it lets in again.
+pub(super) async fn take_over(
+    identity: &Identity,
+    keeper: &Principal,
+    person: &Person,
+    readmits: bool,
+) -> Result<Holder, Status> {
+    let (now_s, mut user_name) = (identity.clock.now_us().div_euclid(1_000_000), person.user_name.as_str());
+    for _ in 0..TRIES {
+        let known = find(identity, &person.id).await?;
+        let nothing = Attributes::default();
+        let account = known.as_ref().map_or(&nothing, |holder| &holder.account.attributes);
+        let changes = changes(person, user_name, account, readmits, now_s);
+        let request = RequestId::from_bytes(identity.entropy.id());
+        let action = match known {
+            Some(holder) if changes.is_empty() => return Ok(holder),
+            Some(holder) => {
+                AccountAction::ChangeAccount { person: holder.person, revision: holder.account.revision, changes }
+            }
+            None => AccountAction::MakeAccount {
+                person: PersonId::derive(keeper.person, request),
+                issuer: identity.auth.issuer().to_owned(),
+                subject: person.id.clone(),
+                attributes: changes,
+            },
+        };
+        match identity.accounts().change(Some(keeper), request, &action).await {
+            Ok(done) => return Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?),
+            // Somebody who was invited has it. Who is in the directory signs in by the directory, whatever they are called here.
+            Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
+                tracing::warn!(
+                    "somebody of the company's directory has a user name that is taken, and gets their id for one"
+                );
+                user_name = &person.id;
+            }
+            Err(refused) if met_another(&refused) => {}
+            Err(refused) => return Err(refused),
+        }
+    }
+    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed by others; try again"))
+}
+
+/// Somebody is not in the directory any more: they are out, and what they said stays, with their name. Their user name is free for others.
+pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) -> Result<(), Status> {
+    for _ in 0..TRIES {
+        let Some(holder) = find(identity, id).await? else { return Ok(()) };
+        let known = &holder.account.attributes;
+        let mut changes = Attributes::default();
+        if known.has(Attribute::UserName) {
+            changes.set(Attribute::UserName, []);
+        }
+        if !known.has(Attribute::Inactive) {
+            changes.set_flag(Attribute::Inactive, true);
+            changes.set(Attribute::Ldap, OUT);
+        }
+        if changes.is_empty() {
+            return Ok(());
+        }
+        let (person, revision) = (holder.person, holder.account.revision);
+        let change = AccountAction::ChangeAccount { person, revision, changes };
+        match identity.accounts().change(Some(keeper), RequestId::from_bytes(identity.entropy.id()), &change).await {
+            Err(refused) if met_another(&refused) => {}
+            done => return done.map(drop),
+        }
+    }
+    Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed by others; try again"))
+}
+
+fn met_another(refused: &Status) -> bool {
+    [Refusal::RevisionStale, Refusal::AccountExists].iter().any(|it| status::has_reason(refused, it.reason()))
+}
+
+/// Who has this id of the directory's, or of the company's sign-in, which goes by the same.
+async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
+    let by_id = wire::FindAccounts { external_id: id.to_owned(), ..wire::FindAccounts::default() };
+    if let Some(view) = identity.accounts().look_up(by_id).await? {
+        return Holder::read(&view).map(Some);
+    }
+    let Some(holder) = identity.accounts().known(identity.auth.issuer(), id).await? else { return Ok(None) };
+    // An id that somebody chose could be that of an invited person, of a bot, or of this directory's own keeper.
+    let known = &holder.account.attributes;
+    if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {
+        let text = "the directory has this id for somebody, and here it is somebody else's: see ldap_id";
+        return Err(status::new(Code::FailedPrecondition, Refusal::NameTaken.reason(), text));
+    }
+    Ok(Some(holder))
+}
+
+/// What is to change of what is known of somebody.
+fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool, now_s: i64) -> Attributes {
+    let mut changes = Attributes::default();
+    let told = [
+        (Attribute::UserName, user_name, 256),
+        (Attribute::ExternalId, &person.id, 256),
+        (Attribute::Name, &person.name, 256),
+        (Attribute::GivenName, &person.given_name, 128),
+        (Attribute::FamilyName, &person.family_name, 128),
+        (Attribute::Title, &person.title, 128),
+        (Attribute::Department, &person.department, 128),
+        (Attribute::Email, &person.email, 254),
+    ];
+    // What people say of themselves is theirs as soon as it is there.
+    let language = person.language.split([',', ';']).next().unwrap_or_default();
+    let first = [(Attribute::Office, person.office.as_str(), 128), (Attribute::Locale, language, 35)];
+    let first = first.into_iter().filter(|(attribute, ..)| !known.has(*attribute));
+    for (attribute, text, most) in told.into_iter().chain(first) {
+        let plain: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
+        let text = cut(plain.trim(), most).trim_end();
+        if known.text(attribute) != text {
+            changes.set(attribute, text);
+        }
+    }
+    if !known.has(Attribute::Managed) {
+        changes.set_flag(Attribute::Managed, true);
+    }
+    let state = match (person.is_active(now_s), known.has(Attribute::Inactive), known.text(Attribute::Ldap)) {
+        (false, false, _) => {
+            changes.set_flag(Attribute::Inactive, true);
+            OUT
+        }
+        (true, true, OUT) if readmits => {
+            changes.set_flag(Attribute::Inactive, false);
+            THERE
+        }
+        (_, _, "") => THERE,
+        (.., known) => known,
+    };
+    if known.text(Attribute::Ldap) != state {
+        changes.set(Attribute::Ldap, state);
+    }
+    changes
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ann() -> Person {
+        let text = str::to_owned;
+        Person {
+            id: text("1"),
+            user_name: text("ann"),
+            name: text("Ann\u{7}Ott"),
+            office: text("Denver"),
+            ..Person::default()
+        }
+    }
+
+    #[test]
+    fn only_what_has_changed_is_changed_and_what_is_ones_own_stays() {
+        let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));
+        assert_eq!((known.text(Attribute::Name), known.text(Attribute::Office)), ("Ann Ott", "Denver"));
+        assert!(changes(&ann(), "ann", &known, true, 0).is_empty());
+        let moved = known.changed(&Attributes::default().with(Attribute::Office, "Boston"));
+        assert!(changes(&ann(), "ann", &moved, true, 0).is_empty());
+        let told = changes(&Person { title: "Boss".to_owned(), ..ann() }, "ann", &known, true, 0);
+        assert_eq!(told, Attributes::default().with(Attribute::Title, "Boss"));
+    }
+
+    #[test]
+    fn whom_the_directory_locks_out_it_lets_in_again_and_nobody_else() {
+        let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));
+        let out = known.changed(&changes(&Person { inactive: true, ..ann() }, "ann", &known, true, 0));
+        assert!(out.has(Attribute::Inactive));
+        assert!(!out.changed(&changes(&ann(), "ann", &out, true, 0)).has(Attribute::Inactive));
+        assert!(changes(&ann(), "ann", &out, false, 0).is_empty(), "a controller that lags behind lets nobody in");
+        let by_operator = known.changed(&Attributes::default().with(Attribute::Inactive, [1]));
+        assert!(changes(&ann(), "ann", &by_operator, true, 0).is_empty());
+        let ended = Person { ends_s: Some(5), ..ann() };
+        assert!(
+            changes(&ended, "ann", &known, true, 4).is_empty()
+                && changes(&ended, "ann", &known, true, 5).has(Attribute::Inactive)
+        );
+    }
+}

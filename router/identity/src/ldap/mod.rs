@@ -1,0 +1,103 @@
+//! The company's directory over LDAP: people sign in by the password that they have there, and whom it has, Hansard has.
+//!
+//! Every router has passwords checked. One of them, whose turn it is, looks again and again who has come, changed or left.
+
+mod accounts;
+mod sync;
+
+use std::time::Duration;
+
+use hansard_ldap::{Directory, DirectoryError, SignIn};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::config::LdapConfig;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::{reason, refuse};
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use tonic::Code;
+
+use crate::accounts::Holder;
+use crate::context::Identity;
+use crate::leavers;
+
+/// Passwords that the directory checks at a time, for one router.
+const CHECKS: usize = 32;
+/// How long a check may wait for that.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// See the module.
+pub(crate) struct Ldap {
+    directory: Directory,
+    every: Duration,
+    most_leavers: usize,
+    /// Wrong passwords for one account that the directory hears of before there is a pause.
+    wrong_passwords: u32,
+    checks: Semaphore,
+}
+
+impl Ldap {
+    /// The one of the settings, if there is one.
+    pub(crate) fn new(config: &LdapConfig) -> Option<Self> {
+        // What is wrong with the settings was said before.
+        let directory = config.is_set().then(|| config.directory().ok()).flatten()?;
+        let (every, most_leavers) = (Duration::from_secs(config.look_seconds.max(1)), config.most_leavers);
+        let wrong_passwords = config.wrong_passwords.max(1);
+        Some(Self { directory, every, most_leavers, wrong_passwords, checks: Semaphore::new(CHECKS) })
+    }
+
+    /// Who it is by a name and a password, and whether they are an operator by the directory's word; nobody if the two don't belong together.
+    /// The directory itself checks the password, which is kept nowhere; whoever comes for the first time gets an account. `address`: from where.
+    ///
+    /// # Errors
+    /// The directory can't be asked, or the cluster; there were so many wrong ones that it would soon lock the account.
+    pub(crate) async fn check(
+        &self,
+        identity: &Identity,
+        (name, password): (&str, &str),
+        address: &str,
+    ) -> Result<Option<(Holder, bool)>, Status> {
+        if password.is_empty() {
+            return Ok(None);
+        }
+        let full = || refuse::overloaded("passwords that the company's directory looks at", CHECKS);
+        let _place = timeout(PATIENCE, self.checks.acquire()).await.ok().and_then(Result::ok).ok_or_else(full)?;
+        let failed = |error: DirectoryError| {
+            identity.metrics.ldap_failures.inc();
+            tracing::warn!(%error, "nobody can sign in by the company's directory");
+            refuse::unavailable(
+                reason::SIGN_IN_UNAVAILABLE,
+                "the company's directory does not answer; try again in a minute",
+            )
+        };
+        let claimant = self.directory.find(name).await.map_err(failed)?;
+        // By the account, whatever it was called. Names that nobody has are counted as well, or the answer would tell which are somebody's.
+        let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
+        let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
+        if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
+            let text = "too many wrong passwords: wait, or the company's directory locks the account";
+            return Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait));
+        }
+        let Some(claimant) = claimant else { return Ok(None) };
+        match claimant.check(password).await.map_err(failed)? {
+            SignIn::Refused => Ok(None),
+            SignIn::MustChange => {
+                identity.accounts().count_guess(&account, address, true, most).await?;
+                let text = "your password has to be changed first: do that where you sign in to your computer";
+                Err(refuse::unauthenticated(reason::SIGN_IN_REFUSED, text))
+            }
+            SignIn::In { person, operator } => {
+                identity.accounts().count_guess(&account, address, true, most).await?;
+                let keeper = self.keeper(identity).await?;
+                Ok(Some((accounts::take_over(identity, &keeper, &person, false).await?, operator)))
+            }
+        }
+    }
+
+    /// As whom the directory changes people: so the record says that it did, and an operator who locks it out keeps it from going on.
+    async fn keeper(&self, identity: &Identity) -> Result<Principal, Status> {
+        let (directory, holder) = leavers::directory(identity).await?;
+        holder.check_active()?;
+        Ok(directory)
+    }
+}

@@ -1,0 +1,353 @@
+//! The look, again and again, who is in the directory: by the one router whose turn it is.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use hansard_domain::PersonId;
+use hansard_domain::meta::accounts::{Account, Attribute};
+use hansard_ldap::{DirectoryError, KnownGroups, Look, Marks, Person, There};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::rpc::Status;
+use hansard_router_base::convert;
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::refuse::wrong_answer;
+use tokio::sync::watch;
+
+use super::Ldap;
+use super::accounts::{lock_out, take_over};
+use crate::context::Identity;
+use crate::leavers;
+use crate::scim::Scim;
+
+/// How often a router says that it is still there whose turn it is.
+const SAYING: Duration = Duration::from_secs(5);
+/// For how long its turn lasts if it does not, seconds.
+const HOLDS_S: u32 = 20;
+/// After a look that came to nothing, at most.
+const AGAIN: Duration = Duration::from_secs(10);
+/// Accounts that are changed at a time.
+const AT_ONCE: usize = 16;
+/// People in a page.
+const PAGE: u32 = 1_000;
+/// How long a server may lack what another one has, seconds. Active Directory tells other sites of changes every three hours.
+const LAG_S: i64 = 4 * 3_600;
+/// Servers whose marks are remembered.
+const SERVERS: usize = 16;
+
+/// Why a look came to nothing.
+#[derive(Debug, thiserror::Error)]
+enum LookError {
+    #[error(transparent)]
+    Directory(#[from] DirectoryError),
+    #[error("the cluster does not take what the directory says: {}", .0.message)]
+    Cluster(Status),
+    #[error("the cluster does not take the directory's groups: {0}")]
+    Groups(String),
+}
+
+impl From<Status> for LookError {
+    fn from(status: Status) -> Self {
+        Self::Cluster(status)
+    }
+}
+
+/// What was known after the look before.
+#[derive(Default)]
+struct Known {
+    /// Of each entry that was taken over its mark: whom a server has shown is among those of that server.
+    marks: Marks,
+    /// Those whom the directory has, or had, by id.
+    people: HashMap<String, Kept>,
+    groups: KnownGroups,
+    /// Whether the accounts of earlier looks are among `people`.
+    is_whole: bool,
+}
+
+#[derive(Clone)]
+struct Kept {
+    person: PersonId,
+    /// When the person's account ends in the directory, seconds since 1970.
+    ends_s: Option<i64>,
+    /// The directory has locked the person out.
+    is_out: bool,
+    /// When the entry was changed that was taken over last, as [`There::changed`]; empty if no look has shown it.
+    changed: String,
+}
+
+/// Who is missing.
+#[derive(Debug, Default, PartialEq, Eq)]
+struct Missing {
+    /// They have left.
+    left: Vec<String>,
+    /// This server does not know of them yet: others had them a short time ago.
+    awaited: usize,
+}
+
+impl Ldap {
+    /// Looks for as long as the router runs, when it is its turn.
+    pub(crate) async fn keep(&self, identity: &Identity) {
+        let turn = watch::Sender::new(false);
+        let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
+        let look = async {
+            loop {
+                // The sender lives as long as this does.
+                let _ = own.wait_for(|own| *own).await;
+                tokio::select! {
+                    _ = others.wait_for(|own| !*own) => {}
+                    never = self.look_on(identity) => match never {},
+                }
+            }
+        };
+        tokio::select! {
+            () = hold(identity, &turn) => {}
+            () = look => {}
+        }
+    }
+
+    async fn look_on(&self, identity: &Identity) -> std::convert::Infallible {
+        let mut known = Known::default();
+        loop {
+            let pause = match self.look(identity, &mut known).await {
+                Ok(()) => {
+                    identity.metrics.ldap_looks.inc();
+                    self.every
+                }
+                Err(error) => {
+                    identity.metrics.ldap_failures.inc();
+                    tracing::warn!(%error, "the company's directory is not taken over; trying on");
+                    self.every.min(AGAIN)
+                }
+            };
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Those who have left go first: nothing else is urgent.
+    async fn look(&self, identity: &Identity, known: &mut Known) -> Result<(), LookError> {
+        let keeper = self.keeper(identity).await?;
+        if !known.is_whole {
+            known.people = kept(identity, &keeper).await?;
+            known.is_whole = true;
+        }
+        let now_s = identity.clock.now_us().div_euclid(1_000_000);
+        // Whose account has ended there is looked at again, though nothing has changed.
+        for (id, kept) in known.people.iter_mut().filter(|(_, kept)| kept.ends_s.is_some_and(|ends_s| ends_s <= now_s))
+        {
+            kept.ends_s = None;
+            known.marks.values_mut().for_each(|marks| drop(marks.remove(id)));
+        }
+        if known.marks.len() >= SERVERS {
+            known.marks.clear();
+        }
+        let look = self.directory.look(&known.marks).await?;
+        let since = digits(now_s - LAG_S);
+        let missing = known.missing(&look, &since);
+        let left = self.lock_out_leavers(identity, &keeper, known, &look, missing.left).await?;
+        let came = take_over_changed(identity, &keeper, known, &look, &since).await;
+        identity.metrics.ldap_people.set(look.there.len() as i64);
+        // Whoever is new here may have been in a group for long.
+        if left != Some(0) || came > 0 {
+            known.groups = KnownGroups::default();
+        }
+        if left.is_none() || missing.awaited > 0 {
+            // Groups would lose those who are missing, and walls between groups with them.
+            return Ok(());
+        }
+        let groups = self.directory.groups(&look.there, &mut known.groups).await?;
+        // That there is none any more is a right that was lost, rather.
+        if let Some(groups) = groups.filter(|groups| !groups.is_empty()) {
+            let person = |id: &String| known.people.get(id).map(|kept| kept.person);
+            let groups = groups.into_iter().map(|group| {
+                let members: BTreeSet<PersonId> = group.members.iter().filter_map(person).collect();
+                (group.id, group.name, members)
+            });
+            let kept = Scim::by(identity, keeper).keep_groups(groups.collect()).await;
+            if let Err(refused) = kept {
+                known.groups = KnownGroups::default();
+                return Err(LookError::Groups(refused.detail));
+            }
+        }
+        Ok(())
+    }
+
+    /// How many there were; none if it is held to be a mistake.
+    async fn lock_out_leavers(
+        &self,
+        identity: &Identity,
+        keeper: &Principal,
+        known: &mut Known,
+        look: &Look,
+        left: Vec<String>,
+    ) -> Result<Option<usize>, LookError> {
+        let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
+        // A directory that shows nobody has lost its people, or the right to see them, however few they were.
+        let most = if look.there.is_empty() { 0 } else { self.most_leavers };
+        let held = leavers::held(identity, &people, most).await?;
+        identity.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
+        if let Some(why) = held {
+            tracing::error!(count = left.len(), why, "people are gone from the directory, and nobody is locked out");
+            return Ok(None);
+        }
+        for id in &left {
+            lock_out(identity, keeper, id).await?;
+            known.people.remove(id);
+            known.marks.values_mut().for_each(|marks| drop(marks.remove(id)));
+        }
+        Ok(Some(left.len()))
+    }
+}
+
+impl Known {
+    /// Who is not there any more. `since`: what was changed later need not have come to all servers.
+    fn missing(&self, look: &Look, since: &str) -> Missing {
+        let there: HashSet<&str> = look.there.iter().map(|there| there.id.as_str()).collect();
+        let shown = self.marks.get(&look.server);
+        let mut missing = Missing::default();
+        for (id, kept) in self.people.iter().filter(|(id, _)| !there.contains(id.as_str())) {
+            let was_here = shown.is_some_and(|shown| shown.contains_key(id));
+            if !was_here && kept.changed.as_str() > since {
+                missing.awaited += 1;
+            } else {
+                missing.left.push(id.clone());
+            }
+        }
+        missing
+    }
+
+    /// Whether a server would let somebody in whom another one has locked out since.
+    fn is_behind(&self, person: &Person, there: &There, since: &str) -> bool {
+        let kept = self.people.get(&person.id).filter(|kept| kept.is_out && !person.inactive);
+        kept.is_some_and(|kept| there.changed < kept.changed && kept.changed.as_str() > since)
+    }
+}
+
+/// A time as directories write it.
+fn digits(at_s: i64) -> String {
+    convert::timestamp_s(at_s).to_string().chars().filter(char::is_ascii_digit).take(14).collect()
+}
+
+/// Takes over whoever has changed; how many of them were not known before. Those with whom it does not work are tried again at the next look.
+async fn take_over_changed(
+    identity: &Identity,
+    keeper: &Principal,
+    known: &mut Known,
+    look: &Look,
+    since: &str,
+) -> usize {
+    let there: HashMap<&str, &There> = look.there.iter().map(|there| (there.id.as_str(), there)).collect();
+    let changed = look.changed.iter().filter_map(|person| Some((person, *there.get(person.id.as_str())?)));
+    let changed: Vec<_> = changed.filter(|(person, there)| !known.is_behind(person, there, since)).collect();
+    let (mut came, mut failed, mut why) = (0, 0_u64, String::new());
+    for people in changed.chunks(AT_ONCE) {
+        let taken = join_all(people.iter().map(|(person, _)| take_over(identity, keeper, person, true))).await;
+        for ((person, there), taken) in people.iter().zip(taken) {
+            match taken {
+                Ok(holder) => {
+                    let (ends_s, is_out, changed) = (person.ends_s, person.inactive, there.changed.clone());
+                    let kept = Kept { person: holder.person, ends_s, is_out, changed };
+                    came += usize::from(known.people.insert(person.id.clone(), kept).is_none());
+                    let marks = known.marks.entry(look.server.clone()).or_default();
+                    marks.insert(person.id.clone(), there.mark.clone());
+                }
+                Err(status) => (failed, why) = (failed + 1, status.message),
+            }
+        }
+    }
+    if failed > 0 {
+        identity.metrics.ldap_failures.inc_by(failed);
+        tracing::warn!(failed, why, "some people of the company's directory are not taken over");
+    }
+    came
+}
+
+/// Says again and again that this router is there, and hears whether it is its turn.
+async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
+    let router: [u8; 16] = identity.entropy.id();
+    loop {
+        let take = wire::TakeTurn { what: "ldap".to_owned(), router: router.to_vec().into(), holds_s: HOLDS_S };
+        match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
+            Ok(Outcome::Turn(told)) => drop(turn.send_if_modified(|own| std::mem::replace(own, told.own) != told.own)),
+            // Without a leader of meta nobody can change anything.
+            other => tracing::debug!(?other, "nobody says whose turn it is"),
+        }
+        tokio::time::sleep(SAYING).await;
+    }
+}
+
+/// Those whom the directory had when it was last looked at, by whichever router.
+async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, Kept>, Status> {
+    let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
+    loop {
+        let scan = Call::ScanPeople(wire::ScanPeople { after, limit: PAGE, users: false });
+        let Outcome::People(page) = identity.upstream.call(Some(keeper), Target::Meta, scan).await? else {
+            return Err(wrong_answer().into_status());
+        };
+        after = page.next;
+        for view in &page.people {
+            let known = Account::decode(&view.account).unwrap_or_default().attributes;
+            // Whoever had left already has no user name.
+            if let (true, true, Ok(person)) =
+                (known.has(Attribute::Ldap), known.has(Attribute::UserName), PersonId::from_slice(&view.person))
+            {
+                let kept =
+                    Kept { person, ends_s: None, is_out: known.has(Attribute::Inactive), changed: String::new() };
+                found.insert(known.text(Attribute::ExternalId).to_owned(), kept);
+            }
+        }
+        if !page.more {
+            return Ok(found);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NOW_S: i64 = 1_800_000_000;
+
+    fn there(id: &str, changed_s: i64) -> There {
+        There { id: id.to_owned(), changed: digits(changed_s), ..There::default() }
+    }
+
+    fn look(server: &str, there: Vec<There>) -> Look {
+        Look { server: server.to_owned(), there, changed: vec![] }
+    }
+
+    /// Ann and Ben, as a controller has shown them: Ann was changed an hour ago, and Ben long ago.
+    fn known() -> Known {
+        let mut known = Known::default();
+        for (number, id, changed_s) in [(1, "ann", NOW_S - 3_600), (2, "ben", NOW_S - 90_000)] {
+            let (person, changed) = (PersonId::from_bytes([number; 16]), digits(changed_s));
+            known.people.insert(id.to_owned(), Kept { person, ends_s: None, is_out: id == "ann", changed });
+            known.marks.entry("dc1".to_owned()).or_default().insert(id.to_owned(), "1".to_owned());
+        }
+        known
+    }
+
+    #[test]
+    fn whom_another_controller_does_not_have_yet_has_not_left() {
+        assert_eq!(digits(NOW_S), "20270115080000");
+        let (known, since) = (known(), digits(NOW_S - LAG_S));
+        let left = |names: &[&str]| names.iter().map(|name| (*name).to_owned()).collect::<Vec<_>>();
+        let at_other = known.missing(&look("dc2", vec![]), &since);
+        assert_eq!(at_other, Missing { left: left(&["ben"]), awaited: 1 });
+        let at_same = known.missing(&look("dc1", vec![there("ben", 0)]), &since);
+        assert_eq!(at_same, Missing { left: left(&["ann"]), awaited: 0 });
+        let later = known.missing(&look("dc2", vec![there("ben", 0)]), &digits(NOW_S));
+        assert_eq!(later, Missing { left: left(&["ann"]), awaited: 0 }, "it had the time to hear of her");
+    }
+
+    #[test]
+    fn whom_one_controller_has_locked_out_another_one_does_not_let_in_by_what_is_older() {
+        let (known, since) = (known(), digits(NOW_S - LAG_S));
+        let ann = Person { id: "ann".to_owned(), ..Person::default() };
+        assert!(known.is_behind(&ann, &there("ann", NOW_S - 7_200), &since));
+        assert!(!known.is_behind(&ann, &there("ann", NOW_S - 60), &since), "she was let in again");
+        assert!(!known.is_behind(&Person { inactive: true, ..ann }, &there("ann", NOW_S - 7_200), &since));
+    }
+}

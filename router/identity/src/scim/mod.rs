@@ -1,0 +1,342 @@
+//! SCIM 2.0 (RFC 7643 and 7644): the company's directory says who is there, by a token with the scope `provision`.
+//!
+//! A person is who has an account with a user name; who leaves the directory is locked out, never deleted. [`answer`] takes a request to
+//! `/scim/v2`, and is all that the HTTP front needs to know.
+
+mod approval;
+mod error;
+mod find;
+mod groups;
+mod linking;
+mod patch;
+mod path;
+mod query;
+mod schema;
+mod users;
+
+use bytes::Bytes;
+use hansard_domain::RequestId;
+use hansard_domain::meta::accounts::{Account, AccountAction};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::{convert, reason, refuse};
+use http::{HeaderMap, Method, Request, Response, StatusCode, header};
+use serde_json::{Map, Value, json};
+use tonic::Code;
+
+use crate::context::Identity;
+pub(crate) use error::Refused;
+use query::Query;
+
+/// Where it is served.
+pub(crate) const PREFIX: &str = "/scim/v2";
+/// Bytes of a request's body: a group's members, 1,000 at a time and more.
+pub(crate) const BODY_BYTES: usize = 1 << 20;
+/// Resources in a page, at most.
+const MAX_COUNT: u32 = 1_000;
+/// Resources in a page when the provider does not say.
+const DEFAULT_COUNT: usize = 100;
+
+/// Whoever asks, and where.
+pub(crate) struct Scim<'a> {
+    identity: &'a Identity,
+    who: Principal,
+    /// The URL of [`PREFIX`].
+    base: String,
+}
+
+/// What is answered.
+#[derive(Default)]
+struct Answer {
+    status: u16,
+    body: Option<Value>,
+    version: Option<String>,
+    location: Option<String>,
+}
+
+/// Answers a request whose path begins with [`PREFIX`], of whoever was admitted to make it, or not.
+pub(crate) async fn answer(
+    identity: &Identity,
+    who: Result<Principal, Status>,
+    request: Request<Bytes>,
+) -> Response<Bytes> {
+    let answer = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
+        Ok(scim) => scim.serve(&request).await,
+        Err(status) => Err(status.into()),
+    };
+    let answer = answer.unwrap_or_else(|refused| Answer {
+        status: refused.status,
+        body: Some(refused.body()),
+        ..Answer::default()
+    });
+    let mut response = Response::builder().status(StatusCode::from_u16(answer.status).unwrap_or_default());
+    let headers = [(header::ETAG, answer.version), (header::LOCATION, answer.location)];
+    for (name, value) in headers.into_iter().filter_map(|(name, value)| Some((name, value?))) {
+        response = response.header(name, value);
+    }
+    if answer.status == 401 {
+        response = response.header(header::WWW_AUTHENTICATE, "Bearer");
+    }
+    if answer.body.is_some() {
+        response = response.header(header::CONTENT_TYPE, "application/scim+json");
+    }
+    let body = answer.body.map(|body| body.to_string().into()).unwrap_or_default();
+    response.body(body).expect("ids and numbers are good in headers")
+}
+
+impl<'a> Scim<'a> {
+    /// For who keeps people and groups in other words than SCIM's.
+    pub(crate) fn by(identity: &'a Identity, who: Principal) -> Self {
+        Self { identity, who, base: String::new() }
+    }
+
+    fn of(identity: &'a Identity, who: Principal, headers: &HeaderMap) -> Result<Self, Status> {
+        if !who.scopes.provision {
+            let text = "this asks for a token with the scope \"provision\": an operator can make one";
+            let refused = status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text);
+            identity.refusals.add(&who, &refused);
+            return Err(refused);
+        }
+        let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
+        let place = place(identity.public_url.as_deref(), &identity.advertise_ws, host);
+        Ok(Self { identity, who, base: format!("{place}{PREFIX}") })
+    }
+}
+
+/// Where a directory finds this router: as the settings say, or else by the name that it has asked for.
+fn place(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
+    let own = advertise_ws.replacen("ws", "http", 1);
+    let own = own.strip_suffix("/v1/connect").unwrap_or(&own);
+    match (public_url, own.split_once("://")) {
+        (Some(url), _) => url.to_owned(),
+        (None, Some((scheme, _))) if !host.is_empty() => format!("{scheme}://{host}"),
+        _ => own.to_owned(),
+    }
+}
+
+impl Scim<'_> {
+    async fn serve(&self, request: &Request<Bytes>) -> Result<Answer, Refused> {
+        let path = request.uri().path();
+        let path: Vec<&str> =
+            path.strip_prefix(PREFIX).unwrap_or(path).split('/').filter(|part| !part.is_empty()).collect();
+        let seen = request.headers().get(header::IF_MATCH).and_then(|value| value.to_str().ok()).unwrap_or_default();
+        let query = Query::read(&parameters(request.uri().query().unwrap_or_default()))?;
+        let body = || object(request.body());
+        let method = request.method();
+        Ok(match (method.as_str(), &path[..]) {
+            ("GET", ["ServiceProviderConfig"]) => Answer::of(schema::config(&self.base)),
+            ("GET", ["ResourceTypes"]) => Answer::all(schema::types(&self.base)),
+            ("GET", ["Schemas"]) => Answer::all(schema::schemas(&self.base)),
+            ("GET", ["ResourceTypes", id]) => Answer::one_of(schema::types(&self.base), id)?,
+            ("GET", ["Schemas", id]) => Answer::one_of(schema::schemas(&self.base), id)?,
+            ("GET", ["Users"]) => Answer::of(self.list_users(&query).await?),
+            ("POST", ["Users", ".search"]) => Answer::of(self.list_users(&Query::read(&body()?)?).await?),
+            ("POST", ["Users"]) => self.user_made(&self.create_user(body()?).await?, &query),
+            ("GET", ["Users", id]) => self.user_shown(&self.user(id).await?, &query),
+            ("PUT", ["Users", id]) => self.user_shown(&self.replace_user(id, body()?, seen).await?, &query),
+            ("PATCH", ["Users", id]) => self.user_shown(&self.patch_user(id, &body()?, seen).await?, &query),
+            ("DELETE", ["Users", id]) => self.delete_user(id, seen).await.map(|()| Answer::nothing())?,
+            ("GET", ["Groups"]) => Answer::of(self.list_groups(&query).await?),
+            ("POST", ["Groups", ".search"]) => Answer::of(self.list_groups(&Query::read(&body()?)?).await?),
+            ("POST", ["Groups"]) => self.group_shown(&self.create_group(&body()?).await?, &query, 201).await?,
+            ("GET", ["Groups", id]) => self.group_shown(&self.group(id).await?, &query, 200).await?,
+            ("PUT", ["Groups", id]) => {
+                self.group_shown(&self.replace_group(id, &body()?, seen).await?, &query, 200).await?
+            }
+            ("PATCH", ["Groups", id]) => {
+                let group = self.patch_group(id, &body()?, seen).await?;
+                match group.is_large() && !query.names_attributes() {
+                    // RFC 7644, 3.5.2 leaves it open whether a change is answered by the group, and Microsoft asks for none.
+                    true => Answer { version: Some(group.version()), ..Answer::nothing() },
+                    false => self.group_shown(&group, &query, 200).await?,
+                }
+            }
+            ("DELETE", ["Groups", id]) => self.delete_group(id, seen).await.map(|()| Answer::nothing())?,
+            ("POST", [".search"]) => Answer::of(self.search(Query::read(&body()?)?).await?),
+            ("POST", ["Bulk"]) | (_, ["Me"]) => {
+                return Err(Refused { status: 501, kind: None, detail: "this is not served here".to_owned() });
+            }
+            (_, ["Users" | "Groups" | "Schemas" | "ResourceTypes" | "ServiceProviderConfig", ..]) => {
+                return Err(not_allowed(method));
+            }
+            _ => return Err(Refused::not_found("such path")),
+        })
+    }
+
+    /// People and then groups, in one list. What is no attribute of the one may be one of the other.
+    async fn search(&self, mut query: Query) -> Result<Value, Refused> {
+        let (start, people) = (query.start, self.list_users(&query).await);
+        let (mut total, mut resources) = people.as_ref().map(query::parts).unwrap_or_default();
+        query.start = start.saturating_sub(total).max(1);
+        query.count -= resources.len();
+        match (self.list_groups(&query).await, people) {
+            (Ok(groups), _) => {
+                let (count, shown) = query::parts(&groups);
+                total += count;
+                resources.extend(shown);
+            }
+            (Err(refused), Err(_)) => return Err(refused),
+            (Err(_), Ok(_)) => {}
+        }
+        Ok(query::list(total, start, resources))
+    }
+
+    fn user_shown(&self, user: &users::User, query: &Query) -> Answer {
+        Answer { version: Some(Self::user_version(user)), ..Answer::of(self.show_user(user, query)) }
+    }
+
+    fn user_made(&self, user: &users::User, query: &Query) -> Answer {
+        self.user_shown(user, query).made()
+    }
+
+    async fn group_shown(&self, group: &groups::Group, query: &Query, status: u16) -> Result<Answer, Refused> {
+        let answer = Answer { version: Some(group.version()), ..Answer::of(self.show_group(group, query).await?) };
+        Ok(if status == 201 { answer.made() } else { answer })
+    }
+
+    async fn ask(&self, call: Call) -> Result<Outcome, Refused> {
+        Ok(self.identity.upstream.call(Some(&self.who), Target::Meta, call).await?)
+    }
+
+    async fn change(&self, request: RequestId, action: &AccountAction) -> Result<wire::MetaChanged, Status> {
+        self.identity.accounts().change(Some(&self.who), request, action).await
+    }
+
+    /// Providers name no intents: a request that is repeated finds what the first one did.
+    fn draw(&self) -> RequestId {
+        RequestId::from_bytes(self.identity.entropy.id())
+    }
+}
+
+impl Answer {
+    fn of(body: Value) -> Self {
+        Self { status: 200, body: Some(body), ..Self::default() }
+    }
+
+    fn all(resources: Vec<Value>) -> Self {
+        Self::of(query::list(resources.len(), 1, resources))
+    }
+
+    fn one_of(resources: Vec<Value>, id: &str) -> Result<Self, Refused> {
+        let found = resources.into_iter().find(|one| one["id"].as_str().is_some_and(|it| it.eq_ignore_ascii_case(id)));
+        found.map(Self::of).ok_or_else(|| Refused::not_found("resource with this id"))
+    }
+
+    fn nothing() -> Self {
+        Self { status: 204, ..Self::default() }
+    }
+
+    /// The same for something new.
+    fn made(self) -> Self {
+        let location = self.body.as_ref().and_then(|body| body["meta"]["location"].as_str()).map(str::to_owned);
+        Self { status: 201, location, ..self }
+    }
+}
+
+/// For [`hansard_router::fuzzing`]: all that is read of a request.
+pub(crate) fn read(filter: &str, change: &str) -> Result<(), Refused> {
+    let query = Query::read(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
+    let mut resource = object(br#"{"userName": "ann", "emails": [{"type": "work", "value": "a"}]}"#)?;
+    patch::operations(&object(change.as_bytes())?)?.iter().try_for_each(|one| one.apply(&mut resource))?;
+    query.fits(&resource);
+    query.project(resource);
+    Ok(())
+}
+
+/// Adds what all resources have.
+fn finish(
+    resource: &mut Map<String, Value>,
+    schemas: Value,
+    kind: &str,
+    id: &str,
+    row: &Account,
+    version: &str,
+    base: &str,
+) {
+    let time = |us: i64| convert::timestamp(us).to_string();
+    resource.insert("schemas".to_owned(), schemas);
+    resource.insert("id".to_owned(), id.into());
+    let meta = json!({
+        "resourceType": kind,
+        "created": time(row.created_us),
+        "lastModified": time(row.changed_us),
+        "location": format!("{base}/{kind}s/{id}"),
+        "version": version,
+    });
+    resource.insert("meta".to_owned(), meta);
+}
+
+/// Whether what a provider has seen is still there. `seen`: of `If-Match`; empty if it does not care.
+fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
+    if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
+        return Ok(());
+    }
+    Err(Refused { status: 412, kind: None, detail: format!("this has changed since then: it is {version} now") })
+}
+
+/// A URL's parameters.
+fn parameters(query: &str) -> Map<String, Value> {
+    let pairs = query.split('&').filter_map(|pair| pair.split_once('='));
+    pairs.map(|(name, value)| (decoded(name), decoded(value).into())).collect()
+}
+
+fn decoded(text: &str) -> String {
+    let (mut out, mut rest) = (Vec::with_capacity(text.len()), text.as_bytes());
+    while let Some((first, more)) = rest.split_first() {
+        rest = more;
+        let hex = more.first_chunk::<2>().and_then(|hex| u8::from_str_radix(std::str::from_utf8(hex).ok()?, 16).ok());
+        match (first, hex) {
+            (b'%', Some(byte)) => {
+                out.push(byte);
+                rest = &more[2..];
+            }
+            (b'+', _) => out.push(b' '),
+            (byte, _) => out.push(*byte),
+        }
+    }
+    String::from_utf8_lossy(&out).into_owned()
+}
+
+fn object(body: &[u8]) -> Result<Map<String, Value>, Refused> {
+    serde_json::from_slice(body)
+        .map_err(|error| Refused::bad("invalidSyntax", format!("the body is no JSON object: {error}")))
+}
+
+fn not_allowed(method: &Method) -> Refused {
+    Refused { status: 405, kind: None, detail: format!("{method} is not for this path") }
+}
+
+fn wrong_answer() -> Refused {
+    refuse::wrong_answer().into_status().into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn parameters_are_read_as_browsers_and_providers_write_them() {
+        let found = parameters("filter=userName+eq%20%22a%2Bb%25%22&count=%zz&x");
+        assert_eq!(found["filter"], "userName eq \"a+b%\"");
+        assert_eq!((found["count"].as_str(), found.len()), (Some("%zz"), 2));
+    }
+
+    #[test]
+    fn a_resource_is_where_its_directory_finds_it() {
+        let own = "ws://127.0.0.1:7501/v1/connect";
+        assert_eq!(place(Some("https://chat.example.com"), own, "10.0.0.1:7501"), "https://chat.example.com");
+        assert_eq!(place(None, own, "chat:7501"), "http://chat:7501");
+        assert_eq!(place(None, own, ""), "http://127.0.0.1:7501");
+    }
+
+    #[test]
+    fn versions_must_be_those_that_were_seen() {
+        assert!(check_version("", "W/\"1\"").is_ok() && check_version("W/\"0\", W/\"1\"", "W/\"1\"").is_ok());
+        assert_eq!(check_version("W/\"0\"", "W/\"1\"").unwrap_err().status, 412);
+    }
+}

@@ -1,0 +1,44 @@
+//! Who asks by a browser's cookie alone, as for a picture or a download: the page gives no token where it only says what to load.
+
+use std::sync::PoisonError;
+
+use hansard_proto::rpc::Status;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::{reason, refuse};
+use http::request::Parts;
+use tokio::time::Instant;
+
+use super::SignIn;
+use super::begin::COOKIE;
+use super::request::peer;
+use crate::accounts::Secret;
+
+/// Whoever is signed in by this browser, if anybody is. What only reads is asked for from this site, or by the person; all else by the own
+/// page.
+///
+/// # Errors
+/// Another site's page has made the request, or the session has ended.
+pub(crate) async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
+    let (peer, headers) = (peer(&head.extensions)?, &head.headers);
+    let Ok(site) = sign_in.site(headers, &peer) else { return Ok(None) };
+    let Some(secret) = site.cookie(headers, COOKIE).and_then(Secret::read) else { return Ok(None) };
+    match head.method.is_safe() {
+        true => site.check_visit(headers)?,
+        false => site.check_own(headers)?,
+    }
+    // Whether it is anybody's, the cluster is asked.
+    let place = sign_in.place(&peer).await?;
+    let held = sign_in.identity.accounts().held(&secret).await?;
+    drop(place);
+    let held = held.ok_or_else(|| refuse::unauthenticated(reason::SIGNED_OUT, "sign in first"))?;
+    let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
+    let who = sign_in
+        .identity
+        .auth
+        .identify(sign_in.identity.auth.check(&token, &peer.host()).await?, &sign_in.identity.upstream)
+        .await?;
+    peer.admittance.admit();
+    let rate = sign_in.identity.sessions.rate(who.person);
+    rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now()).map_err(refuse::rate_limited)?;
+    Ok(Some(who))
+}

@@ -1,0 +1,53 @@
+//! What the sign-in page offers, and the people of a demonstration.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::response::Response;
+use hansard_router_base::config::sign_in::name_of;
+use hansard_router_base::http_util::response;
+use hansard_router_base::reason;
+use http::StatusCode;
+use serde::Deserialize;
+use serde_json::json;
+use tonic::Code;
+
+use super::SignIn;
+use super::begin::{begin, done};
+use super::request::{Own, Refused, peer};
+
+/// `GET /v1/sign-in`: what the page offers.
+pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let config = &sign_in.config;
+    let site = sign_in.site(request.headers(), &peer(request.extensions())?)?;
+    let name = || config.oidc_name.clone().unwrap_or_else(|| name_of(sign_in.identity.auth.issuer()));
+    let demo: Vec<_> = config.demo_people.iter().map(|name| json!({ "name": name })).collect();
+    let offered = json!({
+        "company": config.company,
+        "demo": demo,
+        "oidc": config.oidc_client_id.as_ref().map(|_| json!({ "name": name() })),
+        "password": config.has_passwords() && (demo.is_empty() || config.passwords == Some(true)),
+        // Browsers know no passkeys of bare addresses.
+        "passkey": config.has_passwords() && site.has_name(),
+        "ldap": sign_in.ldap.is_some(),
+    });
+    Ok(response::json(StatusCode::OK, offered.to_string()))
+}
+
+#[derive(Deserialize)]
+struct Who {
+    name: String,
+}
+
+/// `POST /v1/sign-in/demo`.
+pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    let Who { name } = own.read()?;
+    if !sign_in.config.demo_people.contains(&name) {
+        let text = "the demonstration has nobody of this name";
+        return Err(hansard_proto::status::new(Code::Unauthenticated, reason::SIGN_IN_REFUSED, text).into());
+    }
+    // Somebody must be able to show what operators do.
+    let operator = sign_in.config.demo_people.first() == Some(&name);
+    let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name, "").await?;
+    Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+}

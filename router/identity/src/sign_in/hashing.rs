@@ -1,0 +1,152 @@
+//! Passwords: argon2id, on few threads of their own, so that a crowd that signs in takes no time from those who talk.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
+use argon2::{Algorithm, Argon2, Params, Version};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::{reason, refuse};
+use hansard_runtime::Entropy;
+use tokio::sync::Semaphore;
+use tokio::time::timeout;
+use tonic::Code;
+
+use super::common_passwords::is_common;
+
+/// Shortest password, characters.
+const MIN_CHARACTERS: usize = 10;
+/// Longest one, bytes.
+const MAX_BYTES: usize = 1_024;
+/// Memory for one hash, KiB, and passes over it: what OWASP asks for, 20 to 40 ms of one core.
+const MEMORY: u32 = 19 * 1_024;
+const PASSES: u32 = 2;
+/// Hashes at a time.
+const THREADS: usize = 2;
+/// Hashes that may wait for that.
+const WAITING: usize = 256;
+/// How long they may.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// The hash of a password that nobody knows: who has none takes as long as who has one.
+const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
+
+/// See the module.
+#[derive(Debug)]
+pub(crate) struct Passwords {
+    threads: Arc<Semaphore>,
+    waiting: Semaphore,
+}
+
+impl Default for Passwords {
+    fn default() -> Self {
+        Self { threads: Arc::new(Semaphore::new(THREADS)), waiting: Semaphore::new(WAITING) }
+    }
+}
+
+impl Passwords {
+    /// The text to keep of a new password.
+    pub(crate) async fn hash(&self, password: String, entropy: &dyn Entropy) -> Result<String, Status> {
+        let mut salt = [0; 16];
+        entropy.fill(&mut salt);
+        let hashed = self.run(move || {
+            let salt = SaltString::encode_b64(&salt).ok()?;
+            Some(hasher().hash_password(password.as_bytes(), &salt).ok()?.to_string())
+        });
+        hashed.await?.ok_or_else(broken)
+    }
+
+    /// Whether it is the password that was kept. Takes as long where there is none.
+    pub(crate) async fn fits(&self, password: String, kept: Option<String>) -> Result<bool, Status> {
+        let fits = self.run(move || {
+            let hash = PasswordHash::new(kept.as_deref().unwrap_or(NOBODYS)).ok()?;
+            Some(hasher().verify_password(password.as_bytes(), &hash).is_ok() && kept.is_some())
+        });
+        fits.await?.ok_or_else(broken)
+    }
+
+    async fn run<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, Status> {
+        let full = || refuse::overloaded("passwords that are looked at", WAITING);
+        let _waits = self.waiting.try_acquire().map_err(|_| full())?;
+        let thread = timeout(PATIENCE, self.threads.clone().acquire_owned()).await.map_err(|_| full())?;
+        let done = tokio::task::spawn_blocking(move || {
+            // Held by the work, which goes on when its client has gone.
+            let _thread = thread;
+            work()
+        });
+        done.await.map_err(|_| broken())
+    }
+}
+
+fn hasher() -> Argon2<'static> {
+    let params = Params::new(MEMORY, PASSES, 1, None).expect("bounds of the crate hold");
+    Argon2::new(Algorithm::Argon2id, Version::V0x13, params)
+}
+
+fn broken() -> Status {
+    status::new(Code::Internal, reason::INTERNAL, "the password cannot be looked at")
+}
+
+/// Refuses a new password that others would guess.
+pub(crate) fn check_new(password: &str, user_name: &str) -> Result<(), Status> {
+    let refused = |text: String| Err(refuse::frame(reason::BAD_PASSWORD, text));
+    if password.chars().count() < MIN_CHARACTERS {
+        return refused(format!(
+            "take a password of at least {MIN_CHARACTERS} characters; a sentence is easy to remember"
+        ));
+    }
+    if password.len() > MAX_BYTES {
+        return refused(format!("a password has at most {MAX_BYTES} bytes"));
+    }
+    let mut characters: Vec<char> = password.chars().collect();
+    characters.sort_unstable();
+    characters.dedup();
+    let name = user_name.split('@').next().unwrap_or_default().to_lowercase();
+    if characters.len() < 5
+        || (name.len() > 3 && password.to_lowercase().contains(&name) && password.len() < 2 * name.len() + 4)
+    {
+        return refused("others would guess this password: take one that has little to do with your name".to_owned());
+    }
+    if is_common(password) {
+        let text =
+            "many people have this password, so it is tried first: take another one; a sentence is easy to remember";
+        return refused(text.to_owned());
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::time::Instant;
+
+    use hansard_runtime::SeededEntropy;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_password_fits_its_own_hash_alone() {
+        let (passwords, entropy) = (Passwords::default(), SeededEntropy::new(1));
+        let kept = passwords.hash("correct horse".to_owned(), &entropy).await.unwrap();
+        assert!(kept.starts_with("$argon2id$v=19$m=19456,t=2,p=1$"), "{kept}");
+        assert_ne!(passwords.hash("correct horse".to_owned(), &entropy).await.unwrap(), kept, "salted");
+        assert!(passwords.fits("correct horse".to_owned(), Some(kept.clone())).await.unwrap());
+        assert!(!passwords.fits("Correct horse".to_owned(), Some(kept)).await.unwrap());
+        let begun = Instant::now();
+        assert!(!passwords.fits("correct horse".to_owned(), None).await.unwrap());
+        assert!(begun.elapsed() > Duration::from_millis(2), "who has none takes as long");
+    }
+
+    #[test]
+    fn new_passwords_are_not_easy_to_guess() {
+        for bad in ["short", "aaaaaaaaaaaa", "alice.smith1", "Password123", &"x1y2z3".repeat(200)] {
+            assert!(check_new(bad, "alice.smith@example.com").is_err(), "{bad}");
+        }
+        for good in [
+            "correct horse battery",
+            "my name is alice.smith and I like the sea",
+            "\u{43f}\u{430}\u{440}\u{43e}\u{43b}\u{44c} \u{434}\u{43b}\u{44f}",
+        ] {
+            check_new(good, "alice.smith@example.com").unwrap();
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! Coming by an invitation. Its link is `/join#SECRET`: browsers send nothing of what follows the `#`, so the page does.
+
+use std::sync::Arc;
+
+use axum::extract::{Request, State};
+use axum::response::Response;
+use hansard_domain::RequestId;
+use hansard_domain::meta::accounts::{Attribute, CredentialKind, password_id};
+use hansard_proto::rpc::Status;
+use hansard_router::admission::bearer;
+use hansard_router_base::http_util::response;
+use hansard_router_base::requests::visible;
+use hansard_router_base::{convert, reason, refuse};
+use http::{HeaderMap, StatusCode};
+use serde::Deserialize;
+use serde_json::json;
+
+use super::SignIn;
+use super::begin::{begin, begin_anew, done};
+use super::hashing::check_new;
+use super::passwords::check_offered;
+use super::request::{Own, Refused, peer};
+use crate::accounts::{Held, Secret};
+
+/// Longest user name, bytes.
+const MAX_USER_NAME: usize = 256;
+
+#[derive(Deserialize)]
+struct Guest {
+    user_name: String,
+    #[serde(default)]
+    name: String,
+    /// Empty for who makes a passkey instead.
+    #[serde(default)]
+    password: String,
+}
+
+/// `GET /v1/invitation`: who is invited, and by whom.
+pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+    let _place = sign_in.place(&peer(request.extensions())?).await?;
+    let (_, held) = find(&sign_in, request.headers()).await?;
+    let said = &held.credential.attributes;
+    let told = json!({
+        "company": sign_in.config.company,
+        "name": said.text(Attribute::Name),
+        "email": said.text(Attribute::Email),
+        "by": held.holder.as_ref().map(|holder| holder.name()),
+        "expires": convert::timestamp_s(held.credential.expires_s()).to_string(),
+    });
+    Ok(response::json(StatusCode::OK, told.to_string()))
+}
+
+/// `POST /v1/invitation`: comes, and is signed in.
+pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
+    let guest: Guest = own.read()?;
+    let (secret, held) = find(&sign_in, &own.headers).await?;
+    if guest.user_name.len() > MAX_USER_NAME || !visible::is_visible(&guest.user_name) {
+        let text = "take a user name of 1 to 256 bytes, such as your e-mail address";
+        return Err(refuse::frame(reason::BAD_NAME, text).into());
+    }
+    let hash = match guest.password.as_str() {
+        "" => String::new(),
+        password => {
+            check_new(password, &guest.user_name)?;
+            sign_in.passwords.hash(guest.password, &*sign_in.identity.entropy).await?
+        }
+    };
+    let holder = sign_in.identity.accounts().accept(&secret, &guest.user_name, &guest.name, &hash).await?;
+    if held.credential.attributes.id(Attribute::Guest).is_none() {
+        return Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
+    }
+    // Who takes a passkey instead has lost the password all the same, and others may have found it.
+    if hash.is_empty() && sign_in.identity.accounts().password(holder.person).await?.is_some() {
+        sign_in
+            .identity
+            .accounts()
+            .end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), password_id(holder.person))
+            .await?;
+    }
+    Ok(done(begin_anew(&sign_in, &own, &holder).await?))
+}
+
+async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, Held), Status> {
+    let over = || {
+        refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation was used, or is over: ask for another one")
+    };
+    let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
+    let held = sign_in.identity.accounts().held(&secret).await?;
+    let held = held.filter(|held| held.credential.kind == CredentialKind::Invitation);
+    Ok((secret, held.ok_or_else(over)?))
+}

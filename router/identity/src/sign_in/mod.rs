@@ -1,0 +1,93 @@
+//! How people come in by a browser: at the company's identity provider, by a password or passkey of their own, by an invitation, or as one of a
+//! demonstration's people. All of it ends in a browser's session, which a cookie holds that no script sees; the page gets tokens for an hour.
+//!
+//! Whatever a cookie authorises is asked for by [`Own`] requests, which only the page itself can make.
+
+mod begin;
+mod common_passwords;
+mod cookie_auth;
+mod demo;
+mod hashing;
+mod invitation;
+mod oidc;
+mod passkeys;
+mod passwords;
+mod redirect;
+mod request;
+mod session;
+mod site;
+mod webauthn;
+
+use std::sync::Arc;
+
+use axum::Router;
+use axum::routing::{get, post};
+use hansard_router_base::config::{RouterConfig, SignInConfig};
+use hansard_runtime::net::Transport;
+use hansard_runtime::shares::Shares;
+
+pub(crate) use cookie_auth::visitor;
+pub(crate) use redirect::field;
+
+use crate::auth::OperatorRule;
+use crate::context::Identity;
+use crate::ldap::Ldap;
+use hashing::Passwords;
+use oidc::Provider;
+
+/// Requests of people who are not signed in, from one address, that are looked at together; further ones wait.
+const GUESTS: usize = 64;
+
+/// What signing in needs on this router.
+pub(crate) struct SignIn {
+    identity: Arc<Identity>,
+    ldap: Option<Ldap>,
+    config: SignInConfig,
+    provider: Option<Provider>,
+    passwords: Passwords,
+    guests: Shares<String>,
+}
+
+impl SignIn {
+    /// The company's directory, if it is one that speaks LDAP.
+    pub(crate) fn ldap(&self) -> Option<&Ldap> {
+        self.ldap.as_ref()
+    }
+
+    /// Offers the ways to sign in that the settings name.
+    pub(crate) fn new(
+        config: &RouterConfig,
+        identity: Arc<Identity>,
+        ldap: Option<Ldap>,
+        transport: Arc<dyn Transport>,
+    ) -> Self {
+        let operators = OperatorRule { claim: config.operator_claim.clone(), values: config.operator_values.clone() };
+        Self {
+            identity,
+            ldap,
+            config: config.sign_in.clone(),
+            provider: Provider::new(config, operators, transport),
+            passwords: Passwords::default(),
+            guests: Shares::new(GUESTS),
+        }
+    }
+}
+
+/// The HTTP routes for signing in and out, and for changing passwords and passkeys.
+pub(crate) fn routes() -> Router<Arc<SignIn>> {
+    Router::new()
+        .route("/v1/sign-in", get(demo::options))
+        .route("/v1/sign-in/demo", post(demo::demo))
+        .route("/v1/sign-in/password", post(passwords::sign_in))
+        .route("/v1/sign-in/passkey/begin", post(passkeys::begin_using))
+        .route("/v1/sign-in/passkey/finish", post(passkeys::finish_using))
+        .route("/v1/sign-in/oidc", get(oidc::go))
+        .route(oidc::CALLBACK, get(oidc::come_back))
+        .route("/v1/sign-in/oidc/logout", post(oidc::logout))
+        .route("/v1/invitation", get(invitation::invited).post(invitation::accept))
+        .route("/v1/session/token", post(session::token))
+        .route("/v1/session/end", post(session::end))
+        .route("/v1/account/password", post(passwords::change_password))
+        .route("/v1/account/passkey/begin", post(passkeys::begin_adding))
+        .route("/v1/account/passkey/finish", post(passkeys::finish_adding))
+}

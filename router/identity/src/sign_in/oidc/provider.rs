@@ -1,0 +1,312 @@
+//! The company's identity provider, as far as signing in needs it.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use data_encoding::BASE64;
+use hansard_router_base::config::{Hidden, RouterConfig};
+use hansard_runtime::net::Transport;
+use http::StatusCode;
+use percent_encoding::{AsciiSet, CONTROLS, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
+use tokio::time::{Instant, timeout};
+
+use super::attempt::Attempt;
+use super::logout::SignedOut;
+use super::profile::Said;
+use crate::auth::{Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, Wanted};
+
+/// How long it is believed what the provider said of itself.
+const KNOWN: Duration = Duration::from_secs(3_600);
+/// How long UserInfo may take: somebody waits, who can do without.
+const PATIENCE: Duration = Duration::from_secs(5);
+/// What is escaped of credentials in a header: all that is something else once a provider has decoded it (RFC 6749, 2.3.1). The rest goes as it
+/// is, since some decode nothing, among them Google, whose ids and secrets have `-`, `.` and `_`.
+const IN_CREDENTIALS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'+').add(b':');
+
+/// Why somebody was not signed in.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum OidcError {
+    /// The provider does not answer as it should.
+    #[error(transparent)]
+    Fetch(#[from] FetchError),
+    /// It refuses the code.
+    #[error(
+        "the provider exchanges no code ({code}, {error}): are client id, secret and redirect URL as they are there?"
+    )]
+    Exchange {
+        /// Its answer's.
+        code: StatusCode,
+        /// What it calls the matter.
+        error: String,
+    },
+    /// Its token is not good.
+    #[error("the provider's token is not taken: {0}")]
+    Token(#[from] TokenError),
+    /// Its token is for another try.
+    #[error("the provider's token is for another try")]
+    Nonce,
+    /// It is not one of those who are let in.
+    #[error("the claim {0:?} is not as `oidc_require` wants it")]
+    Required(String),
+    /// It is no logout token.
+    #[error("this is no logout token: {0}")]
+    Logout(&'static str),
+}
+
+/// See the module.
+pub(crate) struct Provider {
+    issuer: Issuer,
+    client_id: String,
+    secret: Hidden,
+    scopes: String,
+    required: Vec<(String, String)>,
+    wanted: Wanted,
+    known: Mutex<Option<(Instant, Arc<Discovered>)>>,
+}
+
+/// Who has signed in.
+pub(super) struct Told {
+    pub(super) who: Checked,
+    pub(super) name: String,
+    pub(super) email: String,
+    /// What the provider calls the session; empty if it does not say.
+    pub(super) session: String,
+}
+
+#[derive(Deserialize, Default)]
+#[serde(default)]
+struct Exchanged {
+    id_token: String,
+    access_token: String,
+    error: String,
+}
+
+/// How a router shows that it is the application.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Proof {
+    /// Not at all: it has no secret.
+    Nothing,
+    /// By `client_secret_basic`.
+    Header,
+    /// By `client_secret_post`.
+    Form,
+}
+
+/// In which ways, one after the other, by what the provider says that it takes.
+fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
+    let takes = |wanted: &str| methods.iter().any(|method| method == wanted);
+    // A header is what holds if a provider says nothing, and what many ask for of each application that did not choose.
+    let (header, form) = (methods.is_empty() || takes("client_secret_basic"), takes("client_secret_post"));
+    match (has_secret, header, form) {
+        (false, ..) => &[Proof::Nothing],
+        (true, true, true) => &[Proof::Header, Proof::Form],
+        (true, true, false) => &[Proof::Header],
+        (true, false, _) => &[Proof::Form],
+    }
+}
+
+impl Provider {
+    /// The one of the settings, if people sign in there.
+    pub(crate) fn new(config: &RouterConfig, operators: OperatorRule, transport: Arc<dyn Transport>) -> Option<Self> {
+        let sign_in = &config.sign_in;
+        let client_id = sign_in.oidc_client_id.clone()?;
+        let pairs = sign_in.oidc_require.iter().filter_map(|item| item.split_once('='));
+        Some(Self {
+            issuer: Issuer::new(&config.issuer, config.jwks_ca.clone(), transport),
+            secret: sign_in.oidc_client_secret.clone(),
+            scopes: sign_in.oidc_scopes.join(" "),
+            required: pairs.map(|(claim, value)| (claim.to_owned(), value.to_owned())).collect(),
+            wanted: Wanted {
+                issuer: config.issuer.clone(),
+                audience: client_id.clone(),
+                person_claim: config.person_claim.clone(),
+                operators,
+                leeway: Leeway::OF_SIGN_IN,
+            },
+            client_id,
+            known: Mutex::default(),
+        })
+    }
+
+    /// Where the browser goes.
+    pub(super) async fn authorize(&self, attempt: &Attempt, redirect: &str) -> Result<String, OidcError> {
+        let place = self.discovered().await?.authorization_endpoint.clone();
+        let query = form(&[
+            ("response_type", "code"),
+            ("client_id", &self.client_id),
+            ("redirect_uri", redirect),
+            ("scope", &self.scopes),
+            ("state", &attempt.state()),
+            ("nonce", &attempt.nonce()),
+            ("code_challenge", &attempt.challenge()),
+            ("code_challenge_method", "S256"),
+        ]);
+        let joint = if place.contains('?') { '&' } else { '?' };
+        Ok(format!("{place}{joint}{query}"))
+    }
+
+    /// Who has come back with a code.
+    pub(super) async fn exchange(
+        &self,
+        auth: &Auth,
+        attempt: &Attempt,
+        (code, redirect): (&str, &str),
+        now_us: i64,
+    ) -> Result<Told, OidcError> {
+        let found = self.discovered().await?;
+        let verifier = attempt.verifier();
+        let fields = [
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", redirect),
+            ("code_verifier", &verifier),
+        ];
+        let told = self.redeem(&found, &fields).await?;
+        let claims = auth.signed(&told.id_token, "").await?;
+        let who = claims.check(&self.wanted, now_us)?;
+        if claims.text("nonce") != Some(&attempt.nonce()) {
+            return Err(OidcError::Nonce);
+        }
+        let mut said = Said::by(claims);
+        said.add(auth.signed_by(&self.wanted.issuer, &told.access_token).await);
+        if said.is_thin(&self.required, &self.wanted.operators) {
+            said.add(self.userinfo(auth, &found, &told.access_token).await);
+        }
+        said.tell(who, &self.required, &self.wanted.operators)
+    }
+
+    /// Exchanges a code. Whoever refuses the application by one way of showing its secret may take it by the other.
+    async fn redeem(&self, found: &Discovered, fields: &[(&str, &str)]) -> Result<Exchanged, OidcError> {
+        let place = self.issuer.fetch(&found.token_endpoint)?;
+        let proofs = proofs(!self.secret.0.is_empty(), &found.token_endpoint_auth_methods_supported);
+        let mut refused = OidcError::Exchange { code: StatusCode::UNAUTHORIZED, error: String::new() };
+        for proof in proofs {
+            let (authorization, more) = self.credentials(*proof);
+            let (code, answer) = place.post(authorization, form(&[fields, &more[..]].concat())).await?;
+            let told: Exchanged = serde_json::from_slice(&answer).unwrap_or_default();
+            if code == StatusCode::OK && !told.id_token.is_empty() {
+                return Ok(told);
+            }
+            let is_unknown = code == StatusCode::UNAUTHORIZED || told.error == "invalid_client";
+            refused = OidcError::Exchange { code, error: told.error.chars().take(64).collect() };
+            if !is_unknown {
+                break;
+            }
+        }
+        Err(refused)
+    }
+
+    /// What goes into the header, and what into the form.
+    fn credentials(&self, proof: Proof) -> (Option<String>, Vec<(&str, &str)>) {
+        let (id, secret) = (self.client_id.as_str(), self.secret.0.as_str());
+        let escaped = |text| utf8_percent_encode(text, IN_CREDENTIALS);
+        match proof {
+            Proof::Nothing => (None, vec![("client_id", id)]),
+            Proof::Form => (None, vec![("client_id", id), ("client_secret", secret)]),
+            Proof::Header => {
+                let pair = format!("{}:{}", escaped(id), escaped(secret));
+                (Some(format!("Basic {}", BASE64.encode(pair.as_bytes()))), vec![])
+            }
+        }
+    }
+
+    /// What the provider says of somebody besides, if it says anything.
+    async fn userinfo(&self, auth: &Auth, found: &Discovered, access_token: &str) -> Option<Claims> {
+        let place = found.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty())?;
+        let fetch = async { self.issuer.fetch(place)?.get_by(Some(access_token)).await };
+        let answer = match timeout(PATIENCE, fetch).await {
+            Ok(Ok(answer)) => answer,
+            Ok(Err(error)) => {
+                tracing::warn!(%error, "UserInfo says nothing, so somebody may lack a name or an e-mail address");
+                return None;
+            }
+            Err(_) => {
+                tracing::warn!(place, "UserInfo takes too long, so somebody may lack a name or an e-mail address");
+                return None;
+            }
+        };
+        // Some applications are told it as a signed token.
+        match Claims::plain(&answer) {
+            Some(claims) => Some(claims),
+            None => auth.signed_by(&self.wanted.issuer, std::str::from_utf8(&answer).ok()?.trim()).await,
+        }
+    }
+
+    /// Who or what a logout token names.
+    pub(super) async fn logged_out(
+        &self,
+        auth: &Auth,
+        token: &str,
+        host: &str,
+        now_us: i64,
+    ) -> Result<SignedOut, OidcError> {
+        SignedOut::read(&auth.signed(token, host).await?, &self.wanted, now_us)
+    }
+
+    async fn discovered(&self) -> Result<Arc<Discovered>, FetchError> {
+        let known = self.known.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        if let Some((_, known)) = known.filter(|(at, _)| at.elapsed() < KNOWN) {
+            return Ok(known);
+        }
+        let found = Arc::new(self.issuer.discover().await?);
+        *self.known.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), found.clone()));
+        Ok(found)
+    }
+}
+
+/// A form, or a query.
+fn form(fields: &[(&str, &str)]) -> String {
+    let pairs: Vec<String> = fields.iter().map(|(name, value)| format!("{name}={}", encoded(value))).collect();
+    pairs.join("&")
+}
+
+fn encoded(text: &str) -> String {
+    utf8_percent_encode(text, NON_ALPHANUMERIC).to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_runtime::net::TcpTransport;
+    use serde_json::json;
+
+    use super::*;
+
+    fn provider(client_id: &str, secret: &str) -> Provider {
+        let mut config: RouterConfig = serde_json::from_value(json!({
+            "name": "r", "site": "s", "grpc_listen": "127.0.0.1:0", "ws_listen": "127.0.0.1:0",
+            "metrics_listen": "127.0.0.1:0", "nodes": ["127.0.0.1:1"], "jwks": "", "issuer": "https://id",
+        }))
+        .unwrap();
+        config.sign_in.oidc_client_id = Some(client_id.to_owned());
+        config.sign_in.oidc_client_secret = Hidden(secret.to_owned());
+        Provider::new(&config, OperatorRule { claim: String::new(), values: vec![] }, Arc::new(TcpTransport)).unwrap()
+    }
+
+    #[test]
+    fn credentials_are_the_same_to_providers_that_decode_them_and_to_those_that_do_not() {
+        let header = |client_id: &str, secret: &str| {
+            let provider = provider(client_id, secret);
+            let (header, form) = provider.credentials(Proof::Header);
+            assert!(form.is_empty());
+            let pair = header.unwrap().strip_prefix("Basic ").map(|pair| BASE64.decode(pair.as_bytes()).unwrap());
+            String::from_utf8(pair.unwrap()).unwrap()
+        };
+        // As Google and Entra ID draw them.
+        let google = ("1234567890-abcdef.apps.googleusercontent.com", "GOCSPX-a_b-c.d");
+        assert_eq!(header(google.0, google.1), format!("{}:{}", google.0, google.1));
+        assert_eq!(header("7d4c-1", "x1Y8Q~a.b_c-d"), "7d4c-1:x1Y8Q~a.b_c-d");
+        assert_eq!(header("a:b", "a secret+of/100%"), "a%3Ab:a%20secret%2Bof/100%25");
+    }
+
+    #[test]
+    fn the_secret_is_shown_in_the_ways_that_the_provider_takes() {
+        let ways = |has_secret, methods: &[&str]| {
+            proofs(has_secret, &methods.iter().map(|method| (*method).to_owned()).collect::<Vec<_>>())
+        };
+        assert_eq!(ways(true, &[]), [Proof::Header]);
+        assert_eq!(ways(true, &["client_secret_post", "client_secret_basic"]), [Proof::Header, Proof::Form]);
+        assert_eq!(ways(true, &["client_secret_post", "private_key_jwt"]), [Proof::Form]);
+        assert_eq!(ways(false, &["client_secret_basic"]), [Proof::Nothing]);
+    }
+}

@@ -1,0 +1,135 @@
+//! Passkeys: adding one, and signing in by one. A challenge is kept by the browser; it says when it was drawn, and the authenticator signs it. The
+//! cluster knows which ones were answered: an answer is good once.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use data_encoding::BASE64URL_NOPAD;
+use hansard_domain::meta::accounts::{Attribute, CredentialKind};
+use hansard_domain::{Refusal, RequestId};
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::http_util::response;
+use hansard_router_base::{reason, refuse};
+use http::StatusCode;
+use http::header::SET_COOKIE;
+use serde_json::{Value, json};
+
+use super::SignIn;
+use super::begin::{begin_by, done};
+use super::passwords::check_offered;
+use super::request::{Own, Refused};
+use super::webauthn::{ALGORITHMS, Made, Passkey, PasskeyError, Used, Wanted};
+use crate::accounts::sha256;
+
+/// The cookie that holds a challenge.
+const COOKIE: &str = "hansard-passkey";
+/// How long somebody may look for their key.
+const SECONDS: i64 = 300;
+
+impl From<PasskeyError> for Refused {
+    fn from(error: PasskeyError) -> Self {
+        Self(refuse::unauthenticated(reason::SIGN_IN_REFUSED, &error.to_string()))
+    }
+}
+
+/// `POST /v1/sign-in/passkey/begin`.
+pub(super) async fn begin_using(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
+    let options = |challenge: &str| json!({ "challenge": challenge, "rpId": own.site.host(), "timeout": SECONDS * 1_000, "userVerification": "required" });
+    Ok(challenge(&sign_in, &own, options))
+}
+
+/// `POST /v1/sign-in/passkey/finish`, with `PublicKeyCredential.toJSON()`.
+pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
+    let used: Used = own.read()?;
+    let (id, challenge, origin) = (used.id()?, challenged(&sign_in, &own)?, own.site.origin());
+    let unknown = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "nobody here has this passkey");
+    let held = sign_in.identity.accounts().passkey(&id).await?.ok_or_else(unknown)?;
+    let (holder, kept) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
+    let now = used.check(&kept, &Wanted { challenge, origin: &origin, host: own.site.host() })?;
+    let known = &held.credential.attributes;
+    // Not for its name alone, which those of earlier releases lack: it would be dated anew.
+    if now != kept {
+        let (request, label) = (RequestId::from_bytes(sign_in.identity.entropy.id()), known.text(Attribute::Label));
+        sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &now.to_bytes()).await?;
+    }
+    let request = answer_to(challenge);
+    let begun = begin_by(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false, ""), request).await;
+    Ok(done(begun.map_err(|refused| match status::has_reason(&refused, Refusal::RequestReused.reason()) {
+        true => refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this answer of the passkey was used: begin again"),
+        false => refused,
+    })?))
+}
+
+/// `POST /v1/account/passkey/begin`.
+pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
+    let who = own.signed_in(&sign_in).await?.holder;
+    let company = Some(sign_in.config.company.as_str()).filter(|name| !name.is_empty()).unwrap_or("Hansard");
+    let there = sign_in.identity.accounts().credentials(&who, CredentialKind::Passkey).await?;
+    let names = there.iter().map(|(_, row)| row.attributes.text(Attribute::ExternalId)).filter(|name| !name.is_empty());
+    let there: Vec<Value> = names.map(|name| json!({ "type": "public-key", "id": name })).collect();
+    let keys: Vec<Value> = ALGORITHMS.iter().map(|alg| json!({ "type": "public-key", "alg": alg })).collect();
+    let options = |challenge: &str| {
+        json!({
+            "challenge": challenge,
+            "rp": { "id": own.site.host(), "name": company },
+            "user": { "id": BASE64URL_NOPAD.encode(who.person.as_bytes()), "name": who.name(), "displayName": who.name() },
+            "pubKeyCredParams": keys,
+            // Or a second one would take the place of the first, which stays in the list and lets nobody in.
+            "excludeCredentials": there,
+            "timeout": SECONDS * 1_000,
+            "attestation": "none",
+            "authenticatorSelection": { "residentKey": "required", "requireResidentKey": true, "userVerification": "required" },
+        })
+    };
+    Ok(challenge(&sign_in, &own, options))
+}
+
+/// `POST /v1/account/passkey/finish`, with `PublicKeyCredential.toJSON()`, and a `label` if one wishes.
+pub(super) async fn finish_adding(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    check_offered(&sign_in)?;
+    let who = own.signed_in(&sign_in).await?.holder;
+    let (made, said): (Made, Value) = (own.read()?, own.read()?);
+    let (challenge, origin) = (challenged(&sign_in, &own)?, own.site.origin());
+    let (id, passkey) = made.check(&Wanted { challenge, origin: &origin, host: own.site.host() })?;
+    let label = said["label"].as_str().unwrap_or("Passkey");
+    sign_in.identity.accounts().add_passkey(&who, answer_to(challenge), &id, label, &passkey.to_bytes()).await?;
+    Ok(done(own.site.set_cookie(COOKIE, "", 0, false)))
+}
+
+/// Draws a challenge: the time, and 24 random bytes.
+fn challenge(sign_in: &SignIn, own: &Own, options: impl FnOnce(&str) -> Value) -> Response {
+    let mut bytes = [0; 32];
+    sign_in.identity.entropy.fill(&mut bytes);
+    bytes[..8].copy_from_slice(&now_s(sign_in).to_be_bytes());
+    let challenge = BASE64URL_NOPAD.encode(&bytes);
+    let cookie = own.site.set_cookie(COOKIE, &challenge, SECONDS, false);
+    ([(SET_COOKIE, cookie)], response::json(StatusCode::OK, options(&challenge).to_string())).into_response()
+}
+
+/// The challenge that the browser has, if it is not too old.
+fn challenged<'a>(sign_in: &SignIn, own: &'a Own) -> Result<&'a str, Status> {
+    let challenge = own.site.cookie(&own.headers, COOKIE);
+    let drawn_s = challenge.and_then(|text| {
+        let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;
+        bytes.first_chunk().map(|time| i64::from_be_bytes(*time))
+    });
+    // Another router's clock may be ahead.
+    let fresh = drawn_s.is_some_and(|drawn_s| (drawn_s - SECONDS..=drawn_s + SECONDS).contains(&now_s(sign_in)));
+    let late = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "that took too long: begin again");
+    challenge.filter(|_| fresh).ok_or_else(late)
+}
+
+/// The request that an answer makes: the same for whoever sends it again.
+fn answer_to(challenge: &str) -> RequestId {
+    let hash = sha256(&[b"hansard passkey answer", challenge.as_bytes()]);
+    RequestId::from_bytes(*hash.first_chunk().expect("32 bytes begin with 16"))
+}
+
+fn now_s(sign_in: &SignIn) -> i64 {
+    sign_in.identity.clock.now_us().div_euclid(1_000_000)
+}

@@ -1,0 +1,114 @@
+//! Signing in by a password of one's own.
+
+use std::sync::Arc;
+
+use axum::extract::State;
+use axum::response::Response;
+use hansard_domain::RequestId;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::{reason, refuse};
+use serde::Deserialize;
+use tonic::Code;
+
+use super::SignIn;
+use super::begin::{begin, begin_anew, done};
+use super::hashing::check_new;
+use super::request::{Own, Refused};
+use crate::accounts::Holder;
+
+#[derive(Deserialize)]
+struct Given {
+    name: String,
+    password: String,
+}
+
+#[derive(Deserialize)]
+struct Changed {
+    #[serde(default)]
+    current: String,
+    password: String,
+}
+
+/// `POST /v1/sign-in/password`: by the password that the company's directory has, or by one's own.
+pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    let Given { name, password } = own.read()?;
+    if sign_in.ldap.is_none() {
+        check_offered(&sign_in)?;
+    }
+    let account = name.to_lowercase();
+    count(&sign_in, &own, &account).await?;
+    let (holder, operator) = match by_directory(&sign_in, (&name, &password), &own.peer.host()).await {
+        Ok(Some(found)) => found,
+        // Somebody may have been invited who is not there, or it does not answer.
+        asked => {
+            let found = match sign_in.config.has_passwords() {
+                true => sign_in.identity.accounts().by_user_name(&name).await?,
+                false => None,
+            };
+            let fits = check(&sign_in, found, password).await;
+            (fits.map_err(|refused| asked.err().unwrap_or(refused))?, false)
+        }
+    };
+    sign_in.identity.accounts().count_guess(&account, &own.peer.host(), true, 0).await?;
+    Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
+}
+
+/// Who it is by the company's directory, and whether they are an operator by its word; nobody if it does not take name and password.
+async fn by_directory(sign_in: &SignIn, given: (&str, &str), address: &str) -> Result<Option<(Holder, bool)>, Status> {
+    let Some(ldap) = &sign_in.ldap else { return Ok(None) };
+    ldap.check(&sign_in.identity, given, address).await
+}
+
+/// `POST /v1/account/password`: another one, or the first.
+pub(super) async fn change_password(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+    let Changed { current, password } = own.read()?;
+    check_offered(&sign_in)?;
+    let holder = own.signed_in(&sign_in).await?.holder;
+    check_new(&password, holder.name())?;
+    if sign_in.identity.accounts().password(holder.person).await?.is_some() {
+        let account = holder.person.to_string();
+        count(&sign_in, &own, &account).await?;
+        check(&sign_in, Some(holder.clone()), current).await?;
+        sign_in.identity.accounts().count_guess(&account, &own.peer.host(), true, 0).await?;
+    }
+    let hash = sign_in.passwords.hash(password, &*sign_in.identity.entropy).await?;
+    sign_in
+        .identity
+        .accounts()
+        .set_password(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), &hash)
+        .await?;
+    Ok(done(begin_anew(&sign_in, &own, &holder).await?))
+}
+
+/// Refuses what this router does not offer.
+pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
+    if sign_in.config.has_passwords() {
+        return Ok(());
+    }
+    let text = "people don't sign in by passwords or passkeys of their own here";
+    Err(status::new(Code::Unimplemented, reason::SIGN_IN_UNAVAILABLE, text))
+}
+
+/// Counts a try before it is looked at; `account` is what it is counted by.
+async fn count(sign_in: &SignIn, own: &Own, account: &str) -> Result<(), Status> {
+    let Some(wait) = sign_in.identity.accounts().count_guess(account, &own.peer.host(), false, 0).await? else {
+        return Ok(());
+    };
+    let text = "too many wrong passwords: wait a little, or use a passkey";
+    Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait))
+}
+
+/// Whose password it is. Nobody hears whether the name or the password is wrong.
+async fn check(sign_in: &SignIn, found: Option<Holder>, password: String) -> Result<Holder, Status> {
+    let kept = match &found {
+        Some(holder) => sign_in.identity.accounts().password(holder.person).await?,
+        None => None,
+    };
+    let fits = sign_in.passwords.fits(password, kept).await?;
+    let refused = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this name and password don't belong together");
+    found.filter(|_| fits).ok_or_else(|| {
+        sign_in.identity.metrics.sign_in_refused("wrong_password");
+        refused()
+    })
+}

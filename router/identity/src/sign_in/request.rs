@@ -1,0 +1,91 @@
+//! A request that only the page itself can have made.
+
+use std::sync::Arc;
+
+use axum::body::Body;
+use axum::extract::{FromRequest, Request};
+use axum::response::{IntoResponse, Response};
+use hansard_domain::limits::MAX_FRAME_BYTES;
+use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::{body, response};
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::{reason, refuse};
+use hansard_runtime::net::PeerInfo;
+use hansard_runtime::shares::Share;
+use http::HeaderMap;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use super::site::Site;
+use super::{GUESTS, SignIn};
+
+/// A refusal, as programs read it.
+#[derive(Debug)]
+pub(crate) struct Refused(pub(super) Status);
+
+impl From<Status> for Refused {
+    fn from(status: Status) -> Self {
+        Self(status)
+    }
+}
+
+impl IntoResponse for Refused {
+    fn into_response(self) -> Response {
+        response::refused(&self.0)
+    }
+}
+
+/// See the module. Its address has a place for it, as anybody may ask.
+pub(crate) struct Own {
+    pub(super) site: Site,
+    pub(super) headers: HeaderMap,
+    pub(super) peer: PeerInfo,
+    body: Vec<u8>,
+    _place: Share,
+}
+
+impl FromRequest<Arc<SignIn>> for Own {
+    type Rejection = Refused;
+
+    async fn from_request(request: Request<Body>, sign_in: &Arc<SignIn>) -> Result<Self, Refused> {
+        let (head, body) = request.into_parts();
+        let peer = peer(&head.extensions)?;
+        let site = sign_in.site(&head.headers, &peer)?;
+        site.check_own(&head.headers)?;
+        let _place = sign_in.place(&peer).await?;
+        let body = body::read(body, MAX_FRAME_BYTES).await?;
+        Ok(Self { site, headers: head.headers, peer, body, _place })
+    }
+}
+
+impl Own {
+    /// What the page has sent.
+    pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
+        let wrong =
+            |error| refuse::frame(reason::INVALID_ARGUMENT, format!("the body is not what it should be: {error}"));
+        serde_json::from_slice(&self.body).map_err(wrong)
+    }
+
+    /// Whether it has sent anything.
+    pub(super) fn is_empty(&self) -> bool {
+        self.body.is_empty()
+    }
+}
+
+/// Who is on the other side of a connection.
+pub(super) fn peer(extensions: &http::Extensions) -> Result<PeerInfo, Status> {
+    let unknown = || refuse::wrong_answer().into_status();
+    extensions.get::<PeerInfo>().cloned().ok_or_else(unknown)
+}
+
+impl SignIn {
+    pub(super) fn site(&self, headers: &HeaderMap, peer: &PeerInfo) -> Result<Site, Status> {
+        Site::of(self.config.public_url.as_deref(), headers, peer)
+    }
+
+    /// A place among those of an address.
+    pub(super) async fn place(&self, peer: &PeerInfo) -> Result<Share, Status> {
+        let place = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
+        place.ok_or_else(|| refuse::overloaded("requests of people from this address who are not signed in", GUESTS))
+    }
+}

@@ -1,0 +1,209 @@
+//! Where the browser believes to be, and whether a request comes from there.
+
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_router_base::{reason, refuse};
+use hansard_runtime::net::PeerInfo;
+use http::header::{COOKIE, HOST, ORIGIN};
+use http::{HeaderMap, HeaderName, HeaderValue};
+use tonic::Code;
+
+/// An origin: scheme, host and port.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct Site {
+    secure: bool,
+    /// With its port, unless that is the scheme's own.
+    authority: String,
+}
+
+impl Site {
+    /// What the settings say, or else what the browser asked for.
+    pub(crate) fn of(public_url: Option<&str>, headers: &HeaderMap, peer: &PeerInfo) -> Result<Self, Status> {
+        if let Some((scheme, authority)) = public_url.and_then(|url| url.split_once("://")) {
+            return Ok(Self::new(scheme == "https", authority));
+        }
+        let authority = one(headers, &HOST).filter(|host| is_authority(host));
+        let missing = || refuse::frame(reason::INVALID_ARGUMENT, "the request's head names no host");
+        Ok(Self::new(peer.encrypted, authority.ok_or_else(missing)?))
+    }
+
+    fn new(secure: bool, authority: &str) -> Self {
+        let own_port = if secure { ":443" } else { ":80" };
+        let authority = authority.strip_suffix(own_port).unwrap_or(authority).to_ascii_lowercase();
+        Self { secure, authority }
+    }
+
+    /// As browsers write it.
+    pub(crate) fn origin(&self) -> String {
+        format!("http{}://{}", if self.secure { "s" } else { "" }, self.authority)
+    }
+
+    /// The host without its port.
+    pub(crate) fn host(&self) -> &str {
+        self.split().0
+    }
+
+    /// Whether the host has a name, and not an address alone.
+    pub(crate) fn has_name(&self) -> bool {
+        !self.host().starts_with('[') && self.host().parse::<std::net::IpAddr>().is_err()
+    }
+
+    fn split(&self) -> (&str, Option<&str>) {
+        match self.authority.rsplit_once(':') {
+            Some((host, port)) if !port.ends_with(']') => (host, Some(port)),
+            _ => (&self.authority, None),
+        }
+    }
+
+    /// Refuses what another site's page has made: it would come with this site's cookies all the same.
+    pub(crate) fn check_own(&self, headers: &HeaderMap) -> Result<(), Status> {
+        let from = one(headers, &ORIGIN);
+        let fetched = one(headers, &HeaderName::from_static("sec-fetch-site"));
+        if from == Some(&self.origin()) && fetched.is_none_or(|site| site == "same-origin") {
+            return Ok(());
+        }
+        let text = format!(
+            "only a page of {} may ask for this; if that is not where the browser is, the router needs `public_url`",
+            self.origin()
+        );
+        Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
+    }
+
+    /// Refuses what another site's page has made to be loaded into it. Browsers say so, where they trust the way.
+    pub(crate) fn check_visit(&self, headers: &HeaderMap) -> Result<(), Status> {
+        let from = one(headers, &HeaderName::from_static("sec-fetch-site"));
+        if from.is_none_or(|site| site == "same-origin" || site == "none") {
+            return Ok(());
+        }
+        let text = format!("only a page of {} may load this", self.origin());
+        Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
+    }
+
+    /// A cookie's name here. Browsers keep cookies of all ports of a host together, so the port is part of it. Over TLS its name binds it to
+    /// this very host.
+    fn cookie_name(&self, name: &str) -> String {
+        let port = self.split().1.map(|port| format!("-{port}")).unwrap_or_default();
+        format!("{}{name}{port}", self.prefix())
+    }
+
+    fn prefix(&self) -> &'static str {
+        if self.secure { "__Host-" } else { "" }
+    }
+
+    /// A cookie's value.
+    pub(crate) fn cookie<'a>(&self, headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+        let wanted = self.cookie_name(name);
+        let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
+        let mut pairs = all.flat_map(|all| all.split(';')).filter_map(|pair| pair.trim().split_once('='));
+        pairs.find_map(|(name, value)| (name == wanted).then_some(value))
+    }
+
+    /// Headers that have a browser forget all cookies whose names begin so.
+    pub(crate) fn forget_cookies(&self, headers: &HeaderMap, beginning: &str) -> Vec<HeaderValue> {
+        let beginning = format!("{}{beginning}", self.prefix());
+        let all = headers.get_all(COOKIE).into_iter().filter_map(|value| value.to_str().ok());
+        let names = all.flat_map(|all| all.split(';')).filter_map(|pair| Some(pair.trim().split_once('=')?.0));
+        names.filter(|name| name.starts_with(&beginning)).filter_map(|name| self.header(name, "", 0, true)).collect()
+    }
+
+    /// A header that sets a cookie for so long; none to forget it. `from_elsewhere`: it is sent also when another site leads here.
+    pub(crate) fn set_cookie(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> HeaderValue {
+        let header = self.header(&self.cookie_name(name), value, seconds, from_elsewhere);
+        header.expect("names and values of ours are base64url")
+    }
+
+    fn header(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> Option<HeaderValue> {
+        let same_site = if from_elsewhere { "Lax" } else { "Strict" };
+        let secure = if self.secure { "; Secure" } else { "" };
+        let text = format!("{name}={value}; Path=/; Max-Age={seconds}; HttpOnly; SameSite={same_site}{secure}");
+        HeaderValue::try_from(text).ok()
+    }
+}
+
+/// A header's value, if there is exactly one.
+fn one<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
+    let mut all = headers.get_all(name).into_iter();
+    all.next().filter(|_| all.next().is_none())?.to_str().ok()
+}
+
+fn is_authority(host: &str) -> bool {
+    !host.is_empty() && host.bytes().all(|byte| byte.is_ascii_alphanumeric() || b".-_:[]".contains(&byte))
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_runtime::net::Admittance;
+
+    use super::*;
+
+    fn peer(encrypted: bool) -> PeerInfo {
+        PeerInfo { role: None, encrypted, address: "10.0.0.1:5".to_owned(), admittance: Admittance::default() }
+    }
+
+    fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {
+        let pairs = pairs.iter().map(|(name, value)| (HeaderName::from_static(name), value.parse().unwrap()));
+        pairs.collect()
+    }
+
+    #[test]
+    fn only_the_own_page_is_believed() {
+        let asked = |more: &[(&'static str, &str)]| {
+            let headers = headers(&[&[("host", "localhost:20413")], more].concat());
+            Site::of(None, &headers, &peer(false)).unwrap().check_own(&headers).is_ok()
+        };
+        assert!(asked(&[("origin", "http://localhost:20413")]));
+        assert!(asked(&[("origin", "http://localhost:20413"), ("sec-fetch-site", "same-origin")]));
+        for foreign in [
+            &[][..],
+            &[("origin", "null")],
+            &[("origin", "http://localhost")],
+            &[("origin", "http://localhost:20414")],
+            &[("origin", "https://localhost:20413")],
+            &[("origin", "http://localhost:20413.evil.example")],
+            &[("origin", "http://localhost:20413"), ("sec-fetch-site", "same-site")],
+            &[("origin", "http://localhost:20413"), ("sec-fetch-site", "cross-site")],
+            &[("sec-fetch-site", "same-origin")],
+        ] {
+            assert!(!asked(foreign), "{foreign:?}");
+        }
+    }
+
+    #[test]
+    fn something_in_front_that_encrypts_is_told_by_the_settings() {
+        let headers = headers(&[("host", "10.0.0.9:7501"), ("origin", "https://chat.example.com")]);
+        let site = Site::of(Some("https://chat.example.com"), &headers, &peer(false)).unwrap();
+        site.check_own(&headers).unwrap();
+        assert!(site.set_cookie("hansard", "x", 60, false).to_str().unwrap().starts_with("__Host-hansard=x; Path=/;"));
+        assert!(Site::of(None, &headers, &peer(false)).unwrap().check_own(&headers).is_err());
+    }
+
+    #[test]
+    fn cookies_are_bound_to_host_and_port_and_shown_to_no_script() {
+        let site = |host: &str, secure| Site::of(None, &headers(&[("host", host)]), &peer(secure)).unwrap();
+        let set =
+            |host: &str, secure| site(host, secure).set_cookie("hansard", "x", 60, false).to_str().unwrap().to_owned();
+        assert_eq!(set("localhost:20413", false), "hansard-20413=x; Path=/; Max-Age=60; HttpOnly; SameSite=Strict");
+        assert_eq!(
+            set("Chat.Example:443", true),
+            "__Host-hansard=x; Path=/; Max-Age=60; HttpOnly; SameSite=Strict; Secure"
+        );
+        assert!(
+            set("[::1]:8443", true).starts_with("__Host-hansard-8443=")
+                && set("[::1]", true).starts_with("__Host-hansard=")
+        );
+        let both = headers(&[("cookie", "hansard-1=a; hansard-2=b;hansard=c")]);
+        assert_eq!(site("localhost:2", false).cookie(&both, "hansard"), Some("b"));
+        assert_eq!(
+            site("localhost:2", true).cookie(&both, "hansard"),
+            None,
+            "one of plaintext counts for nothing over TLS"
+        );
+        let forgotten = site("localhost:2", false).forget_cookies(&both, "hansard-");
+        assert_eq!(forgotten.len(), 2);
+        assert_eq!(forgotten[0], "hansard-1=; Path=/; Max-Age=0; HttpOnly; SameSite=Lax");
+        for host in ["", "a b", "evil/", "a@b", "a\"b"] {
+            let given = Site::of(None, &headers(&[("host", host)]), &peer(false));
+            assert!(given.is_err(), "{host:?}");
+        }
+    }
+}

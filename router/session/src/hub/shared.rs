@@ -1,0 +1,127 @@
+//! An entry on its way to many followers: encoded once for each codec.
+
+use std::sync::{Arc, OnceLock};
+
+use bytes::Bytes;
+use hansard_domain::{Kind, PersonId, RoomId};
+use hansard_proto::cluster::v1 as edge;
+use hansard_proto::json;
+use hansard_proto::v1::{ConnectResponse, Event, connect_response::Frame};
+use hansard_router_base::convert;
+use prost::Message;
+
+use super::budget::Kept;
+use crate::codec::Codec;
+
+/// One entry of a room, ready to be sent.
+#[derive(Debug)]
+pub(crate) struct SharedEvent {
+    /// Its seq.
+    pub(crate) seq: u64,
+    /// The person who did it; `None` for the system.
+    pub(crate) actor: Option<PersonId>,
+    /// The person whose membership it ends.
+    pub(crate) ends: Option<PersonId>,
+    /// The message that it tells of anew: it is for those who may see that.
+    pub(crate) tells_of: Option<u64>,
+    /// Whether entries before it lost their content.
+    pub(super) erases: bool,
+    proto: Bytes,
+    json: OnceLock<Bytes>,
+    /// Where its bytes are counted for as long as it is there.
+    counted_by: Option<Arc<Kept>>,
+}
+
+impl SharedEvent {
+    /// Encodes an entry as a node sent it.
+    pub(crate) fn from_entry(room: RoomId, entry: &edge::Entry) -> Self {
+        let actor = convert::person(&entry.actor);
+        let ends = match u16::try_from(entry.kind).ok().and_then(Kind::from_number) {
+            Some(Kind::Left) => actor,
+            Some(Kind::Removed) => convert::person(&entry.person),
+            _ => None,
+        };
+        Self::new(convert::event(room, entry), actor, ends)
+    }
+
+    /// Encodes an event; `ends` names the person whose membership it ends.
+    pub(crate) fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
+        let tells = Kind::ALL.iter().any(|kind| kind.tells_of_target() && kind.name() == event.kind);
+        let (seq, tells_of) = (event.seq, tells.then_some(event.target_seq));
+        let erases = !event.gone_seqs.is_empty();
+        let frame = ConnectResponse { frame: Some(Frame::Event(event)) };
+        Self {
+            seq,
+            actor,
+            ends,
+            tells_of,
+            erases,
+            proto: frame.encode_to_vec().into(),
+            json: OnceLock::new(),
+            counted_by: None,
+        }
+    }
+
+    /// The encoded frame, shared by all who ask.
+    pub(crate) fn encoded(&self, codec: Codec) -> Bytes {
+        match codec {
+            Codec::Proto => self.proto.clone(),
+            Codec::Json => self.json.get_or_init(|| self.to_json()).clone(),
+        }
+    }
+
+    /// What it costs to keep in a room's ring, bytes: a JSON copy is reckoned with, as large as the other, be it made or not.
+    pub(crate) fn cost(&self) -> usize {
+        2 * self.proto.len() + size_of::<Self>()
+    }
+
+    /// What it takes now, bytes.
+    pub(super) fn weight(&self) -> usize {
+        self.proto.len() + self.json.get().map_or(0, Bytes::len) + size_of::<Self>()
+    }
+
+    /// Counts its bytes from now on, a JSON copy's as soon as there is one.
+    pub(super) fn count(&mut self, kept: &Arc<Kept>) {
+        kept.add(self.weight());
+        self.counted_by = Some(kept.clone());
+    }
+
+    fn to_json(&self) -> Bytes {
+        let text = json::encode_dynamic("hansard.v1.ConnectResponse", &self.proto);
+        let json: Bytes = text.expect("a frame that this process encoded is valid").into();
+        if let Some(kept) = &self.counted_by {
+            kept.add(json.len());
+        }
+        json
+    }
+}
+
+impl Drop for SharedEvent {
+    fn drop(&mut self) {
+        if let Some(kept) = &self.counted_by {
+            kept.sub(self.weight());
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_proto::convert::bytes;
+
+    use super::*;
+
+    #[test]
+    fn ends_are_known() {
+        let (actor, other) = (PersonId::from_bytes([1; 16]), PersonId::from_bytes([2; 16]));
+        let entry = |kind: Kind| edge::Entry {
+            kind: kind.number().into(),
+            actor: bytes(actor),
+            person: bytes(other),
+            ..edge::Entry::default()
+        };
+        let room = RoomId::from_bytes([3; 16]);
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Left)).ends, Some(actor));
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Removed)).ends, Some(other));
+        assert_eq!(SharedEvent::from_entry(room, &entry(Kind::Invited)).ends, None);
+    }
+}

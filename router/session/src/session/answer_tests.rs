@@ -1,0 +1,76 @@
+//! Whoever sent something finds the answer to it, and whoever answers stays.
+
+use hansard_proto::FrameIds;
+use hansard_proto::v1::Send;
+use hansard_proto::v1::connect_request::Frame as Asked;
+use hansard_proto::v1::connect_response::Frame;
+use hansard_router::connection;
+
+use super::tests::{REQUEST, ROOM, opened, refused, say, sent};
+use super::*;
+use crate::codec::Codec;
+
+#[test]
+fn what_is_malformed_is_answered_by_what_it_is_about() {
+    let (mut session, now, _) = opened(vec![]);
+    let mut answer = |about: FrameIds| {
+        let mut out = Vec::new();
+        session.on_frame(now, Err(FrameFault::Malformed("no".into(), about)), &mut out);
+        assert_eq!(refused(&out), "FRAME_MALFORMED");
+        sent(&out)[0].clone()
+    };
+    let (uuid, digits) = ("08080808-0808-0808-0808-080808080808", REQUEST.to_string());
+    let send = answer(FrameIds { request_id: uuid.into(), room: ROOM.to_string(), call: None });
+    let Frame::Refusal(refusal) = send else { panic!("{send:?}") };
+    assert_eq!((refusal.request_id, refusal.request_id_as_sent, refusal.room), (digits, uuid.into(), ROOM.to_string()));
+    let call = answer(FrameIds { call: Some(77), ..FrameIds::default() });
+    assert!(matches!(call, Frame::Reply(reply) if reply.id == 77));
+}
+
+/// Browsers' `crypto.randomUUID()` writes them so.
+#[test]
+fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
+    let (mut session, now, _) = opened(vec![]);
+    let uuid = "08080808-0808-0808-0808-080808080808";
+    let (request_id, room) = (uuid.to_owned(), ROOM.to_string());
+    let send = |text: &str| {
+        Asked::Send(Send { request_id: request_id.clone(), room: room.clone(), text: text.into(), ..Send::default() })
+    };
+    let out = say(&mut session, now, send("x"));
+    let [Effect::Propose(_, spelling)] = out[..] else { panic!("{out:?}") };
+    let tag = Tag { request: REQUEST, room: ROOM, spelling };
+    for codec in [Codec::Json, Codec::Proto] {
+        let ack = codec.ack(tag, Committed { seq: 9, time_us: 1 });
+        let ack: v1::ConnectResponse = match codec {
+            Codec::Json => hansard_proto::json::decode(std::str::from_utf8(&ack).unwrap()).unwrap(),
+            Codec::Proto => prost::Message::decode(ack).unwrap(),
+        };
+        let Some(Frame::Ack(ack)) = ack.frame else { panic!("{ack:?}") };
+        assert_eq!((ack.request_id, ack.request_id_as_sent.as_str()), (REQUEST.to_string(), uuid));
+    }
+    let mut out = Vec::new();
+    session.on_committed(tag, Err(status::unknown_outcome("x")), &mut out);
+    out.extend(say(&mut session, now, send("")));
+    for frame in sent(&out) {
+        let Frame::Refusal(refusal) = frame else { panic!("{frame:?}") };
+        assert_eq!((&refusal.request_id, refusal.request_id_as_sent.as_str()), (&REQUEST.to_string(), uuid));
+    }
+}
+
+/// Hidden pages' timers run once a minute, and libraries keep alive by frames of the carrier.
+#[test]
+fn a_client_that_answers_probes_alone_stays() {
+    let (mut session, start, _) = opened(vec![]);
+    for answer in 0..3 {
+        let now = start + Duration::from_secs(answer * 30);
+        let mut out = Vec::new();
+        session.on_frame(now, Ok(codec::Asked::Nothing), &mut out);
+        assert!(out.is_empty());
+        assert_eq!(session.next_tick(), Some(now + PING_INTERVAL));
+        session.on_tick(now + PING_INTERVAL, &mut out);
+        assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
+        out.clear();
+        session.on_tick(now + PING_INTERVAL * 2 - Duration::from_millis(1), &mut out);
+        assert!(out.is_empty(), "asked once an interval");
+    }
+}
