@@ -100,7 +100,7 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
 #[test]
 fn every_other_reason_is_named() {
     let page = read(REFERENCE);
-    for file in ["proto/src/reason.rs", "router/src/reason.rs"] {
+    for file in ["proto/src/reason.rs", "router/base/src/reason.rs"] {
         let source = read(file);
         let mut found = 0;
         for line in source.lines().filter(|line| line.starts_with("pub") && line.contains(" const ")) {
@@ -138,7 +138,9 @@ fn codes_are_those_that_are_sent() {
     let page = read(REFERENCE);
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     let mut sent = vec![];
-    codes(&root.join("router/src"), &mut sent);
+    for folder in ["router/src", "router/base/src", "router/identity/src", "router/session/src"] {
+        codes(&root.join(folder), &mut sent);
+    }
     codes(&root.join("node/src"), &mut sent);
     assert!(sent.len() > 5, "{sent:?}");
     let upper = |code: &str| code.chars().filter(char::is_ascii_alphabetic).collect::<String>().to_uppercase();

@@ -2,9 +2,9 @@
 
 /// Names a connection; a node that is linked anew has another one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct ConnId {
+pub struct ConnId {
     /// The node.
-    pub(crate) node: u64,
+    pub node: u64,
     /// Counts the links of this router.
-    pub(crate) generation: u64,
+    pub generation: u64,
 }

@@ -5,40 +5,40 @@ use std::ops::RangeInclusive;
 use bytes::Bytes;
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1 as edge;
-pub(crate) use hansard_proto::convert::duration;
+pub use hansard_proto::convert::duration;
 use hansard_proto::v1;
 use prost_types::{Duration, Timestamp};
 
 /// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
-pub(crate) const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
 
 /// A timestamp from microseconds UTC, as [`timestamp_s`] makes one from seconds.
-pub(crate) fn timestamp(us: i64) -> Timestamp {
+pub fn timestamp(us: i64) -> Timestamp {
     hansard_proto::convert::timestamp(us.clamp(SECONDS.start() * 1_000_000, SECONDS.end() * 1_000_000))
 }
 
 /// A timestamp from seconds UTC; the first or last one for what is beyond them, as tokens and clients may say.
-pub(crate) fn timestamp_s(seconds: i64) -> Timestamp {
+pub fn timestamp_s(seconds: i64) -> Timestamp {
     Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
 }
 
 /// A duration from milliseconds.
-pub(crate) fn milliseconds(milliseconds: u32) -> Duration {
+pub fn milliseconds(milliseconds: u32) -> Duration {
     Duration { seconds: i64::from(milliseconds / 1_000), nanos: (milliseconds % 1_000 * 1_000_000) as i32 }
 }
 
 /// A room's id from the wire.
-pub(crate) fn room(bytes: &Bytes) -> Option<RoomId> {
+pub fn room(bytes: &Bytes) -> Option<RoomId> {
     RoomId::from_slice(bytes).ok()
 }
 
 /// A person's id from the wire.
-pub(crate) fn person(bytes: &Bytes) -> Option<PersonId> {
+pub fn person(bytes: &Bytes) -> Option<PersonId> {
     PersonId::from_slice(bytes).ok()
 }
 
 /// A person's id as clients see it; empty for the system.
-pub(crate) fn person_text(bytes: &Bytes) -> String {
+pub fn person_text(bytes: &Bytes) -> String {
     match person(bytes) {
         Some(person) if person != PersonId::SYSTEM => person.to_string(),
         _ => String::new(),
@@ -46,12 +46,12 @@ pub(crate) fn person_text(bytes: &Bytes) -> String {
 }
 
 /// A room's id as clients see it.
-pub(crate) fn room_text(bytes: &Bytes) -> String {
+pub fn room_text(bytes: &Bytes) -> String {
     room(bytes).map(|room| room.to_string()).unwrap_or_default()
 }
 
 /// An entry as clients see it. One that cannot be read (a fault of the node's) keeps its place and says nothing.
-pub(crate) fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
+pub fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
     hansard_proto::convert::event_from_wire(room, entry).unwrap_or_else(|error| {
         tracing::error!(%error, seq = entry.seq, "a node sent an entry that cannot be read");
         v1::Event {
@@ -64,7 +64,7 @@ pub(crate) fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
 }
 
 /// A gap as clients see it.
-pub(crate) fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
+pub fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
     v1::Gap {
         room: room.to_owned(),
         from_seq: gap.from_seq,
@@ -74,13 +74,13 @@ pub(crate) fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
 }
 
 /// The reactions to a message as clients see them.
-pub(crate) fn reactions(of: edge::MessageReactions) -> v1::MessageReactions {
+pub fn reactions(of: edge::MessageReactions) -> v1::MessageReactions {
     let shown = |edge::ReactionCount { reaction, people, own }| v1::ReactionCount { reaction, people, own };
     v1::MessageReactions { seq: of.seq, counts: of.counts.into_iter().map(shown).collect() }
 }
 
 /// A thread as clients see it.
-pub(crate) fn thread(of: edge::ThreadView) -> v1::Thread {
+pub fn thread(of: edge::ThreadView) -> v1::Thread {
     v1::Thread {
         seq: of.seq,
         replies: of.replies,
@@ -92,7 +92,7 @@ pub(crate) fn thread(of: edge::ThreadView) -> v1::Thread {
 }
 
 /// A room as clients see it.
-pub(crate) fn room_view(view: &edge::RoomView) -> v1::Room {
+pub fn room_view(view: &edge::RoomView) -> v1::Room {
     v1::Room {
         id: room_text(&view.room),
         name: view.name.clone(),

@@ -14,52 +14,52 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
 /// Why something was refused: one of a fixed set of constants.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub(crate) struct Why {
+pub struct Why {
     /// The reason.
-    pub(crate) reason: String,
+    pub reason: String,
 }
 
 /// What carries a session.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub(crate) struct Carrier {
+pub struct Carrier {
     /// `grpc`, `websocket_json` or `websocket_proto`.
-    pub(crate) transport: &'static str,
+    pub transport: &'static str,
 }
 
 impl Carrier {
     /// Whether it is WebSocket.
-    pub(crate) fn is_websocket(&self) -> bool {
+    pub fn is_websocket(&self) -> bool {
         self.transport.starts_with("websocket")
     }
 }
 
 /// The router's metrics.
 #[derive(Debug)]
-pub(crate) struct Metrics {
+pub struct Metrics {
     /// Sessions that are open.
-    pub(crate) sessions: Family<Carrier, Gauge>,
+    pub sessions: Family<Carrier, Gauge>,
     /// Frames from clients.
-    pub(crate) frames_in: Family<Carrier, Counter>,
+    pub frames_in: Family<Carrier, Counter>,
     /// Frames to clients.
-    pub(crate) frames_out: Family<Carrier, Counter>,
+    pub frames_out: Family<Carrier, Counter>,
     /// Requests of authenticated people that this router refused.
-    pub(crate) refusals: Family<Why, Counter>,
+    pub refusals: Family<Why, Counter>,
     /// Messages of accounts that write more than people type.
-    pub(crate) flood_messages: Counter,
+    pub flood_messages: Counter,
     /// Tokens that were not admitted.
-    pub(crate) rejected: Family<Why, Counter>,
+    pub rejected: Family<Why, Counter>,
     /// Tokens that were admitted.
-    pub(crate) admitted: Counter,
+    pub admitted: Counter,
     /// Sign-ins by a browser that came to nothing.
     pub(crate) sign_ins_refused: Family<Why, Counter>,
     /// The identity provider says that it is another issuer than the settings name.
-    pub(crate) issuer_wrong: Gauge,
+    pub issuer_wrong: Gauge,
     /// Since when the provider's keys are known, by its last word.
-    pub(crate) keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
+    pub keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// Calls to the store of files that failed or took long.
-    pub(crate) file_store_troubles: Counter,
+    pub file_store_troubles: Counter,
     /// Sessions that ended by the router's will.
-    pub(crate) ended: Family<Why, Counter>,
+    pub ended: Family<Why, Counter>,
     /// Calls to nodes that failed.
     pub(crate) upstream_failures: Family<Why, Counter>,
     /// Tries of calls beyond the first.
@@ -67,40 +67,40 @@ pub(crate) struct Metrics {
     /// Seconds until a node's answer.
     pub(crate) upstream_seconds: Histogram,
     /// Links that stand.
-    pub(crate) links: Gauge,
+    pub links: Gauge,
     /// Links that broke or could not be made.
-    pub(crate) link_breaks: Counter,
+    pub link_breaks: Counter,
     /// Calls that wait for nodes.
-    pub(crate) link_calls: Gauge,
+    pub link_calls: Gauge,
     /// Rooms with a hub.
-    pub(crate) hubs: Gauge,
+    pub hubs: Gauge,
     /// Bytes of recent entries that hubs keep.
-    pub(crate) rings_bytes: Gauge,
+    pub rings_bytes: Gauge,
     /// Holes in feeds, each answered by a new subscription.
-    pub(crate) feed_holes: Counter,
+    pub feed_holes: Counter,
     /// Seconds since the last sure news of revocations.
-    pub(crate) directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
+    pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// Fetches of keys that failed.
-    pub(crate) jwks_failures: Counter,
+    pub jwks_failures: Counter,
     /// Refusals that were not reported, since too many waited or no node took them.
     pub(crate) refusals_dropped: Counter,
     /// Looks at the company's directory that took over what it says.
-    pub(crate) ldap_looks: Counter,
+    pub ldap_looks: Counter,
     /// Looks and sign-ins to which the directory, or the cluster, said something else than yes or no.
-    pub(crate) ldap_failures: Counter,
+    pub ldap_failures: Counter,
     /// People whom the directory had at the last look of this router.
-    pub(crate) ldap_people: Gauge,
+    pub ldap_people: Gauge,
     /// People who seem to have left it, and are too many to be locked out.
-    pub(crate) ldap_leavers_held: Gauge,
+    pub ldap_leavers_held: Gauge,
     /// Bytes of files that people have uploaded.
-    pub(crate) file_bytes_in: Counter,
+    pub file_bytes_in: Counter,
     /// Bytes of files that were sent to people.
-    pub(crate) file_bytes_out: Counter,
+    pub file_bytes_out: Counter,
 }
 
 impl Metrics {
     /// Registers all.
-    pub(crate) fn new(registry: &Registry) -> Self {
+    pub fn new(registry: &Registry) -> Self {
         let metrics = Self {
             sessions: Family::default(),
             frames_in: Family::default(),
@@ -170,18 +170,18 @@ impl Metrics {
     }
 
     /// Counts by a status's reason.
-    pub(crate) fn count(family: &Family<Why, Counter>, status: &Status) {
+    pub fn count(family: &Family<Why, Counter>, status: &Status) {
         let reason = status::reason_of(status).unwrap_or_else(|| format!("{:?}", status::code_of(status)));
         family.get_or_create(&Why { reason }).inc();
     }
 
     /// Somebody could not sign in by a browser.
-    pub(crate) fn sign_in_refused(&self, reason: &str) {
+    pub fn sign_in_refused(&self, reason: &str) {
         self.sign_ins_refused.get_or_create(&Why { reason: reason.to_owned() }).inc();
     }
 
     /// A call to a node ended.
-    pub(crate) fn upstream(&self, answer: &Result<Outcome, Status>, took: Duration) {
+    pub fn upstream(&self, answer: &Result<Outcome, Status>, took: Duration) {
         self.upstream_seconds.observe(took.as_secs_f64());
         if let Err(status) = answer {
             Self::count(&self.upstream_failures, status);

@@ -48,16 +48,16 @@ impl Writing {
 
 /// What comes of a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Paced {
+pub struct Paced {
     /// The account writes more than people type.
-    pub(crate) is_flood: bool,
+    pub is_flood: bool,
     /// How long whoever wrote it waits.
-    pub(crate) wait: Duration,
+    pub wait: Duration,
 }
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) struct Pace {
+pub struct Pace {
     frames: Bucket,
     browsers: Writing,
     programs: Writing,
@@ -65,7 +65,7 @@ pub(crate) struct Pace {
 
 impl Pace {
     /// Of somebody who has done nothing yet.
-    pub(crate) fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
+    pub fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
         Self {
             frames: Bucket::new(rates.person_per_second, rates.person_burst, now),
             browsers: Writing::new(messages.browsers, now),
@@ -74,12 +74,12 @@ impl Pace {
     }
 
     /// Takes so many frames; an error says how long to wait for them.
-    pub(crate) fn take(&mut self, cost: u32, now: Instant) -> Result<(), Duration> {
+    pub fn take(&mut self, cost: u32, now: Instant) -> Result<(), Duration> {
         self.frames.take(cost, now)
     }
 
     /// Somebody writes a message.
-    pub(crate) fn write(&mut self, by_program: bool, now: Instant) -> Paced {
+    pub fn write(&mut self, by_program: bool, now: Instant) -> Paced {
         let writing = if by_program { &mut self.programs } else { &mut self.browsers };
         let owed = writing.bucket.owe(1, LONGEST, now);
         Paced { is_flood: !owed.is_zero(), wait: if writing.waits { owed } else { Duration::ZERO } }
@@ -87,7 +87,7 @@ impl Pace {
 }
 
 /// Whether it is something that people type.
-pub(crate) fn is_typed(action: &Action) -> bool {
+pub fn is_typed(action: &Action) -> bool {
     matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::EditMessage { .. })
 }
 

@@ -8,53 +8,53 @@ use hansard_proto::convert::bytes;
 
 /// An authenticated person. Holds no token.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Principal {
+pub struct Principal {
     /// The person.
-    pub(crate) person: PersonId,
+    pub person: PersonId,
     /// The person's epoch at admission.
-    pub(crate) epoch: u64,
+    pub epoch: u64,
     /// The token has the role `operator`.
-    pub(crate) operator: bool,
+    pub operator: bool,
     /// The token's issuer.
-    pub(crate) issuer: Arc<str>,
+    pub issuer: Arc<str>,
     /// The token's id, if it has one.
-    pub(crate) token_id: Option<Arc<str>>,
+    pub token_id: Option<Arc<str>>,
     /// When the token was issued, seconds since 1970.
-    pub(crate) issued_s: i64,
+    pub issued_s: i64,
     /// When the token expires, seconds since 1970.
-    pub(crate) expires_s: i64,
+    pub expires_s: i64,
     /// What the token may be used for.
-    pub(crate) scopes: Scopes,
+    pub scopes: Scopes,
     /// The newest notice that the person had accepted when the token was looked up.
-    pub(crate) notice: u64,
+    pub notice: u64,
     /// The token is no browser's: a program may have it.
-    pub(crate) program: bool,
+    pub program: bool,
     /// Of a bot: whose it is.
-    pub(crate) owner: Option<PersonId>,
+    pub owner: Option<PersonId>,
 }
 
 /// What a token may be used for, of what its person may do. Tokens of the company's sign-in may be used for all of it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Scopes {
+pub struct Scopes {
     /// Rooms, messages and people.
-    pub(crate) chat: bool,
+    pub chat: bool,
     /// Keeping people and groups as the company's directory has them.
-    pub(crate) provision: bool,
+    pub provision: bool,
     /// What operators do.
-    pub(crate) operate: bool,
+    pub operate: bool,
     /// The person's own account, and tokens for others.
-    pub(crate) account: bool,
+    pub account: bool,
 }
 
 impl Scopes {
     /// All that the person may.
-    pub(crate) const ALL: Self = Self { chat: true, provision: false, operate: true, account: true };
+    pub const ALL: Self = Self { chat: true, provision: false, operate: true, account: true };
 
     /// The words that a token may have.
-    pub(crate) const WORDS: [&str; 3] = ["chat", "provision", "operate"];
+    pub const WORDS: [&str; 3] = ["chat", "provision", "operate"];
 
     /// Reads words that are parted by blanks; none mean all.
-    pub(crate) fn read(words: &str) -> Self {
+    pub fn read(words: &str) -> Self {
         let has = |scope: &str| words.split_ascii_whitespace().any(|word| word == scope);
         match words.trim().is_empty() {
             true => Self::ALL,
@@ -63,7 +63,7 @@ impl Scopes {
     }
 
     /// As clients are told; nothing for all.
-    pub(crate) fn words(self) -> Vec<String> {
+    pub fn words(self) -> Vec<String> {
         let Self { chat, provision, operate, account } = self;
         let said = Self::WORDS.iter().zip([chat, provision, operate]).filter(|(_, has)| *has && !account);
         said.map(|(word, _)| (*word).to_owned()).collect()

@@ -3,37 +3,37 @@
 pub(crate) use hansard_proto::reason::*;
 
 /// The first frame was not a hello.
-pub(crate) const HELLO_EXPECTED: &str = "HELLO_EXPECTED";
+pub const HELLO_EXPECTED: &str = "HELLO_EXPECTED";
 /// A frame that is neither ProtoJSON nor protobuf of a `ConnectRequest`, or holds nothing.
-pub(crate) const FRAME_MALFORMED: &str = "FRAME_MALFORMED";
+pub const FRAME_MALFORMED: &str = "FRAME_MALFORMED";
 /// A client sent too many malformed frames.
-pub(crate) const TOO_MANY_MALFORMED: &str = "TOO_MANY_MALFORMED";
+pub const TOO_MANY_MALFORMED: &str = "TOO_MANY_MALFORMED";
 /// A client was silent for too long.
-pub(crate) const IDLE: &str = "IDLE";
+pub const IDLE: &str = "IDLE";
 /// A client took nothing for too long, or too little of what waited for it.
-pub(crate) const CLIENT_STALLED: &str = "CLIENT_STALLED";
+pub const CLIENT_STALLED: &str = "CLIENT_STALLED";
 /// A unary call's body took too long to come.
 pub(crate) const BODY_TOO_SLOW: &str = "BODY_TOO_SLOW";
 /// The answer to a call is larger than any frame that is sent.
-pub(crate) const REPLY_TOO_LARGE: &str = "REPLY_TOO_LARGE";
+pub const REPLY_TOO_LARGE: &str = "REPLY_TOO_LARGE";
 /// The router or the person has too many sessions.
 pub(crate) const TOO_MANY_SESSIONS: &str = "TOO_MANY_SESSIONS";
 /// A hello has too many cursors.
-pub(crate) const TOO_MANY_CURSORS: &str = "TOO_MANY_CURSORS";
+pub const TOO_MANY_CURSORS: &str = "TOO_MANY_CURSORS";
 /// A hello's agent is too long.
-pub(crate) const AGENT_TOO_LONG: &str = "AGENT_TOO_LONG";
+pub const AGENT_TOO_LONG: &str = "AGENT_TOO_LONG";
 /// A room's, person's or node's id is not one.
-pub(crate) const BAD_ID: &str = "BAD_ID";
+pub const BAD_ID: &str = "BAD_ID";
 /// A request id is missing or is not 128 bits.
-pub(crate) const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
+pub const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
 /// What somebody reacts with is missing, too long, or has control characters.
 pub(crate) const BAD_REACTION: &str = "BAD_REACTION";
 /// A text is empty.
-pub(crate) const TEXT_EMPTY: &str = "TEXT_EMPTY";
+pub const TEXT_EMPTY: &str = "TEXT_EMPTY";
 /// A text is too long.
-pub(crate) const TEXT_TOO_LONG: &str = "TEXT_TOO_LONG";
+pub const TEXT_TOO_LONG: &str = "TEXT_TOO_LONG";
 /// A name is empty, too long, or has control characters.
-pub(crate) const BAD_NAME: &str = "BAD_NAME";
+pub const BAD_NAME: &str = "BAD_NAME";
 /// A topic is too long.
 pub(crate) const TOPIC_TOO_LONG: &str = "TOPIC_TOO_LONG";
 /// A reason is too long.
@@ -43,54 +43,54 @@ pub(crate) const BAD_SUBJECT: &str = "BAD_SUBJECT";
 /// A role is none that can be given.
 pub(crate) const BAD_ROLE: &str = "BAD_ROLE";
 /// A visibility is none that can be chosen.
-pub(crate) const BAD_VISIBILITY: &str = "BAD_VISIBILITY";
+pub const BAD_VISIBILITY: &str = "BAD_VISIBILITY";
 /// A page size, an age or a page token is not one that is taken, or a page is asked for both ways.
-pub(crate) const BAD_PAGE: &str = "BAD_PAGE";
+pub const BAD_PAGE: &str = "BAD_PAGE";
 /// A seq is 0 where there must be one.
-pub(crate) const BAD_SEQ: &str = "BAD_SEQ";
+pub const BAD_SEQ: &str = "BAD_SEQ";
 /// A list has too many items.
-pub(crate) const TOO_MANY_ITEMS: &str = "TOO_MANY_ITEMS";
+pub const TOO_MANY_ITEMS: &str = "TOO_MANY_ITEMS";
 /// A direct room needs another person.
-pub(crate) const DIRECT_WITH_SELF: &str = "DIRECT_WITH_SELF";
+pub const DIRECT_WITH_SELF: &str = "DIRECT_WITH_SELF";
 /// A cursor is above the room's newest seq: it belongs to another room or another cluster.
-pub(crate) const CURSOR_AHEAD: &str = "CURSOR_AHEAD";
+pub const CURSOR_AHEAD: &str = "CURSOR_AHEAD";
 /// The person's membership ended; nothing after that entry is shown.
-pub(crate) const MEMBERSHIP_ENDED: &str = "MEMBERSHIP_ENDED";
+pub const MEMBERSHIP_ENDED: &str = "MEMBERSHIP_ENDED";
 /// A page of history is not contiguous; a fault of the server's that must be reported.
-pub(crate) const HISTORY_HOLE: &str = "HISTORY_HOLE";
+pub const HISTORY_HOLE: &str = "HISTORY_HOLE";
 /// There is no person with this id, or none who is known by this subject.
-pub(crate) const PERSON_UNKNOWN: &str = "PERSON_UNKNOWN";
+pub const PERSON_UNKNOWN: &str = "PERSON_UNKNOWN";
 /// The person's role has changed; the session begins anew with the same token.
-pub(crate) const ROLE_CHANGED: &str = "ROLE_CHANGED";
+pub const ROLE_CHANGED: &str = "ROLE_CHANGED";
 /// A token is for something else.
-pub(crate) const SCOPE_MISSING: &str = "SCOPE_MISSING";
+pub const SCOPE_MISSING: &str = "SCOPE_MISSING";
 /// Another site's page has made the request, or one at another address than the router knows.
-pub(crate) const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
+pub const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
 /// A rule book makes no sense; the metadata say where.
-pub(crate) const BOOK_INVALID: &str = "BOOK_INVALID";
+pub const BOOK_INVALID: &str = "BOOK_INVALID";
 /// A new password is too short, or easy to guess.
-pub(crate) const BAD_PASSWORD: &str = "BAD_PASSWORD";
+pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
 /// Name and password don't belong together, or the passkey is not known.
-pub(crate) const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
+pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
 /// People don't sign in this way here.
-pub(crate) const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";
+pub const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";
 /// The browser is not signed in, or not any more.
-pub(crate) const SIGNED_OUT: &str = "SIGNED_OUT";
+pub const SIGNED_OUT: &str = "SIGNED_OUT";
 /// The keys of the company's identity provider can't be had, so that no token of its can be checked.
-pub(crate) const PROVIDER_AWAY: &str = "PROVIDER_AWAY";
+pub const PROVIDER_AWAY: &str = "PROVIDER_AWAY";
 /// This router has no store for files.
-pub(crate) const FILES_OFF: &str = "FILES_OFF";
+pub const FILES_OFF: &str = "FILES_OFF";
 /// A file is larger than may be.
-pub(crate) const FILE_TOO_LARGE: &str = "FILE_TOO_LARGE";
+pub const FILE_TOO_LARGE: &str = "FILE_TOO_LARGE";
 /// An upload is in another message already.
-pub(crate) const FILE_SENT: &str = "FILE_SENT";
+pub const FILE_SENT: &str = "FILE_SENT";
 /// Parts of an upload are missing.
-pub(crate) const UPLOAD_INCOMPLETE: &str = "UPLOAD_INCOMPLETE";
+pub const UPLOAD_INCOMPLETE: &str = "UPLOAD_INCOMPLETE";
 /// An upload is at another place than the client believes.
-pub(crate) const UPLOAD_OFFSET: &str = "UPLOAD_OFFSET";
+pub const UPLOAD_OFFSET: &str = "UPLOAD_OFFSET";
 /// The person has too many uploads that are in no message.
-pub(crate) const TOO_MANY_UPLOADS: &str = "TOO_MANY_UPLOADS";
+pub const TOO_MANY_UPLOADS: &str = "TOO_MANY_UPLOADS";
 /// There is no preview of a file.
-pub(crate) const NO_PREVIEW: &str = "NO_PREVIEW";
+pub const NO_PREVIEW: &str = "NO_PREVIEW";
 /// The store of files fails.
-pub(crate) const STORE_FAILED: &str = "STORE_FAILED";
+pub const STORE_FAILED: &str = "STORE_FAILED";

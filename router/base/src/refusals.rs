@@ -64,7 +64,7 @@ enum Fate {
 }
 
 /// Refusals that wait to be reported.
-pub(crate) struct Refusals {
+pub struct Refusals {
     waiting: Mutex<Waiting>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -73,12 +73,12 @@ pub(crate) struct Refusals {
 
 impl Refusals {
     /// None wait.
-    pub(crate) fn new(clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>, metrics: Arc<Metrics>) -> Self {
+    pub fn new(clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>, metrics: Arc<Metrics>) -> Self {
         Self { waiting: Mutex::default(), clock, entropy, metrics }
     }
 
     /// Counts a refusal.
-    pub(crate) fn add(&self, who: &Principal, refused: &Status) {
+    pub fn add(&self, who: &Principal, refused: &Status) {
         Metrics::count(&self.metrics.refusals, refused);
         let Some(reason) = status::reason_of(refused) else { return };
         let now_us = self.clock.now_us();
@@ -99,7 +99,7 @@ impl Refusals {
     }
 
     /// Reports from time to time, for ever.
-    pub(crate) async fn keep(&self, upstream: &Upstream) {
+    pub async fn keep(&self, upstream: &Upstream) {
         loop {
             tokio::time::sleep(REFUSALS_INTERVAL).await;
             self.report(upstream).await;
@@ -107,7 +107,7 @@ impl Refusals {
     }
 
     /// Reports a round, all at once: a shard without a leader holds up no other's. What cannot be reported waits for the next.
-    pub(crate) async fn report(&self, upstream: &Upstream) {
+    pub async fn report(&self, upstream: &Upstream) {
         let send = |report: Report| async move {
             let Counted { who, count, first_us, last_us } = &report.counted;
             let call = Call::ReportRefusals(ReportRefusals {

@@ -9,13 +9,13 @@ use tonic::Code;
 use crate::reason;
 
 /// The message for an expired token, at admission and when it ends an open session.
-pub(crate) const EXPIRED_TEXT: &str = "the token has expired; come back with a new one";
+pub const EXPIRED_TEXT: &str = "the token has expired; come back with a new one";
 /// The message for a revoked token, likewise.
-pub(crate) const REVOKED_TEXT: &str = "the token was revoked";
+pub const REVOKED_TEXT: &str = "the token was revoked";
 
 /// Why a request of an authenticated person came to nothing.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Fault {
+pub enum Fault {
     /// This router refused it; the person's home shard keeps an account of that.
     Here(Status),
     /// A node refused it, which keeps its own account, or its outcome is unknown.
@@ -24,73 +24,73 @@ pub(crate) enum Fault {
 
 impl Fault {
     /// What the client is told.
-    pub(crate) fn into_status(self) -> Status {
+    pub fn into_status(self) -> Status {
         match self {
             Self::Here(status) | Self::There(status) => status,
         }
     }
 
     /// Whether it is for this reason.
-    pub(crate) fn has_reason(&self, reason: &str) -> bool {
+    pub fn has_reason(&self, reason: &str) -> bool {
         let (Self::Here(status) | Self::There(status)) = self;
         status::has_reason(status, reason)
     }
 }
 
 /// A field breaks a rule.
-pub(crate) fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
+pub fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
     let metadata = [("field", field.to_owned())];
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
 }
 
 /// A field is longer than `limit` (of `unit`).
-pub(crate) fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> Fault {
+pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> Fault {
     let metadata = [("field", name.to_owned()), ("limit", limit.to_string()), ("found", found.to_string())];
     let message = format!("`{name}` has {found} {unit}; at most {limit} are taken");
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
 }
 
 /// Too much at once; nothing was done.
-pub(crate) fn overloaded(what: &str, limit: usize) -> Status {
+pub fn overloaded(what: &str, limit: usize) -> Status {
     let text = format!("{what}: at most {limit} may be under way; nothing was done, try again shortly");
     let full = status::with_metadata(Code::ResourceExhausted, reason::OVERLOADED, text, [("limit", limit.to_string())]);
     status::add_retry(full, status::DEFAULT_RETRY)
 }
 
 /// Too fast; nothing was done.
-pub(crate) fn rate_limited(wait: Duration) -> Status {
+pub fn rate_limited(wait: Duration) -> Status {
     let wait = wait.max(Duration::from_millis(1));
     status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, "too many requests; nothing was done", wait)
 }
 
 /// The token is not good enough.
-pub(crate) fn unauthenticated(reason: &str, message: &str) -> Status {
+pub fn unauthenticated(reason: &str, message: &str) -> Status {
     status::new(Code::Unauthenticated, reason, message)
 }
 
 /// The router cannot serve now.
-pub(crate) fn unavailable(reason: &str, message: impl Into<String>) -> Status {
+pub fn unavailable(reason: &str, message: impl Into<String>) -> Status {
     status::retryable(Code::Unavailable, reason, message, Duration::from_secs(1))
 }
 
 /// A unary call was not answered in time.
-pub(crate) fn unanswered() -> Status {
+pub fn unanswered() -> Status {
     let text = "no answer in time; the outcome is unknown: send again with the same request id";
     status::retryable(Code::DeadlineExceeded, reason::DEADLINE_EXCEEDED, text, status::DEFAULT_RETRY)
 }
 
 /// A request's body was not there in time.
-pub(crate) fn body_too_slow(within: Duration) -> Status {
+pub fn body_too_slow(within: Duration) -> Status {
     let text = format!("the request's body was not there within {} ms; nothing was done", within.as_millis());
     status::retryable(Code::ResourceExhausted, reason::BODY_TOO_SLOW, text, status::DEFAULT_RETRY)
 }
 
 /// A node answered with something else than what was asked for.
-pub(crate) fn wrong_answer() -> Fault {
+pub fn wrong_answer() -> Fault {
     Fault::There(status::new(Code::Internal, reason::INTERNAL, "a node's answer does not fit the call"))
 }
 
 /// The client's frame cannot be taken at all.
-pub(crate) fn frame(reason: &str, message: impl Into<String>) -> Status {
+pub fn frame(reason: &str, message: impl Into<String>) -> Status {
     status::new(Code::InvalidArgument, reason, message)
 }

@@ -41,7 +41,7 @@ struct State {
 
 /// All open sessions.
 #[derive(Debug)]
-pub(crate) struct Sessions {
+pub struct Sessions {
     state: Mutex<State>,
     next: AtomicU64,
     rates: Rates,
@@ -50,27 +50,27 @@ pub(crate) struct Sessions {
 
 impl Sessions {
     /// Nobody is here.
-    pub(crate) fn new(rates: Rates, messages: MessageRates) -> Self {
+    pub fn new(rates: Rates, messages: MessageRates) -> Self {
         Self { state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
     }
 
     /// How fast people may go.
-    pub(crate) fn rates(&self) -> &Rates {
+    pub fn rates(&self) -> &Rates {
         &self.rates
     }
 
     /// A number for a new connection.
-    pub(crate) fn number(&self) -> u64 {
+    pub fn number(&self) -> u64 {
         self.next.fetch_add(1, Ordering::Relaxed)
     }
 
     /// How many there are.
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         self.lock().here.len()
     }
 
     /// Whether nobody is here.
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
@@ -78,7 +78,7 @@ impl Sessions {
     ///
     /// # Errors
     /// When there are too many, here or of this person.
-    pub(crate) fn enter(&self, principal: Principal, inbox: Arc<Inbox>) -> Result<(), Status> {
+    pub fn enter(&self, principal: Principal, inbox: Arc<Inbox>) -> Result<(), Status> {
         let mut state = self.lock();
         let of_person = state.by_person.get(&principal.person).map_or(0, HashSet::len);
         for (found, limit, whose) in [
@@ -106,7 +106,7 @@ impl Sessions {
     }
 
     /// Removes a session. Returns the person if that was the person's last one.
-    pub(crate) fn leave(&self, session: u64) -> Option<PersonId> {
+    pub fn leave(&self, session: u64) -> Option<PersonId> {
         let mut state = self.lock();
         let here = state.here.remove(&session)?;
         state.ends.remove(&(here.principal.expires_s, session));
@@ -137,12 +137,12 @@ impl Sessions {
     }
 
     /// Whether the person has a session here.
-    pub(crate) fn has(&self, person: PersonId) -> bool {
+    pub fn has(&self, person: PersonId) -> bool {
         self.lock().by_person.contains_key(&person)
     }
 
     /// How fast the person goes here, over all sessions and calls.
-    pub(crate) fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
+    pub fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
         let mut state = self.lock();
         // When there are twice as many as were active at the last time: as all are looked at, that costs each a little.
         if state.rates.len() >= RATES.max(state.active * 2) {
@@ -154,7 +154,7 @@ impl Sessions {
     }
 
     /// Leaves soft state with all sessions of a person here, maybe but one.
-    pub(crate) fn tell(&self, person: PersonId, but: Option<u64>, soft: &Soft) {
+    pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &Soft) {
         let state = self.lock();
         for session in state.by_person.get(&person).into_iter().flatten().filter(|session| Some(**session) != but) {
             if let Some(here) = state.here.get(session) {
@@ -164,7 +164,7 @@ impl Sessions {
     }
 
     /// Cuts the sessions of a revoked token.
-    pub(crate) fn revoke_token(&self, token_id: &str) {
+    pub fn revoke_token(&self, token_id: &str) {
         let state = self.lock();
         for session in state.by_token.get(token_id).into_iter().flatten() {
             if let Some(here) = state.here.get(session) {
@@ -175,7 +175,7 @@ impl Sessions {
 
     /// Cuts the sessions that a person began before an epoch, whatever their tokens say of when they were issued: the
     /// issuer's clock may be ahead.
-    pub(crate) fn revoke_person(&self, person: PersonId, epoch: u64) {
+    pub fn revoke_person(&self, person: PersonId, epoch: u64) {
         self.end_before(person, epoch, &revoked());
         // Their owner may have left, and then they hear nothing more: nodes say so when they come back.
         let text = "the account of this bot's owner has changed: come back with the same token";
@@ -190,7 +190,7 @@ impl Sessions {
     }
 
     /// Has such sessions begin anew, by the same tokens: the person has other roles.
-    pub(crate) fn renew_person(&self, person: PersonId, epoch: u64) {
+    pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: come back with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         self.end_before(person, epoch, &Order { status, after: Some(std::time::Duration::ZERO) });
@@ -208,7 +208,7 @@ impl Sessions {
     /// Ends the sessions whose tokens have expired by now. A token ends at a date, which is compared with the date: how
     /// long that is from the login on can't be measured, as this machine may sleep in between, or its clock be put
     /// right.
-    pub(crate) fn expire(&self, now_s: i64) {
+    pub fn expire(&self, now_s: i64) {
         let mut state = self.lock();
         while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
             state.ends.pop_first();
@@ -222,7 +222,7 @@ impl Sessions {
     }
 
     /// Gives orders to sessions, by whose they are.
-    pub(crate) fn order_some(&self, order: impl Fn(&Principal) -> Option<Order>) {
+    pub fn order_some(&self, order: impl Fn(&Principal) -> Option<Order>) {
         for here in self.lock().here.values() {
             if let Some(order) = order(&here.principal) {
                 here.inbox.order(order);
@@ -231,7 +231,7 @@ impl Sessions {
     }
 
     /// All inboxes, for what concerns everybody.
-    pub(crate) fn inboxes(&self) -> Vec<Arc<Inbox>> {
+    pub fn inboxes(&self) -> Vec<Arc<Inbox>> {
         self.lock().here.values().map(|here| here.inbox.clone()).collect()
     }
 

@@ -14,36 +14,36 @@ use crate::auth::Auth;
 use crate::page_starts::Places;
 
 /// What it takes to authenticate people and to change their accounts. It knows nothing of rooms or files.
-pub(crate) struct Identity {
+pub struct Identity {
     /// Verifies tokens.
-    pub(crate) auth: Auth,
+    pub auth: Auth,
     /// Revocations, and how fresh they are.
-    pub(crate) directory: Arc<Directory>,
+    pub directory: Arc<Directory>,
     /// Calls to the nodes, which keep the accounts.
-    pub(crate) upstream: Arc<Upstream>,
+    pub upstream: Arc<Upstream>,
     /// Each person's rate limit, which requests by cookie and by token share with sessions.
-    pub(crate) sessions: Arc<Sessions>,
+    pub sessions: Arc<Sessions>,
     /// Refusals on their way to the record.
-    pub(crate) refusals: Arc<Refusals>,
+    pub refusals: Arc<Refusals>,
     /// Where SCIM's pages of people begin.
-    pub(crate) page_starts: Places,
+    pub page_starts: Places,
     /// Where browsers and directories find the routers, if the settings say it.
-    pub(crate) public_url: Option<String>,
+    pub public_url: Option<String>,
     /// This router's WebSocket URL, from which SCIM derives its own if there is no `public_url`.
-    pub(crate) advertise_ws: String,
+    pub advertise_ws: String,
     /// How many people the company's directory may lock out within an hour.
-    pub(crate) most_leavers: usize,
+    pub most_leavers: usize,
     /// Metrics.
-    pub(crate) metrics: Arc<Metrics>,
+    pub metrics: Arc<Metrics>,
     /// The wall clock.
-    pub(crate) clock: Arc<dyn Clock>,
+    pub clock: Arc<dyn Clock>,
     /// Randomness.
-    pub(crate) entropy: Arc<dyn Entropy>,
+    pub entropy: Arc<dyn Entropy>,
 }
 
 impl Identity {
     /// Reads and changes accounts and credentials.
-    pub(crate) fn accounts(&self) -> Accounts<'_> {
+    pub fn accounts(&self) -> Accounts<'_> {
         Accounts::new(&self.upstream, &*self.clock, &*self.entropy)
     }
 }

@@ -23,12 +23,12 @@ const DIRECTORY: &str = "directory by LDAP";
 const AT_ONCE: usize = 1_000;
 
 /// Whether this is the directory's own account.
-pub(crate) fn is_directory(person: &wire::PersonView) -> bool {
+pub fn is_directory(person: &wire::PersonView) -> bool {
     person.issuer == OWN_ISSUER && person.subject == DIRECTORY
 }
 
 /// As whom the directory changes people, and that account.
-pub(crate) async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
+pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
     let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY, "").await?;
     let directory = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
     if holder.account.revision == 0 {
@@ -41,7 +41,7 @@ pub(crate) async fn directory(identity: &Identity) -> Result<(Principal, Holder)
 }
 
 /// What is to be told of these people, if they are not to be locked out now. `most`: so many may be within an hour.
-pub(crate) async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
+pub async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
     if people.is_empty() {
         return Ok(None);
     }

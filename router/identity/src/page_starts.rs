@@ -14,18 +14,18 @@ const LASTS: Duration = Duration::from_secs(600);
 
 /// By the number of a person in the list, from 1 on, the id of the one before, and since when that is known.
 #[derive(Debug, Default)]
-pub(crate) struct Places(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
+pub struct Places(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
 
 impl Places {
     /// The nearest known place at or before this one: its number, and after which id it is.
-    pub(crate) fn before(&self, start: usize) -> (usize, Bytes) {
+    pub fn before(&self, start: usize) -> (usize, Bytes) {
         let places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut known = places.range(..=start).rev().filter(|(_, (_, since))| since.elapsed() < LASTS);
         known.next().map_or((1, Bytes::new()), |(at, (after, _))| (*at, after.clone()))
     }
 
     /// Remembers where a page ended.
-    pub(crate) fn note(&self, next: usize, after: Bytes) {
+    pub fn note(&self, next: usize, after: Bytes) {
         let mut places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         places.retain(|_, (_, since)| since.elapsed() < LASTS);
         if places.len() >= REMEMBERED {

@@ -5,7 +5,8 @@ use crate::{finding::Finding, source::code_lines, tree::Tree};
 const RULES: &str = "deploy/k8s/base/shared/alerts.yaml";
 
 /// Each process's prefix, and where its metrics are registered. Counters get `_total` in the exposition.
-const PREFIXES: [(&str, &str); 2] = [("hansard_node_", "node/src/metrics"), ("hansard_router_", "router/src/metrics")];
+const PREFIXES: [(&str, &str); 2] =
+    [("hansard_node_", "node/src/metrics"), ("hansard_router_", "router/base/src/metrics")];
 
 /// Where an alert's page is.
 const PAGES: &str = "docs/runbook";
@@ -52,7 +53,7 @@ mod tests {
         let tree = Tree::of(&[
             (RULES, rules),
             ("node/src/metrics.rs", "(\"node_links\", \"Routers\")"),
-            ("router/src/metrics.rs", "// \"lost\""),
+            ("router/base/src/metrics.rs", "// \"lost\""),
         ]);
         let lines: Vec<_> = check(&tree).iter().map(|finding| finding.line).collect();
         assert_eq!(lines, [2]);

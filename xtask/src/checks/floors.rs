@@ -5,7 +5,7 @@ use toml::Table;
 use crate::{finding::Finding, tree::Tree};
 
 /// Each crate's folder, and which of our crates it may depend on. Crates below `tests/` may use all but `cli` and `xtask`.
-const FLOORS: [(&str, &[&str]); 24] = [
+const FLOORS: [(&str, &[&str]); 27] = [
     ("domain", &[]),
     ("failpoint", &[]),
     ("runtime", &[]),
@@ -21,7 +21,13 @@ const FLOORS: [(&str, &[&str]); 24] = [
     ("dlp", &[]),
     ("files", &["objects"]),
     ("node", &["domain", "evidence", "failpoint", "policy", "proto", "runtime", "storage"]),
-    ("router", &["domain", "export", "failpoint", "files", "ldap", "policy", "proto", "runtime", "web"]),
+    ("router/base", &["domain", "failpoint", "ldap", "proto", "runtime"]),
+    ("router/session", &["domain", "proto", "router-base", "runtime"]),
+    ("router/identity", &["domain", "ldap", "proto", "router-base", "runtime"]),
+    (
+        "router",
+        &["domain", "export", "files", "identity", "policy", "proto", "router-base", "runtime", "session", "web"],
+    ),
     ("client", &["domain", "evidence", "proto"]),
     ("record", &["domain", "proto", "runtime"]),
     ("digest", &["domain", "proto", "record", "runtime"]),

@@ -6,8 +6,11 @@ use crate::{
     tree::Tree,
 };
 
+/// The crates that keep state, which no part of a router may name.
+const STATEFUL: &[&str] = &["rocksdb", "openraft", "hansard_node", "hansard_storage"];
+
 /// Paths that the crate's sources must not name, and why.
-const FORBIDDEN: [(&str, &[&str], &str); 5] = [
+const FORBIDDEN: [(&str, &[&str], &str); 8] = [
     (
         "domain/src/",
         &[
@@ -34,7 +37,10 @@ const FORBIDDEN: [(&str, &[&str], &str); 5] = [
         "decisions are pure",
     ),
     ("node/src/", &["rocksdb"], "storage is the sole user of rocksdb"),
-    ("router/src/", &["rocksdb", "openraft", "hansard_node", "hansard_storage"], "routers are stateless"),
+    ("router/src/", STATEFUL, "routers are stateless"),
+    ("router/base/src/", STATEFUL, "routers are stateless"),
+    ("router/identity/src/", STATEFUL, "routers are stateless"),
+    ("router/session/src/", STATEFUL, "routers are stateless"),
     ("storage/src/", &["openraft", "tonic", "hansard_proto"], "storage knows tables of bytes only"),
 ];
 

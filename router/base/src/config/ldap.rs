@@ -64,12 +64,12 @@ impl Default for LdapConfig {
 
 impl LdapConfig {
     /// Whether there is a directory.
-    pub(crate) fn is_set(&self) -> bool {
+    pub fn is_set(&self) -> bool {
         !self.urls.is_empty()
     }
 
     /// The directory; nobody is asked yet.
-    pub(crate) fn directory(&self) -> Result<Directory, DirectoryError> {
+    pub fn directory(&self) -> Result<Directory, DirectoryError> {
         Directory::new(Config {
             urls: self.urls.clone(),
             plaintext: self.plaintext,

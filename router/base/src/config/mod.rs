@@ -175,7 +175,7 @@ impl RouterConfig {
     }
 
     /// Where the router stands.
-    pub(crate) fn zone(&self) -> Zone {
+    pub fn zone(&self) -> Zone {
         Zone::named(&self.zone).unwrap_or_default()
     }
 

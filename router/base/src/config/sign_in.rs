@@ -107,7 +107,7 @@ pub enum SignInError {
 
 impl SignInConfig {
     /// Refuses what would not do what was meant.
-    pub(crate) fn check(&self, router: &RouterConfig) -> Result<(), SignInError> {
+    pub fn check(&self, router: &RouterConfig) -> Result<(), SignInError> {
         if !self.demo_people.is_empty() && !is_loopback(&router.ws_listen) {
             return Err(SignInError::OpenDemo(router.ws_listen.clone()));
         }
@@ -150,7 +150,7 @@ impl SignInConfig {
     }
 
     /// Whether people have passwords and passkeys of their own.
-    pub(crate) fn has_passwords(&self) -> bool {
+    pub fn has_passwords(&self) -> bool {
         self.passwords.unwrap_or(self.oidc_client_id.is_none() && !self.ldap.is_set())
     }
 }
@@ -161,7 +161,7 @@ fn is_origin(url: &str) -> bool {
 }
 
 /// What people call an issuer, told by its URL.
-pub(crate) fn name_of(issuer: &str) -> String {
+pub fn name_of(issuer: &str) -> String {
     let host = issuer.parse::<Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
     match host.as_str() {
         "login.microsoftonline.com" => "Entra ID".to_owned(),

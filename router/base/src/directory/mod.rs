@@ -13,41 +13,41 @@ use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
 
-pub(crate) use state::{Changes, Judged, Route, State, Target};
+pub use state::{Changes, Judged, Route, State, Target};
 
 use crate::conn_id::ConnId;
 use crate::principal::Principal;
 use crate::{reason, refuse};
 
 /// The router's one directory.
-pub(crate) struct Directory {
+pub struct Directory {
     state: RwLock<State>,
     clock: Arc<dyn Clock>,
 }
 
 impl Directory {
     /// Nothing is known yet.
-    pub(crate) fn new(clock: Arc<dyn Clock>) -> Self {
+    pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { state: RwLock::default(), clock }
     }
 
     /// See [`State::joined`].
-    pub(crate) fn joined(&self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
+    pub fn joined(&self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
         self.write(|state| state.joined(cluster, before))
     }
 
     /// See [`State::heard`].
-    pub(crate) fn heard(&self, link: ConnId, message: &edge::Directory) {
+    pub fn heard(&self, link: ConnId, message: &edge::Directory) {
         self.write(|state| state.heard(link, message));
     }
 
     /// See [`State::unlinked`].
-    pub(crate) fn unlinked(&self, link: ConnId) {
+    pub fn unlinked(&self, link: ConnId) {
         self.write(|state| state.unlinked(link));
     }
 
     /// See [`State::merge`].
-    pub(crate) fn merge(&self, message: edge::Directory) -> Changes {
+    pub fn merge(&self, message: edge::Directory) -> Changes {
         self.write(|state| state.merge(message, &*self.clock))
     }
 
@@ -57,17 +57,17 @@ impl Directory {
     }
 
     /// See [`State::route`].
-    pub(crate) fn route(&self, target: Target) -> Option<Route> {
+    pub fn route(&self, target: Target) -> Option<Route> {
         self.read().route(target)
     }
 
     /// See [`State::judge`].
-    pub(crate) fn judge(&self, who: &Principal) -> Judged {
+    pub fn judge(&self, who: &Principal) -> Judged {
         self.read().judge(who, &*self.clock)
     }
 
     /// See [`State::accepted`].
-    pub(crate) fn accepted(&self, person: PersonId, version: u64) {
+    pub fn accepted(&self, person: PersonId, version: u64) {
         self.write(|state| state.accepted(person, version));
     }
 
@@ -85,28 +85,28 @@ impl Directory {
     ///
     /// # Errors
     /// When no node has been reached yet.
-    pub(crate) fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
+    pub fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
         let unknown = || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not reached the cluster yet");
         self.read().cluster().cloned().ok_or_else(unknown)
     }
 
     /// How many shards there are, without meta.
-    pub(crate) fn shards(&self) -> usize {
+    pub fn shards(&self) -> usize {
         self.read().shards()
     }
 
     /// Addresses of the nodes.
-    pub(crate) fn addresses(&self) -> Vec<String> {
+    pub fn addresses(&self) -> Vec<String> {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()
     }
 
     /// Where other routers than `own` serve gRPC.
-    pub(crate) fn alternates(&self, own: &str) -> Vec<String> {
+    pub fn alternates(&self, own: &str) -> Vec<String> {
         self.read().routers().iter().filter(|router| *router != own).cloned().collect()
     }
 
     /// Where other routers than `own` serve WebSocket.
-    pub(crate) fn ws_alternates(&self, own: &str) -> Vec<String> {
+    pub fn ws_alternates(&self, own: &str) -> Vec<String> {
         self.read().ws_routers().iter().filter(|router| *router != own).cloned().collect()
     }
 
@@ -114,7 +114,7 @@ impl Directory {
     ///
     /// # Errors
     /// When news of revocations is too old.
-    pub(crate) fn check_fresh(&self) -> Result<(), Status> {
+    pub fn check_fresh(&self) -> Result<(), Status> {
         if self.read().admits(&*self.clock) {
             return Ok(());
         }
@@ -123,22 +123,22 @@ impl Directory {
     }
 
     /// Whether sessions must be closed.
-    pub(crate) fn is_dead(&self) -> bool {
+    pub fn is_dead(&self) -> bool {
         self.read().is_dead(&*self.clock)
     }
 
     /// How old the newest sure news is, seconds; a day if there never was any.
-    pub(crate) fn age_s(&self) -> f64 {
+    pub fn age_s(&self) -> f64 {
         self.read().age(&*self.clock).map_or(86_400.0, |age| age.as_secs_f64())
     }
 
     /// See [`State::token_revoked`].
-    pub(crate) fn token_revoked(&self, token_id: &str) -> bool {
+    pub fn token_revoked(&self, token_id: &str) -> bool {
         self.read().token_revoked(token_id)
     }
 
     /// See [`State::person_revoked`].
-    pub(crate) fn person_revoked(&self, person: PersonId) -> (i64, u64) {
+    pub fn person_revoked(&self, person: PersonId) -> (i64, u64) {
         self.read().person_revoked(person, &*self.clock)
     }
 

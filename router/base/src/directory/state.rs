@@ -19,18 +19,18 @@ const FORGET_FROM: usize = 1_024;
 
 /// Where a call goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Route {
+pub struct Route {
     /// The shard.
-    pub(crate) shard: ShardId,
+    pub shard: ShardId,
     /// Its placement's epoch as known here; 0 for meta.
-    pub(crate) epoch: u64,
+    pub epoch: u64,
     /// Its leader, if one is known.
-    pub(crate) leader: Option<NodeId>,
+    pub leader: Option<NodeId>,
 }
 
 /// What a call is about.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Target {
+pub enum Target {
     /// A room: the shard of its slot, unless it moved.
     Room(RoomId),
     /// A person's home shard.
@@ -43,24 +43,24 @@ pub(crate) enum Target {
 
 /// What a message changed.
 #[derive(Debug, Default, PartialEq, Eq)]
-pub(crate) struct Changes {
+pub struct Changes {
     /// Shards that have another leader now.
-    pub(crate) leaders: Vec<(ShardId, NodeId)>,
+    pub leaders: Vec<(ShardId, NodeId)>,
     /// Tokens that are revoked now.
-    pub(crate) tokens: Vec<String>,
+    pub tokens: Vec<String>,
     /// People whose sessions of an older epoch than this are revoked now.
-    pub(crate) people: Vec<(PersonId, u64)>,
+    pub people: Vec<(PersonId, u64)>,
     /// People whose roles have changed, though their tokens are good, with their epochs.
-    pub(crate) renewed: Vec<(PersonId, u64)>,
+    pub renewed: Vec<(PersonId, u64)>,
     /// The placement is new.
-    pub(crate) placement: bool,
+    pub placement: bool,
     /// There is a newer notice.
-    pub(crate) notice: bool,
+    pub notice: bool,
 }
 
 /// What the notice that is in force says of somebody.
 #[derive(Debug, PartialEq)]
-pub(crate) enum Judged {
+pub enum Judged {
     /// The person has accepted it, or there is none.
     Free,
     /// The person's token was issued before it was published, and is good without it until then, seconds since 1970.
@@ -84,7 +84,7 @@ struct Led {
 
 /// The merged state.
 #[derive(Debug, Default)]
-pub(crate) struct State {
+pub struct State {
     /// Its id, and those that it had before it was restored.
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
     revision: u64,
@@ -113,27 +113,27 @@ pub(crate) struct State {
 
 impl State {
     /// A node said which cluster it is of. False: another one than the others.
-    pub(crate) fn joined(&mut self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
+    pub fn joined(&mut self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
         self.cluster.get_or_insert((cluster, before)).0 == cluster
     }
 
     /// The cluster, once known: its id, and those that it had before it was restored.
-    pub(crate) fn cluster(&self) -> Option<&(ClusterId, Vec<ClusterId>)> {
+    pub fn cluster(&self) -> Option<&(ClusterId, Vec<ClusterId>)> {
         self.cluster.as_ref()
     }
 
     /// A linked node says this, which is to be merged: see [`Words`].
-    pub(crate) fn heard(&mut self, link: ConnId, message: &edge::Directory) {
+    pub fn heard(&mut self, link: ConnId, message: &edge::Directory) {
         self.words.heard(link, message);
     }
 
     /// A link is gone.
-    pub(crate) fn unlinked(&mut self, link: ConnId) {
+    pub fn unlinked(&mut self, link: ConnId) {
         self.words.forget(link);
     }
 
     /// Merges a message of a link.
-    pub(crate) fn merge(&mut self, message: edge::Directory, clock: &dyn Clock) -> Changes {
+    pub fn merge(&mut self, message: edge::Directory, clock: &dyn Clock) -> Changes {
         let mut changes = Changes::default();
         if message.fresh {
             self.doubt_revision(message.revision, clock, &mut changes);
@@ -168,7 +168,7 @@ impl State {
     }
 
     /// What the notice says of somebody: nothing but memory is asked.
-    pub(crate) fn judge(&self, who: &Principal, clock: &dyn Clock) -> Judged {
+    pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> Judged {
         let Some(notice) = &self.notice else { return Judged::Free };
         let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
         if accepted >= notice.version || *notice.published_by == *who.person.as_bytes() {
@@ -182,7 +182,7 @@ impl State {
     }
 
     /// Somebody has accepted a notice.
-    pub(crate) fn accepted(&mut self, person: PersonId, version: u64) {
+    pub fn accepted(&mut self, person: PersonId, version: u64) {
         if self.accepted.len() >= ACCEPTED {
             self.accepted.clear();
         }
@@ -190,7 +190,7 @@ impl State {
     }
 
     /// Where a call goes; `None` until a placement is known, or if there is no such shard.
-    pub(crate) fn route(&self, target: Target) -> Option<Route> {
+    pub fn route(&self, target: Target) -> Option<Route> {
         let ordinal = match target {
             Target::Meta => {
                 return Some(Route { shard: ShardId::META, epoch: 0, leader: self.leader(ShardId::META) });
@@ -221,17 +221,17 @@ impl State {
     }
 
     /// How many shards there are, without meta.
-    pub(crate) fn shards(&self) -> usize {
+    pub fn shards(&self) -> usize {
         self.placement.as_ref().map_or(0, |placement| placement.shards.len())
     }
 
     /// The nodes of the placement.
-    pub(crate) fn nodes(&self) -> &[edge::NodeInfo] {
+    pub fn nodes(&self) -> &[edge::NodeInfo] {
         self.placement.as_ref().map_or(&[], |placement| &placement.nodes)
     }
 
     /// Where the routers that are linked to the cluster serve gRPC.
-    pub(crate) fn routers(&self) -> &[String] {
+    pub fn routers(&self) -> &[String] {
         &self.routers
     }
 
@@ -241,7 +241,7 @@ impl State {
     }
 
     /// How old the newest sure news of revocations is, time included in which the machine slept; `None` if there never was any.
-    pub(crate) fn age(&self, clock: &dyn Clock) -> Option<Duration> {
+    pub fn age(&self, clock: &dyn Clock) -> Option<Duration> {
         self.fresh.map(|fresh| fresh.elapsed(clock))
     }
 
@@ -251,17 +251,17 @@ impl State {
     }
 
     /// Whether sessions must be closed. A clock that is set forward ends none: the next news come in a moment, or the time passes.
-    pub(crate) fn is_dead(&self, clock: &dyn Clock) -> bool {
+    pub fn is_dead(&self, clock: &dyn Clock) -> bool {
         self.fresh.is_some_and(|fresh| fresh.uptime_elapsed(clock) >= DIRECTORY_DEAD)
     }
 
     /// Whether a token is revoked by its id.
-    pub(crate) fn token_revoked(&self, token_id: &str) -> bool {
+    pub fn token_revoked(&self, token_id: &str) -> bool {
         self.tokens.contains_key(token_id)
     }
 
     /// Tokens of this person issued before this second are revoked (0: none), and the person's epoch as far as told.
-    pub(crate) fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
+    pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
         let told = [self.people.get(&person), self.logins.get(&person)].into_iter().flatten();
         told.fold((0, 0), |(not_before_s, epoch), told| {
             (told.not_before_s(clock).max(not_before_s), told.epoch().max(epoch))

@@ -14,7 +14,7 @@ use crate::{reason, refuse};
 const DISCARDED: usize = 1 << 20;
 
 /// Reads a body of at most so many bytes.
-pub(crate) async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
+pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
     let read = timeout(UNARY_BODY_TIMEOUT, read_all(body, limit)).await;
     read.unwrap_or_else(|_| Err(refuse::body_too_slow(UNARY_BODY_TIMEOUT)))
 }

@@ -1,4 +1,4 @@
 //! What all HTTP handlers share: reading a bounded request body, and writing JSON responses.
 
-pub(crate) mod body;
-pub(crate) mod response;
+pub mod body;
+pub mod response;

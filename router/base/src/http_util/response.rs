@@ -11,7 +11,7 @@ use tonic::Code;
 use crate::reason;
 
 /// A JSON text.
-pub(crate) fn json(code: StatusCode, body: impl Into<Body>) -> Response {
+pub fn json(code: StatusCode, body: impl Into<Body>) -> Response {
     let mut answer = Response::new(body.into());
     *answer.status_mut() = code;
     let headers = answer.headers_mut();
@@ -21,7 +21,7 @@ pub(crate) fn json(code: StatusCode, body: impl Into<Body>) -> Response {
 }
 
 /// A refusal or failure.
-pub(crate) fn refused(refused: &Status) -> Response {
+pub fn refused(refused: &Status) -> Response {
     let text = json::encode(refused).unwrap_or_else(|_| {
         // Details of a kind that only newer nodes know.
         let bare = Status { details: vec![], ..refused.clone() };
@@ -61,7 +61,7 @@ fn code(refused: &Status) -> StatusCode {
 }
 
 /// For paths that take nothing else.
-pub(crate) async fn only_post() -> Response {
+pub async fn only_post() -> Response {
     (StatusCode::METHOD_NOT_ALLOWED, "This path takes POST, with JSON in the body.\n").into_response()
 }
 

@@ -9,13 +9,13 @@ use hansard_domain::{PersonId, RoomId};
 use hansard_proto::rpc::Status;
 use tokio::sync::Notify;
 
-pub(crate) use outcome::{Answer, Answered, Lost};
+pub use outcome::{Answer, Answered, Lost};
 
 use crate::limits::INBOX_SIGNALS;
 
 /// Something that is not kept: it is dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Soft {
+pub enum Soft {
     /// Somebody types.
     Typing {
         /// Where.
@@ -70,61 +70,61 @@ impl Soft {
 
 /// An order to leave.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Order {
+pub struct Order {
     /// Why.
-    pub(crate) status: Status,
+    pub status: Status,
     /// How long the client should wait before it comes back; `None`: it should not come back with this token.
-    pub(crate) after: Option<std::time::Duration>,
+    pub after: Option<std::time::Duration>,
 }
 
 /// What was left since the last look.
 #[derive(Debug, Default)]
-pub(crate) struct Left {
+pub struct Left {
     /// What became of proposals, by their numbers.
-    pub(crate) answers: Vec<(u32, Answered)>,
+    pub answers: Vec<(u32, Answered)>,
     /// Rooms with news; each at most once between two reads of it.
-    pub(crate) news: Vec<RoomId>,
+    pub news: Vec<RoomId>,
     /// Soft state, oldest first.
-    pub(crate) soft: VecDeque<Soft>,
+    pub soft: VecDeque<Soft>,
     /// The order to leave, if any.
-    pub(crate) order: Option<Order>,
+    pub order: Option<Order>,
 }
 
 /// One connection's inbox. Bounded by what the session has under way, by its follows and by [`INBOX_SIGNALS`].
 #[derive(Debug)]
-pub(crate) struct Inbox {
+pub struct Inbox {
     /// The session's number on this router.
-    pub(crate) session: u64,
+    pub session: u64,
     left: Mutex<Left>,
     notify: Notify,
 }
 
 impl Inbox {
     /// An empty one.
-    pub(crate) fn new(session: u64) -> Self {
+    pub fn new(session: u64) -> Self {
         Self { session, left: Mutex::default(), notify: Notify::new() }
     }
 
     /// Leaves an answer. True: it is the first one since the last look, and the session must be woken when all of them are there.
-    pub(crate) fn answered(&self, number: u32, answer: Answered) -> bool {
+    pub fn answered(&self, number: u32, answer: Answered) -> bool {
         let mut left = self.lock();
         left.answers.push((number, answer));
         left.answers.len() == 1
     }
 
     /// Has the session look.
-    pub(crate) fn wake(&self) {
+    pub fn wake(&self) {
         self.notify.notify_one();
     }
 
     /// A room has news. The hub calls this once until the session has read the room.
-    pub(crate) fn news(&self, room: RoomId) {
+    pub fn news(&self, room: RoomId) {
         self.lock().news.push(room);
         self.notify.notify_one();
     }
 
     /// Leaves soft state, the newest of each kind; the oldest of what matters least goes when there is too much.
-    pub(crate) fn soft(&self, soft: Soft) {
+    pub fn soft(&self, soft: Soft) {
         let mut left = self.lock();
         if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
             *before = soft;
@@ -140,19 +140,19 @@ impl Inbox {
     }
 
     /// Orders the session to leave; the first order stands.
-    pub(crate) fn order(&self, order: Order) {
+    pub fn order(&self, order: Order) {
         self.lock().order.get_or_insert(order);
         self.notify.notify_one();
     }
 
     /// Takes what was left.
-    pub(crate) fn take(&self) -> Left {
+    pub fn take(&self) -> Left {
         std::mem::take(&mut *self.lock())
     }
 
     /// Takes what was left but for soft state, for which the client has no room: that waits here, where it is bounded and
     /// newer replaces older. Typing does not wait, since nobody types any more by then.
-    pub(crate) fn take_but_soft(&self) -> Left {
+    pub fn take_but_soft(&self) -> Left {
         let mut left = self.lock();
         let mut soft = std::mem::take(&mut left.soft);
         soft.retain(|soft| !matches!(soft, Soft::Typing { .. }));
@@ -160,7 +160,7 @@ impl Inbox {
     }
 
     /// Returns once something was left since the last call. Cancel safe.
-    pub(crate) async fn changed(&self) {
+    pub async fn changed(&self) {
         self.notify.notified().await;
     }
 

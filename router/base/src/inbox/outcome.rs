@@ -6,7 +6,7 @@ use crate::requests::proposal::Committed;
 
 /// Why a call over a link has no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lost {
+pub enum Lost {
     /// It was never sent: too much waits already.
     Full,
     /// It was never sent: the link is gone.
@@ -18,11 +18,11 @@ pub(crate) enum Lost {
 }
 
 /// What a try of a call came to.
-pub(crate) type Answer = Result<Outcome, Lost>;
+pub type Answer = Result<Outcome, Lost>;
 
 /// What became of a session's proposal.
 #[derive(Debug)]
-pub(crate) enum Answered {
+pub enum Answered {
     /// It was committed.
     Committed(Committed),
     /// Anything else.

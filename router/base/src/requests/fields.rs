@@ -15,17 +15,17 @@ use crate::requests::visible::is_visible;
 type Checked<T> = Result<T, Fault>;
 
 /// A room's id.
-pub(crate) fn room(text: &str) -> Checked<RoomId> {
+pub fn room(text: &str) -> Checked<RoomId> {
     text.parse().map_err(|error| field(reason::BAD_ID, "room", format!("`room` is {error}")))
 }
 
 /// A person's id, in the field `name`.
-pub(crate) fn person(name: &str, text: &str) -> Checked<PersonId> {
+pub fn person(name: &str, text: &str) -> Checked<PersonId> {
     text.parse().map_err(|error| field(reason::BAD_ID, name, format!("`{name}` is {error}")))
 }
 
 /// A request id; every mutating call needs one.
-pub(crate) fn request(text: &str) -> Checked<RequestId> {
+pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
         let wanted = "`request_id` must be 128 random bits as 32 hexadecimal digits or a UUID, drawn once per intent";
         field(reason::BAD_REQUEST_ID, "request_id", wanted)
@@ -33,7 +33,7 @@ pub(crate) fn request(text: &str) -> Checked<RequestId> {
 }
 
 /// What somebody says.
-pub(crate) fn text(text: &str) -> Checked<&str> {
+pub fn text(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::TEXT_EMPTY, "text", "`text` is empty"));
     }
@@ -41,7 +41,7 @@ pub(crate) fn text(text: &str) -> Checked<&str> {
 }
 
 /// A room's name.
-pub(crate) fn name(text: &str) -> Checked<&str> {
+pub fn name(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted =
             "`name` must have 1 to 128 bytes, no control characters, and no blanks or invisible ones at its ends";
@@ -51,17 +51,17 @@ pub(crate) fn name(text: &str) -> Checked<&str> {
 }
 
 /// A room's topic; may be empty.
-pub(crate) fn topic(text: &str) -> Checked<&str> {
+pub fn topic(text: &str) -> Checked<&str> {
     bounded(reason::TOPIC_TOO_LONG, "topic", text, MAX_TOPIC_BYTES)
 }
 
 /// Why something is done; may be empty.
-pub(crate) fn why(text: &str) -> Checked<&str> {
+pub fn why(text: &str) -> Checked<&str> {
     bounded(reason::REASON_TOO_LONG, "reason", text, MAX_REASON_BYTES)
 }
 
 /// What somebody reacts with.
-pub(crate) fn reaction(text: &str) -> Checked<&str> {
+pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
         let wanted =
             "`reaction` must be an emoji or a word, of 1 to 40 bytes, without control characters or invisible ends";
@@ -71,7 +71,7 @@ pub(crate) fn reaction(text: &str) -> Checked<&str> {
 }
 
 /// One line, such as a title; may be empty.
-pub(crate) fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
+pub fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     if !text.is_empty() && !is_visible(text) {
         let wanted =
             format!("`{name}` must be a line without control characters, or blanks or invisible ones at its ends");
@@ -81,12 +81,12 @@ pub(crate) fn line<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a s
 }
 
 /// A text of some lines; may be empty.
-pub(crate) fn paragraph<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
+pub fn paragraph<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str> {
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
 }
 
 /// What clients keep with an account.
-pub(crate) fn settings(text: &str) -> Checked<&str> {
+pub fn settings(text: &str) -> Checked<&str> {
     let bounded = bounded(reason::TEXT_TOO_LONG, "settings", text, MAX_NOTES_BYTES)?;
     match text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() {
         true => Ok(bounded),
@@ -95,7 +95,7 @@ pub(crate) fn settings(text: &str) -> Checked<&str> {
 }
 
 /// When something is to end, seconds since 1970, if that is said.
-pub(crate) fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
+pub fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
     match at.map(|at| at.seconds) {
         Some(seconds) if seconds <= 0 => Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` is long ago"))),
         seconds => Ok(seconds),
@@ -103,7 +103,7 @@ pub(crate) fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Opt
 }
 
 /// A token's subject.
-pub(crate) fn subject(text: &str) -> Checked<&str> {
+pub fn subject(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::BAD_SUBJECT, "subject", "`subject` is empty"));
     }
@@ -111,7 +111,7 @@ pub(crate) fn subject(text: &str) -> Checked<&str> {
 }
 
 /// A subject for somebody who is not known: issuers tell what people see.
-pub(crate) fn new_subject(text: &str) -> Checked<&str> {
+pub fn new_subject(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted = "nobody has this `subject`, and nobody gets one with control characters, or with blanks or invisible ones at its ends";
         return Err(field(reason::BAD_SUBJECT, "subject", wanted));
@@ -120,7 +120,7 @@ pub(crate) fn new_subject(text: &str) -> Checked<&str> {
 }
 
 /// A seq that must be there.
-pub(crate) fn seq(name: &str, seq: u64) -> Checked<u64> {
+pub fn seq(name: &str, seq: u64) -> Checked<u64> {
     if seq == 0 {
         return Err(field(reason::BAD_SEQ, name, format!("`{name}` is missing; seqs start at 1")));
     }
@@ -128,7 +128,7 @@ pub(crate) fn seq(name: &str, seq: u64) -> Checked<u64> {
 }
 
 /// A role to give; `default` if none is said.
-pub(crate) fn role(number: i32, default: Option<Role>) -> Checked<Role> {
+pub fn role(number: i32, default: Option<Role>) -> Checked<Role> {
     let wanted = || field(reason::BAD_ROLE, "role", "`role` must be ROLE_OWNER, ROLE_MEMBER or ROLE_GUEST");
     match v1::Role::try_from(number) {
         Ok(v1::Role::Unspecified) => default.ok_or_else(wanted),
@@ -140,7 +140,7 @@ pub(crate) fn role(number: i32, default: Option<Role>) -> Checked<Role> {
 }
 
 /// A page's size.
-pub(crate) fn page_size(size: i32) -> Checked<u32> {
+pub fn page_size(size: i32) -> Checked<u32> {
     match usize::try_from(size) {
         Ok(0) => Ok(DEFAULT_PAGE as u32),
         Ok(size) if size <= MAX_PAGE => Ok(size as u32),
@@ -149,7 +149,7 @@ pub(crate) fn page_size(size: i32) -> Checked<u32> {
 }
 
 /// How old a view may be, in milliseconds, rounded down; 0 if it may not.
-pub(crate) fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
+pub fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
     let Some(asked) = asked else { return Ok(0) };
     let milliseconds =
         std::time::Duration::try_from(asked).ok().and_then(|asked| u32::try_from(asked.as_millis()).ok());
@@ -161,13 +161,13 @@ pub(crate) fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
 }
 
 /// A list of people.
-pub(crate) fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
+pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
     items(name, texts.len())?;
     texts.iter().map(|text| person(name, text)).collect()
 }
 
 /// A page goes one way.
-pub(crate) fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
+pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
     match after_seq != 0 && before_seq != 0 {
         true => Err(field(reason::BAD_PAGE, "before_seq", "give `after_seq` or `before_seq`, not both")),
         false => Ok(()),
@@ -175,7 +175,7 @@ pub(crate) fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
 }
 
 /// Ids as content holds them, each once; none if there are none.
-pub(crate) fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<String>> {
+pub fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<String>> {
     if texts.len() > most {
         return Err(too_long(reason::TOO_MANY_ITEMS, name, texts.len(), most, "items"));
     }
@@ -190,7 +190,7 @@ pub(crate) fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<S
 }
 
 /// A list of rooms.
-pub(crate) fn rooms(texts: &[String]) -> Checked<Vec<RoomId>> {
+pub fn rooms(texts: &[String]) -> Checked<Vec<RoomId>> {
     items("rooms", texts.len())?;
     texts.iter().map(|text| room(text)).collect()
 }

@@ -1,6 +1,6 @@
 //! Validates the fields of client requests, and turns requests for changes into proposals.
 
-pub(crate) mod fields;
-pub(crate) mod proposal;
-pub(crate) mod proposals;
-pub(crate) mod visible;
+pub mod fields;
+pub mod proposal;
+pub mod proposals;
+pub mod visible;

@@ -7,29 +7,29 @@ use hansard_proto::convert;
 
 /// A validated proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Proposal {
+pub struct Proposal {
     /// The identity of the intent.
-    pub(crate) request: RequestId,
+    pub request: RequestId,
     /// The room.
-    pub(crate) room: RoomId,
+    pub room: RoomId,
     /// What to do in it.
-    pub(crate) action: Action,
+    pub action: Action,
     /// `domain`'s content format.
-    pub(crate) content: Bytes,
+    pub content: Bytes,
 }
 
 /// What was committed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Committed {
+pub struct Committed {
     /// The entry's seq in the room, or the read mark.
-    pub(crate) seq: u64,
+    pub seq: u64,
     /// The entry's time, microseconds UTC.
-    pub(crate) time_us: i64,
+    pub time_us: i64,
 }
 
 impl Proposal {
     /// The seq that the action is about, or 0.
-    pub(crate) fn target_seq(&self) -> u64 {
+    pub fn target_seq(&self) -> u64 {
         match self.action {
             Action::MarkRead { seq, .. } => seq,
             action => action.target().unwrap_or_default(),

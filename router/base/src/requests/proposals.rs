@@ -11,14 +11,14 @@ use crate::requests::fields;
 use crate::requests::proposal::Proposal;
 
 /// Says something, in a frame that is plain; `None` if there is something wrong with the text.
-pub(crate) fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {
+pub fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {
     let SendFrame { request, room, text } = *send;
     let content = Content::text_bytes(fields::text(text).ok()?);
     Some(Proposal { request, room, action: Action::SendMessage { room }, content })
 }
 
 /// Says something, perhaps in a thread.
-pub(crate) fn send(send: &Send) -> Result<Proposal, Fault> {
+pub fn send(send: &Send) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(&send.request_id)?, fields::room(&send.room)?);
     let content = said(&send.text, &send.mentions, send.mention_all, &send.mention_groups)?;
     let (automatic, confirmed) = (send.automatic.then(String::new), send.confirmed.then(String::new));
@@ -31,7 +31,7 @@ pub(crate) fn send(send: &Send) -> Result<Proposal, Fault> {
 }
 
 /// What is said, and whom it mentions.
-pub(crate) fn said(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
+pub fn said(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
     Ok(Content {
         mentions: fields::ids("mentions", people, MAX_MENTIONS)?,
         groups: fields::ids("mention_groups", groups, MAX_MENTION_GROUPS)?,
@@ -41,14 +41,14 @@ pub(crate) fn said(text: &str, people: &[String], all: bool, groups: &[String]) 
 }
 
 /// Moves the read mark.
-pub(crate) fn mark_read(request: &str, room: &str, seq: u64) -> Result<Proposal, Fault> {
+pub fn mark_read(request: &str, room: &str, seq: u64) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     let seq = fields::seq("seq", seq)?;
     Ok(Proposal { request, room, action: Action::MarkRead { room, seq }, content: Bytes::new() })
 }
 
 /// Content that is only a reason; none if it is empty.
-pub(crate) fn because(why: &str) -> Result<Bytes, Fault> {
+pub fn because(why: &str) -> Result<Bytes, Fault> {
     let reason = fields::why(why)?;
     let content = Content { reason: (!reason.is_empty()).then(|| reason.to_owned()), ..Content::default() };
     Ok(content.encode())

@@ -49,18 +49,18 @@ enum Again {
 
 /// A proposal on its way for the first time.
 #[derive(Debug)]
-pub(crate) struct Ticket {
+pub struct Ticket {
     /// The link that it was queued for; it goes with the next kick.
-    pub(crate) conn: Arc<Conn>,
+    pub conn: Arc<Conn>,
     /// The call's id there.
-    pub(crate) call: u64,
+    pub call: u64,
     /// Who led the shard then.
     led: Option<NodeId>,
 }
 
 /// A first try that came to nothing.
 #[derive(Debug)]
-pub(crate) struct First {
+pub struct First {
     led: Option<NodeId>,
     again: Again,
 }
@@ -71,7 +71,7 @@ impl Upstream {
     /// # Errors
     /// The node's refusal, or `UNAVAILABLE` with `RetryInfo` when the outcome is unknown after [`CALL_TIMEOUT`]; `OVERLOADED` for a page of
     /// somebody who has too many under way.
-    pub(crate) async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
+    pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
         let _held = self.leave(who, target, &call).await?;
         let (started, traceparent) = (Instant::now(), telemetry::traceparent(&tracing::Span::current()));
         let template = NodeCall {
@@ -90,7 +90,7 @@ impl Upstream {
 
     /// Asks one replica of the target's shard at this router's site for a page, once. `None`: there is none, it does not answer that in
     /// time, or the person has too many pages under way; the leader is to be asked.
-    pub(crate) async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
+    pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
         let started = Instant::now();
         let _held = self.leave_now(who, target)?;
         let route = self.directory.route(target)?;
@@ -116,7 +116,7 @@ impl Upstream {
     ///
     /// # Errors
     /// Why none can, rather than that one does not know the call.
-    pub(crate) async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
+    pub async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
         let _held = self.leave(Some(who), Target::Meta, &call).await?;
         let (started, near) = (Instant::now(), self.directory.nodes_at(&self.hello.site));
         let traceparent = telemetry::traceparent(&tracing::Span::current());
@@ -148,7 +148,7 @@ impl Upstream {
     }
 
     /// Asks every linked node at once, without another try; their answers, but no refusals. None: the router asks for itself.
-    pub(crate) async fn ask_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
+    pub async fn ask_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
         let (shard, deadline) = (ShardId::META, Instant::now() + within);
         let call = NodeCall {
             shard: bytes(shard),
@@ -167,7 +167,7 @@ impl Upstream {
     ///
     /// # Errors
     /// As [`Upstream::call`].
-    pub(crate) async fn propose(&self, who: &Principal, proposal: Proposal) -> Result<Committed, Status> {
+    pub async fn propose(&self, who: &Principal, proposal: Proposal) -> Result<Committed, Status> {
         let target = Target::Room(proposal.room);
         let answer = self.call(Some(who), target, Call::Propose(self.as_sent(proposal).into_wire())).await;
         failpoint::pass(Point::RouterAck);
@@ -175,7 +175,7 @@ impl Upstream {
     }
 
     /// A proposal as nodes are told it.
-    pub(crate) fn as_sent(&self, mut proposal: Proposal) -> Proposal {
+    pub fn as_sent(&self, mut proposal: Proposal) -> Proposal {
         if bug::is(Bug::DedupPerRouter) {
             let mut id = *proposal.request.as_bytes();
             id.iter_mut().zip(self.hello.router.bytes()).for_each(|(byte, name)| *byte ^= name);
@@ -189,7 +189,7 @@ impl Upstream {
     ///
     /// # Errors
     /// What to go on with when it could not be queued.
-    pub(crate) fn submit(
+    pub fn submit(
         &self,
         who: &Principal,
         proposal: &Proposal,
@@ -228,7 +228,7 @@ impl Upstream {
     ///
     /// # Errors
     /// As [`Upstream::call`].
-    pub(crate) async fn go_on(
+    pub async fn go_on(
         &self,
         who: &Principal,
         proposal: Proposal,
@@ -249,7 +249,7 @@ impl Upstream {
     }
 
     /// A proposal of a session was committed by its first try.
-    pub(crate) fn submitted(&self, took: Duration) {
+    pub fn submitted(&self, took: Duration) {
         self.metrics.upstream_seconds.observe(took.as_secs_f64());
         failpoint::pass(Point::RouterAck);
     }
@@ -322,7 +322,7 @@ impl Upstream {
 
 impl Ticket {
     /// What to go on with when the answer is no commit.
-    pub(crate) fn first(self, answer: Answer) -> First {
+    pub fn first(self, answer: Answer) -> First {
         let again = match judge(answer) {
             Ok(_) => Again::Refused(refuse::wrong_answer().into_status()),
             Err(again) => again,

@@ -11,7 +11,7 @@ use crate::requests::proposal::Committed;
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) enum Asker {
+pub enum Asker {
     /// A future of its own.
     Call(oneshot::Sender<Answer>),
     /// A session, for its proposal of this number: it is told of many at a time.

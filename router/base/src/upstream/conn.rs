@@ -26,7 +26,7 @@ use crate::requests::proposal::Committed;
 
 /// See the module.
 #[derive(Debug)]
-pub(crate) struct Conn {
+pub struct Conn {
     pub(super) id: ConnId,
     /// The newest version of the link's messages that the node speaks.
     protocol: u32,
@@ -109,7 +109,7 @@ impl Conn {
     }
 
     /// Has the writer take what was queued.
-    pub(crate) fn kick(&self) {
+    pub fn kick(&self) {
         let writer = self.outgoing.lock().batches.writer.take();
         wake(writer);
     }
@@ -130,7 +130,7 @@ impl Conn {
     }
 
     /// Answers came: to proposals that were committed, and others.
-    pub(crate) fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
+    pub fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
         let wire::Committed { calls, seqs, times_us } = committed;
         let mut answers = Answers::default();
         let mut state = self.outgoing.lock();
@@ -153,7 +153,7 @@ impl Conn {
     }
 
     /// Tells those whose time is over. One look at all of them now and then is cheaper than a timer for each.
-    pub(crate) fn expire(&self, now: Instant) {
+    pub fn expire(&self, now: Instant) {
         self.lose(Lost::Late, |call| call.deadline <= now);
     }
 
@@ -176,7 +176,7 @@ impl Conn {
     }
 
     /// Nobody waits for the call any more.
-    pub(crate) fn forget(&self, id: u64) {
+    pub fn forget(&self, id: u64) {
         let writer = {
             let mut state = self.outgoing.lock();
             state.remove(id);
@@ -186,7 +186,7 @@ impl Conn {
     }
 
     /// The link is gone.
-    pub(crate) fn close(&self) {
+    pub fn close(&self) {
         let writer = {
             let mut state = self.outgoing.lock();
             state.closed = true;

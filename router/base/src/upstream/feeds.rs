@@ -10,7 +10,7 @@ use crate::conn_id::ConnId;
 use crate::directory::Target;
 
 /// Where hubs get their entries.
-pub(crate) trait Feeds: Send + Sync {
+pub trait Feeds: Send + Sync {
     /// Asks the node that leads the room's shard; the connection it was asked on, or `None` if there is none now.
     fn subscribe(&self, room: RoomId, start: Start) -> Option<ConnId>;
     /// Ends a feed.
@@ -21,7 +21,7 @@ pub(crate) trait Feeds: Send + Sync {
 
 /// From where on a subscription is wanted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Start {
+pub enum Start {
     /// From the room's head.
     Now,
     /// After this seq.

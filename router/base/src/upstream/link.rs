@@ -31,7 +31,7 @@ const MAX_BATCH: usize = 64 << 20;
 
 /// Why a link could not be opened, or has ended.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum LinkError {
+pub enum LinkError {
     #[error("{0}")]
     Status(#[from] tonic::Status),
     #[error("the address is none: {0}")]
@@ -49,20 +49,20 @@ pub(crate) enum LinkError {
 }
 
 /// A link whose node has said welcome. Calls use it once it is given to [`Upstream::register`].
-pub(crate) struct OpenLink {
+pub struct OpenLink {
     /// The sending half.
-    pub(crate) conn: Arc<Conn>,
+    pub conn: Arc<Conn>,
     /// The receiving half: encoded `LinkResponse` batches.
-    pub(crate) stream: Streaming<Bytes>,
+    pub stream: Streaming<Bytes>,
     /// The node's name.
-    pub(crate) name: String,
+    pub name: String,
     /// The node's site.
-    pub(crate) site: String,
+    pub site: String,
 }
 
 impl Upstream {
     /// Opens a link to the node at `address`, and checks that the node is of this router's cluster.
-    pub(crate) async fn connect(&self, address: &str) -> Result<OpenLink, LinkError> {
+    pub async fn connect(&self, address: &str) -> Result<OpenLink, LinkError> {
         let seams = &self.seams;
         let channel = net::channel(seams.transport.clone(), address, self.tls.clone(), Role::Node)?;
         let outgoing = Arc::<Outgoing>::default();

@@ -22,11 +22,11 @@ use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
 
-pub(crate) use call::{First, Ticket};
-pub(crate) use caller::Asker;
-pub(crate) use conn::Conn;
-pub(crate) use feeds::{Feeds, Start};
-pub(crate) use link::{LinkError, OpenLink};
+pub use call::{First, Ticket};
+pub use caller::Asker;
+pub use conn::Conn;
+pub use feeds::{Feeds, Start};
+pub use link::{LinkError, OpenLink};
 
 use crate::conn_id::ConnId;
 use crate::directory::{Directory, Target};
@@ -36,7 +36,7 @@ use crate::seams::Seams;
 use batch::Item;
 
 /// All links.
-pub(crate) struct Upstream {
+pub struct Upstream {
     directory: Arc<Directory>,
     seams: Seams,
     tls: Option<Arc<Tls>>,
@@ -55,7 +55,7 @@ pub(crate) struct Upstream {
 
 impl Upstream {
     /// Starts without links; see [`Upstream::connect`].
-    pub(crate) fn new(
+    pub fn new(
         directory: Arc<Directory>,
         seams: Seams,
         tls: Option<Arc<Tls>>,
@@ -69,22 +69,22 @@ impl Upstream {
     }
 
     /// Completes once the placement has changed, which may have added or removed nodes.
-    pub(crate) fn review_due(&self) -> Notified<'_> {
+    pub fn review_due(&self) -> Notified<'_> {
         self.review.notified()
     }
 
     /// Completes when the next link is unregistered.
-    pub(crate) fn link_removed(&self) -> Notified<'_> {
+    pub fn link_removed(&self) -> Notified<'_> {
         self.unlinked.notified()
     }
 
     /// The placement changed.
-    pub(crate) fn placement_changed(&self) {
+    pub fn placement_changed(&self) {
         self.review.notify_one();
     }
 
     /// The shard has another leader: calls that wait for the former one are made again.
-    pub(crate) fn leader_changed(&self, shard: ShardId, leader: NodeId) {
+    pub fn leader_changed(&self, shard: ShardId, leader: NodeId) {
         for conn in self.conns().into_iter().filter(|conn| conn.id.node != leader) {
             conn.deposed(shard);
         }
@@ -92,19 +92,19 @@ impl Upstream {
     }
 
     /// How many links stand, and how many calls wait for answers.
-    pub(crate) fn load(&self) -> (usize, usize) {
+    pub fn load(&self) -> (usize, usize) {
         let conns = self.conns();
         (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
     }
 
     /// The links that stand.
-    pub(crate) fn links(&self) -> HashSet<ConnId> {
+    pub fn links(&self) -> HashSet<ConnId> {
         self.conns().iter().map(|conn| conn.id).collect()
     }
 
     /// Passes a signal to the leader of its room's shard, or of the person's home shard. Where that cannot be reached, another node may
     /// do: each passes on what concerns all routers.
-    pub(crate) fn signal(&self, target: Target, signal: Signal) {
+    pub fn signal(&self, target: Target, signal: Signal) {
         let leader = self.directory.route(target).and_then(|route| route.leader);
         let conn = leader.and_then(|node| self.conn(node)).or_else(|| self.conns().into_iter().next());
         if let Some(conn) = conn {
@@ -113,14 +113,14 @@ impl Upstream {
     }
 
     /// Passes a signal to every node.
-    pub(crate) fn signal_all(&self, signal: &Signal) {
+    pub fn signal_all(&self, signal: &Signal) {
         for conn in self.conns() {
             let _ = conn.send(Item::Signal(signal.clone()));
         }
     }
 
     /// A duration between half of `around` and one and a half times it.
-    pub(crate) fn jittered(&self, around: Duration) -> Duration {
+    pub fn jittered(&self, around: Duration) -> Duration {
         let micros = u64::try_from(around.as_micros()).unwrap_or(u64::MAX);
         Duration::from_micros(micros / 2 + self.seams.entropy.below(micros))
     }
@@ -134,7 +134,7 @@ impl Upstream {
     }
 
     /// Lets calls use a link. Returns false if its node is linked already.
-    pub(crate) fn register(&self, conn: &Arc<Conn>) -> bool {
+    pub fn register(&self, conn: &Arc<Conn>) -> bool {
         let mut conns = self.conns.write().unwrap_or_else(PoisonError::into_inner);
         if conns.contains_key(&conn.id.node) {
             return false;
@@ -144,7 +144,7 @@ impl Upstream {
     }
 
     /// Stops calls from using a link.
-    pub(crate) fn unregister(&self, id: ConnId) {
+    pub fn unregister(&self, id: ConnId) {
         self.conns.write().unwrap_or_else(PoisonError::into_inner).remove(&id.node);
         self.unlinked.notify_waiters();
     }

@@ -40,14 +40,14 @@ use hansard_router_base::refuse::wrong_answer;
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::{Clock, Entropy};
 
-pub(crate) use secret::{PageToken, Secret, sha256};
+pub use secret::{PageToken, Secret, sha256};
 
 /// Longest name of a session or a passkey that is kept, bytes: providers stay below 50, and authenticators below 100.
 const MAX_NAME_BYTES: usize = 256;
 
 /// See the module.
 #[derive(Clone, Copy)]
-pub(crate) struct Accounts<'a> {
+pub struct Accounts<'a> {
     upstream: &'a Upstream,
     clock: &'a dyn Clock,
     entropy: &'a dyn Entropy,
@@ -55,31 +55,31 @@ pub(crate) struct Accounts<'a> {
 
 /// Somebody, as meta knows them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Holder {
+pub struct Holder {
     /// The person.
-    pub(crate) person: PersonId,
+    pub person: PersonId,
     /// The person's epoch.
-    pub(crate) epoch: u64,
+    pub epoch: u64,
     /// What is known of the person; nothing, if they have no account.
-    pub(crate) account: Account,
+    pub account: Account,
     /// The newest notice that the person has accepted; a bot's owner, for it.
-    pub(crate) notice: u64,
+    pub notice: u64,
 }
 
 /// A credential and whom it lets in; for an invitation, who invited.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Held {
+pub struct Held {
     /// Its id.
-    pub(crate) id: CredentialId,
+    pub id: CredentialId,
     /// What it is.
-    pub(crate) credential: Credential,
+    pub credential: Credential,
     /// Who; none for an invitation that was made on a node's machine.
     pub(crate) holder: Option<Holder>,
 }
 
 impl Holder {
     /// Somebody, as a node says.
-    pub(crate) fn read(view: &wire::PersonView) -> Result<Self, Status> {
+    pub fn read(view: &wire::PersonView) -> Result<Self, Status> {
         let damaged = || wrong_answer().into_status();
         let account = match view.account.is_empty() {
             true => Account::default(),
@@ -90,7 +90,7 @@ impl Holder {
     }
 
     /// What the person is called: by name, or as they sign in.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         match self.account.attributes.text(Attribute::Name) {
             "" => self.account.attributes.text(Attribute::UserName),
             name => name,
@@ -109,12 +109,12 @@ impl Holder {
     }
 
     /// Where the person belongs.
-    pub(crate) fn zone(&self) -> Zone {
+    pub fn zone(&self) -> Zone {
         self.account.attributes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default()
     }
 
     /// The person, for calls about their own account while they sign in.
-    pub(crate) fn principal(&self) -> Principal {
+    pub fn principal(&self) -> Principal {
         Principal {
             person: self.person,
             epoch: self.epoch,
@@ -132,13 +132,13 @@ impl Holder {
 }
 
 impl<'a> Accounts<'a> {
-    pub(crate) fn new(upstream: &'a Upstream, clock: &'a dyn Clock, entropy: &'a dyn Entropy) -> Self {
+    pub fn new(upstream: &'a Upstream, clock: &'a dyn Clock, entropy: &'a dyn Entropy) -> Self {
         Self { upstream, clock, entropy }
     }
 
     /// The person who is this issuer's subject; who never came gets an id now. `former`: what else the issuer calls the person, by which
     /// they may have been known before; empty if there is nothing.
-    pub(crate) async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
+    pub async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
         let call = Call::ResolvePerson(wire::ResolvePerson {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
@@ -152,7 +152,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// The same, but nobody gets an id by being asked for.
-    pub(crate) async fn known(&self, issuer: &str, subject: &str) -> Result<Option<Holder>, Status> {
+    pub async fn known(&self, issuer: &str, subject: &str) -> Result<Option<Holder>, Status> {
         let call = Call::ResolvePerson(wire::ResolvePerson {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
@@ -168,7 +168,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// The person with this user name, whatever its case.
-    pub(crate) async fn by_user_name(&self, name: &str) -> Result<Option<Holder>, Status> {
+    pub async fn by_user_name(&self, name: &str) -> Result<Option<Holder>, Status> {
         self.find(wire::FindAccounts { user_name: name.to_owned(), ..wire::FindAccounts::default() }).await
     }
 
@@ -217,7 +217,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// Who holds this secret, if it is good for anything.
-    pub(crate) async fn held(&self, secret: &Secret) -> Result<Option<Held>, Status> {
+    pub async fn held(&self, secret: &Secret) -> Result<Option<Held>, Status> {
         let found = self.credential(secret.id()).await?;
         let good = |held: &Held| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
         Ok(found.filter(|held| good(held) && held.credential.expires_s() > self.now_s()))
@@ -233,7 +233,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// All of one kind by which a person comes in.
-    pub(crate) async fn credentials(
+    pub async fn credentials(
         &self,
         holder: &Holder,
         kind: CredentialKind,
@@ -254,13 +254,13 @@ impl<'a> Accounts<'a> {
     }
 
     /// What a page shows instead of its browser's session, and when that ends: in an hour, or with the session.
-    pub(crate) fn page_token(&self, secret: &Secret, session: &Credential) -> (String, i64) {
+    pub fn page_token(&self, secret: &Secret, session: &Credential) -> (String, i64) {
         let expires_s = session.expires_s().min(self.now_s() + DERIVED_TOKEN_LIFE_S);
         (secret.page_token(expires_s), expires_s)
     }
 
     /// Ends a credential of the person's.
-    pub(crate) async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
+    pub async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
         self.change(Some(&holder.principal()), request, &AccountAction::EndCredential(id)).await.map(drop)
     }
 
@@ -274,7 +274,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// The hash of the person's password, as [`Accounts::set_password`] was given it.
-    pub(crate) async fn password(&self, person: PersonId) -> Result<Option<String>, Status> {
+    pub async fn password(&self, person: PersonId) -> Result<Option<String>, Status> {
         let found = self.credential(password_id(person)).await?;
         Ok(found.and_then(|held| String::from_utf8(held.credential.data.to_vec()).ok()))
     }
@@ -340,7 +340,7 @@ impl<'a> Accounts<'a> {
 
     /// Somebody comes by an invitation, under this user name, and with this hash of a password; empty for who makes a passkey instead.
     /// Repeated with the same secret it is the same person.
-    pub(crate) async fn accept(
+    pub async fn accept(
         &self,
         invitation: &Secret,
         user_name: &str,
@@ -360,7 +360,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// Has a command about accounts committed.
-    pub(crate) async fn change(
+    pub async fn change(
         &self,
         who: Option<&Principal>,
         request: RequestId,
@@ -370,7 +370,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// The same for whatever people may ask of meta, by its kind and content.
-    pub(crate) async fn change_meta(
+    pub async fn change_meta(
         &self,
         who: Option<&Principal>,
         request: RequestId,
@@ -395,7 +395,7 @@ impl<'a> Accounts<'a> {
 }
 
 /// The credential with this id, with whom it lets in. `confirmed`: as a quorum of meta knows it, not as a replica did a moment ago.
-pub(crate) async fn credential(upstream: &Upstream, id: CredentialId, confirmed: bool) -> Result<Option<Held>, Status> {
+pub async fn credential(upstream: &Upstream, id: CredentialId, confirmed: bool) -> Result<Option<Held>, Status> {
     let wanted = wire::ReadCredentials { ids: vec![bytes(id)], confirmed, ..wire::ReadCredentials::default() };
     read_credential(upstream, wanted).await
 }
@@ -412,6 +412,6 @@ async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> 
 }
 
 /// The beginning of a text that has so many bytes at most.
-pub(crate) fn cut(text: &str, bytes: usize) -> &str {
+pub fn cut(text: &str, bytes: usize) -> &str {
     &text[..text.floor_char_boundary(bytes)]
 }

@@ -16,7 +16,7 @@ const SIGNED_BYTES: usize = 16 + 8;
 
 /// What its holder alone has. It shows itself to nobody, but by [`Secret::text`].
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Secret([u8; 32]);
+pub struct Secret([u8; 32]);
 
 impl std::fmt::Debug for Secret {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -26,29 +26,29 @@ impl std::fmt::Debug for Secret {
 
 impl Secret {
     /// A new one.
-    pub(crate) fn draw(entropy: &dyn Entropy) -> Self {
+    pub fn draw(entropy: &dyn Entropy) -> Self {
         let mut bytes = [0; 32];
         entropy.fill(&mut bytes);
         Self(bytes)
     }
 
     /// Reads what [`Secret::text`] wrote.
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(Self)
     }
 
     /// For its holder alone.
-    pub(crate) fn text(&self) -> String {
+    pub fn text(&self) -> String {
         encode(&self.0)
     }
 
     /// What the server keeps.
-    pub(crate) fn hash(&self) -> [u8; 32] {
+    pub fn hash(&self) -> [u8; 32] {
         sha256(&[&self.0])
     }
 
     /// The credential that it is of.
-    pub(crate) fn id(&self) -> CredentialId {
+    pub fn id(&self) -> CredentialId {
         id_of_hash(&self.hash())
     }
 
@@ -59,7 +59,7 @@ impl Secret {
     }
 
     /// A token that a page shows in its stead until then, seconds since 1970; nothing need be written for it.
-    pub(crate) fn page_token(&self, expires_s: i64) -> String {
+    pub fn page_token(&self, expires_s: i64) -> String {
         let mut token = self.id().as_bytes().to_vec();
         token.extend_from_slice(&expires_s.to_be_bytes());
         let signature = self.signing_key().sign(&token);
@@ -75,23 +75,23 @@ impl Secret {
 
 /// A page's token that nobody has checked yet.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct PageToken {
+pub struct PageToken {
     bytes: [u8; SIGNED_BYTES + SIGNATURE_BYTES],
 }
 
 impl PageToken {
     /// Reads what [`Secret::page_token`] wrote.
-    pub(crate) fn read(text: &str) -> Option<Self> {
+    pub fn read(text: &str) -> Option<Self> {
         decode(text)?.try_into().ok().map(|bytes| Self { bytes })
     }
 
     /// The credential that it was derived from.
-    pub(crate) fn id(&self) -> CredentialId {
+    pub fn id(&self) -> CredentialId {
         CredentialId::from_bytes(*self.bytes.first_chunk().expect("it begins with an id"))
     }
 
     /// When it ends, seconds since 1970.
-    pub(crate) fn expires_s(&self) -> i64 {
+    pub fn expires_s(&self) -> i64 {
         i64::from_be_bytes(self.bytes[16..SIGNED_BYTES].try_into().expect("8 bytes"))
     }
 
@@ -111,7 +111,7 @@ fn decode(text: &str) -> Option<Vec<u8>> {
 }
 
 /// SHA-256 of the parts, one after the other.
-pub(crate) fn sha256(parts: &[&[u8]]) -> [u8; 32] {
+pub fn sha256(parts: &[&[u8]]) -> [u8; 32] {
     let mut hash = Context::new(&SHA256);
     parts.iter().for_each(|part| hash.update(part));
     hash.finish().as_ref().try_into().expect("SHA-256 has 32 bytes")

@@ -15,7 +15,7 @@ use super::roles::OperatorRule;
 
 /// Why a token is not admitted. Says what is wanted, and nothing of what is in the token.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum TokenError {
+pub enum TokenError {
     /// It is none that can be read.
     #[error(
         "this is neither a signed JWT nor a token of this cluster; other opaque and encrypted tokens cannot be checked here"
@@ -86,7 +86,7 @@ pub(crate) enum TokenError {
 
 impl TokenError {
     /// The reason that clients are told.
-    pub(crate) const fn reason(&self) -> &'static str {
+    pub const fn reason(&self) -> &'static str {
         match self {
             Self::Malformed
             | Self::Algorithm
@@ -108,7 +108,7 @@ impl TokenError {
     }
 
     /// The label that metrics count it under; finer than the reason.
-    pub(crate) const fn label(&self) -> &'static str {
+    pub const fn label(&self) -> &'static str {
         match self {
             Self::Malformed | Self::Algorithm | Self::Critical => "malformed",
             Self::UnknownKey | Self::TooManyUnknown => "unknown_key",
@@ -126,7 +126,7 @@ impl TokenError {
     }
 
     /// What clients are told.
-    pub(crate) fn into_status(self) -> Status {
+    pub fn into_status(self) -> Status {
         match &self {
             Self::RevokedUntil { good_from_s, now_s } => {
                 let wait = Duration::from_secs(u64::try_from(good_from_s.saturating_sub(*now_s)).unwrap_or(0));
@@ -140,48 +140,48 @@ impl TokenError {
 }
 
 /// A token's claims. Not printable: they are nobody's business.
-pub(crate) struct Claims(pub(super) Map<String, Value>);
+pub struct Claims(pub(super) Map<String, Value>);
 
 /// Claims that hold.
-pub(crate) struct Checked {
-    pub(crate) issuer: Arc<str>,
+pub struct Checked {
+    pub issuer: Arc<str>,
     /// What names the person: `sub`, or the claim that the settings say.
-    pub(crate) subject: String,
+    pub subject: String,
     /// `sub`, where another claim names the person; else empty.
     pub(crate) former_subject: String,
-    pub(crate) token_id: Option<Arc<str>>,
-    pub(crate) issued_s: i64,
-    pub(crate) expires_s: i64,
-    pub(crate) operator: bool,
+    pub token_id: Option<Arc<str>>,
+    pub issued_s: i64,
+    pub expires_s: i64,
+    pub operator: bool,
 }
 
 /// Whom tokens must be of and for, and what they say of operators.
-pub(crate) struct Wanted {
-    pub(crate) issuer: String,
-    pub(crate) audience: String,
+pub struct Wanted {
+    pub issuer: String,
+    pub audience: String,
     /// The claim that names a person.
-    pub(crate) person_claim: String,
-    pub(crate) operators: OperatorRule,
-    pub(crate) leeway: Leeway,
+    pub person_claim: String,
+    pub operators: OperatorRule,
+    pub leeway: Leeway,
 }
 
 /// By how many seconds the issuer's clock may differ.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Leeway {
+pub struct Leeway {
     ahead_s: i64,
     behind_s: i64,
 }
 
 impl Leeway {
     /// For tokens that programs bring: a token of before a revocation must not say that it is of long after it.
-    pub(crate) const OF_CALLS: Self = Self { ahead_s: TOKEN_LEEWAY_S, behind_s: 0 };
+    pub const OF_CALLS: Self = Self { ahead_s: TOKEN_LEEWAY_S, behind_s: 0 };
     /// For tokens that the provider hands over itself while somebody signs in or out.
     pub(crate) const OF_SIGN_IN: Self = Self { ahead_s: SIGN_IN_LEEWAY_S, behind_s: SIGN_IN_LEEWAY_S };
 }
 
 impl Claims {
     /// What the issuer says itself, over a connection of its own: nobody has signed it. None: it is no object.
-    pub(crate) fn plain(json: &[u8]) -> Option<Self> {
+    pub fn plain(json: &[u8]) -> Option<Self> {
         serde_json::from_slice(json).ok().map(Self)
     }
 
@@ -213,7 +213,7 @@ impl Claims {
     }
 
     /// All of that, and who holds it. What everybody needs must be there and right; the others, of whatever form, bar nobody.
-    pub(crate) fn check(&self, wanted: &Wanted, now_us: i64) -> Result<Checked, TokenError> {
+    pub fn check(&self, wanted: &Wanted, now_us: i64) -> Result<Checked, TokenError> {
         self.check_parties(wanted)?;
         let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
@@ -261,12 +261,12 @@ impl Claims {
     }
 
     /// Whatever it says there.
-    pub(crate) fn get(&self, claim: &str) -> Option<&Value> {
+    pub fn get(&self, claim: &str) -> Option<&Value> {
         self.0.get(claim)
     }
 
     /// A text, if there is one.
-    pub(crate) fn text(&self, claim: &str) -> Option<&str> {
+    pub fn text(&self, claim: &str) -> Option<&str> {
         self.get(claim)?.as_str()
     }
 

@@ -13,7 +13,7 @@ const PLACE: &str = "/.well-known/openid-configuration";
 
 /// An issuer that can be asked.
 #[derive(Clone)]
-pub(crate) struct Issuer {
+pub struct Issuer {
     url: String,
     roots: Option<PathBuf>,
     transport: Arc<dyn Transport>,
@@ -21,7 +21,7 @@ pub(crate) struct Issuer {
 
 /// What it says of itself, as far as it is needed.
 #[derive(Debug, Clone, Deserialize)]
-pub(crate) struct Discovered {
+pub struct Discovered {
     issuer: String,
     /// Where browsers go.
     pub(crate) authorization_endpoint: String,
@@ -38,7 +38,7 @@ pub(crate) struct Discovered {
 }
 
 impl Issuer {
-    pub(crate) fn new(url: &str, roots: Option<PathBuf>, transport: Arc<dyn Transport>) -> Self {
+    pub fn new(url: &str, roots: Option<PathBuf>, transport: Arc<dyn Transport>) -> Self {
         Self { url: url.to_owned(), roots, transport }
     }
 

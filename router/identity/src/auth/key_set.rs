@@ -23,7 +23,7 @@ struct Key {
 
 /// See the module.
 #[derive(Default)]
-pub(crate) struct KeySet(Vec<Key>);
+pub struct KeySet(Vec<Key>);
 
 impl KeySet {
     /// Reads a key set; `origin` says where it is from. Keys that can't be used are passed over, whatever is the matter
@@ -31,7 +31,7 @@ impl KeySet {
     ///
     /// # Errors
     /// What is no key set, or has no key that can be used.
-    pub(crate) fn read(origin: &str, bytes: &[u8]) -> Result<Self, KeysError> {
+    pub fn read(origin: &str, bytes: &[u8]) -> Result<Self, KeysError> {
         #[derive(Deserialize)]
         struct Document {
             keys: Vec<Value>,
@@ -48,7 +48,7 @@ impl KeySet {
     }
 
     /// The ids of its keys, as far as they have any.
-    pub(crate) fn ids(&self) -> impl Iterator<Item = &str> {
+    pub fn ids(&self) -> impl Iterator<Item = &str> {
         self.0.iter().filter_map(|key| key.id.as_deref())
     }
 
@@ -58,7 +58,7 @@ impl KeySet {
     /// # Errors
     /// [`TokenError::Forged`] if the key that it names has not signed it, and [`TokenError::UnknownKey`] if its key may
     /// be one that is not here.
-    pub(crate) fn verify(&self, token: &Unverified<'_>) -> Result<Claims, TokenError> {
+    pub fn verify(&self, token: &Unverified<'_>) -> Result<Claims, TokenError> {
         let signed = |key: &Key| key.algorithms.contains(&token.algorithm) && token.is_signed_by(&key.key);
         let mut named = self.0.iter().filter(|key| key.id.is_some() && key.id == token.key_id).peekable();
         if named.peek().is_some() {

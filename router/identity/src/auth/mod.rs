@@ -35,13 +35,13 @@ use hansard_router_base::upstream::Upstream;
 use hansard_runtime::Clock;
 use hansard_runtime::net::{TcpTransport, Transport};
 
-pub(crate) use claims::{Checked, Claims, Leeway, TokenError, Wanted};
-pub(crate) use discovery::{Discovered, Issuer};
+pub use claims::{Checked, Claims, Leeway, TokenError, Wanted};
+pub use discovery::{Discovered, Issuer};
 pub use fetch::FetchError;
-pub(crate) use key_set::KeySet;
+pub use key_set::KeySet;
 pub use keys::KeysError;
-pub(crate) use roles::OperatorRule;
-pub(crate) use token::Unverified;
+pub use roles::OperatorRule;
+pub use token::Unverified;
 
 use crate::accounts::Holder;
 use fetch::Fetch;
@@ -85,7 +85,7 @@ fn source(config: &RouterConfig, transport: Arc<dyn Transport>) -> Result<Source
 }
 
 /// A token that was looked at.
-pub(crate) enum Presented {
+pub enum Presented {
     /// Signed by the company's sign-in, and good.
     Signed(Box<Checked>),
     /// One that the cluster knows, or does not.
@@ -93,7 +93,7 @@ pub(crate) enum Presented {
 }
 
 /// Checks tokens and finds out who holds them.
-pub(crate) struct Auth {
+pub struct Auth {
     keys: Keys,
     wanted: Wanted,
     people: People,
@@ -110,7 +110,7 @@ impl Auth {
     ///
     /// # Errors
     /// When the file or the URL cannot be used.
-    pub(crate) async fn new(
+    pub async fn new(
         config: &RouterConfig,
         directory: Arc<Directory>,
         transport: Arc<dyn Transport>,
@@ -139,12 +139,12 @@ impl Auth {
     }
 
     /// Whom the company's tokens are of; the cluster itself, where there is no such issuer.
-    pub(crate) fn issuer(&self) -> &str {
+    pub fn issuer(&self) -> &str {
         if self.wanted.issuer.is_empty() { OWN_ISSUER } else { &self.wanted.issuer }
     }
 
     /// Renews the keys, for ever.
-    pub(crate) async fn keep(&self, upstream: &Upstream) {
+    pub async fn keep(&self, upstream: &Upstream) {
         tokio::join!(self.keys.keep(), self.share_keys(upstream));
     }
 
@@ -175,7 +175,7 @@ impl Auth {
     ///
     /// # Errors
     /// What is waited for.
-    pub(crate) fn check_settled(&self) -> Result<(), String> {
+    pub fn check_settled(&self) -> Result<(), String> {
         let waits = "it has no keys of the identity provider, and asks the nodes for those that routers had last";
         if let Some(age_s) = self.keys.age_s() {
             self.metrics.keys_age.set(age_s);
@@ -187,7 +187,7 @@ impl Auth {
     ///
     /// # Errors
     /// `UNAUTHENTICATED` with the reason, or `UNAVAILABLE` when nobody can be admitted now.
-    pub(crate) async fn check(&self, token: &str, host: &str) -> Result<Presented, Status> {
+    pub async fn check(&self, token: &str, host: &str) -> Result<Presented, Status> {
         self.directory.check_fresh()?;
         let presented = match self.own.present(token, host).await {
             Some(own) => own.map(Presented::Own),
@@ -200,7 +200,7 @@ impl Auth {
     ///
     /// # Errors
     /// As [`Auth::check`], or `PERSON_INACTIVE`.
-    pub(crate) async fn identify(&self, presented: Presented, upstream: &Upstream) -> Result<Principal, Status> {
+    pub async fn identify(&self, presented: Presented, upstream: &Upstream) -> Result<Principal, Status> {
         let checked = match presented {
             Presented::Own(token) => return self.identify_own(token, upstream).await,
             Presented::Signed(checked) => checked,
@@ -265,7 +265,7 @@ impl Auth {
     ///
     /// # Errors
     /// As [`Auth::check`].
-    pub(crate) async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
+    pub async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
         if self.own.present(token, host).await.is_some() {
             // Only the cluster knows whose it is.
             self.directory.check_fresh()?;
@@ -298,7 +298,7 @@ impl Auth {
     ///
     /// # Errors
     /// [`TokenError::Revoked`].
-    pub(crate) fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
+    pub fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
         let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
         // The issuer's clock may be ahead: a token of before the revocation says that it is of a little after it.
         let good_from_s = match of_person_s.max(not_before_s) {

@@ -15,7 +15,7 @@ use super::generations::Generations;
 use crate::accounts::{Held, PageToken, Secret, credential};
 
 /// A token of the cluster's own, on its way to be looked up.
-pub(crate) struct Token {
+pub struct Token {
     what: What,
     /// Anybody can make one up, and nodes are asked for what is not known: few from one address at a time.
     _place: Option<Share>,

@@ -8,11 +8,11 @@ const SPACED: [&str; 2] = ["scope", "scp"];
 
 /// The claim that tells operators, and what it says of them.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct OperatorRule {
+pub struct OperatorRule {
     /// The claim's name; dots lead into claims that hold others.
-    pub(crate) claim: String,
+    pub claim: String,
     /// The values that mean operator.
-    pub(crate) values: Vec<String>,
+    pub values: Vec<String>,
 }
 
 impl OperatorRule {

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::claims::{Claims, TokenError};
 
 /// A token that nobody has checked yet.
-pub(crate) struct Unverified<'a> {
+pub struct Unverified<'a> {
     /// What is signed: header and claims.
     signed: &'a str,
     claims: &'a str,
@@ -25,7 +25,7 @@ impl<'a> Unverified<'a> {
     ///
     /// # Errors
     /// What is no signed token, or asks for more than is understood here.
-    pub(crate) fn read(text: &'a str) -> Result<Self, TokenError> {
+    pub fn read(text: &'a str) -> Result<Self, TokenError> {
         let (signed, signature) = text.rsplit_once('.').ok_or(TokenError::Malformed)?;
         // Encrypted tokens have five parts.
         let (header, claims) =

@@ -27,7 +27,7 @@ const CHECKS: usize = 32;
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// See the module.
-pub(crate) struct Ldap {
+pub struct Ldap {
     directory: Directory,
     every: Duration,
     most_leavers: usize,
@@ -38,7 +38,7 @@ pub(crate) struct Ldap {
 
 impl Ldap {
     /// The one of the settings, if there is one.
-    pub(crate) fn new(config: &LdapConfig) -> Option<Self> {
+    pub fn new(config: &LdapConfig) -> Option<Self> {
         // What is wrong with the settings was said before.
         let directory = config.is_set().then(|| config.directory().ok()).flatten()?;
         let (every, most_leavers) = (Duration::from_secs(config.look_seconds.max(1)), config.most_leavers);
@@ -51,7 +51,7 @@ impl Ldap {
     ///
     /// # Errors
     /// The directory can't be asked, or the cluster; there were so many wrong ones that it would soon lock the account.
-    pub(crate) async fn check(
+    pub async fn check(
         &self,
         identity: &Identity,
         (name, password): (&str, &str),

@@ -89,7 +89,7 @@ struct Missing {
 
 impl Ldap {
     /// Looks for as long as the router runs, when it is its turn.
-    pub(crate) async fn keep(&self, identity: &Identity) {
+    pub async fn keep(&self, identity: &Identity) {
         let turn = watch::Sender::new(false);
         let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
         let look = async {

@@ -8,13 +8,13 @@ use tonic::Code;
 
 /// A refusal.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Refused {
+pub struct Refused {
     /// The HTTP status.
-    pub(crate) status: u16,
+    pub status: u16,
     /// SCIM's word for it, if it has one.
-    pub(crate) kind: Option<&'static str>,
+    pub kind: Option<&'static str>,
     /// For people.
-    pub(crate) detail: String,
+    pub detail: String,
 }
 
 impl Refused {

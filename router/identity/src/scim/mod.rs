@@ -30,20 +30,20 @@ use serde_json::{Map, Value, json};
 use tonic::Code;
 
 use crate::context::Identity;
-pub(crate) use error::Refused;
+pub use error::Refused;
 use query::Query;
 
 /// Where it is served.
 pub(crate) const PREFIX: &str = "/scim/v2";
 /// Bytes of a request's body: a group's members, 1,000 at a time and more.
-pub(crate) const BODY_BYTES: usize = 1 << 20;
+pub const BODY_BYTES: usize = 1 << 20;
 /// Resources in a page, at most.
 const MAX_COUNT: u32 = 1_000;
 /// Resources in a page when the provider does not say.
 const DEFAULT_COUNT: usize = 100;
 
 /// Whoever asks, and where.
-pub(crate) struct Scim<'a> {
+pub struct Scim<'a> {
     identity: &'a Identity,
     who: Principal,
     /// The URL of [`PREFIX`].
@@ -60,11 +60,7 @@ struct Answer {
 }
 
 /// Answers a request whose path begins with [`PREFIX`], of whoever was admitted to make it, or not.
-pub(crate) async fn answer(
-    identity: &Identity,
-    who: Result<Principal, Status>,
-    request: Request<Bytes>,
-) -> Response<Bytes> {
+pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
     let answer = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),
@@ -91,7 +87,7 @@ pub(crate) async fn answer(
 
 impl<'a> Scim<'a> {
     /// For who keeps people and groups in other words than SCIM's.
-    pub(crate) fn by(identity: &'a Identity, who: Principal) -> Self {
+    pub fn by(identity: &'a Identity, who: Principal) -> Self {
         Self { identity, who, base: String::new() }
     }
 
@@ -239,7 +235,7 @@ impl Answer {
 }
 
 /// For [`hansard_router::fuzzing`]: all that is read of a request.
-pub(crate) fn read(filter: &str, change: &str) -> Result<(), Refused> {
+pub fn read(filter: &str, change: &str) -> Result<(), Refused> {
     let query = Query::read(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
     let mut resource = object(br#"{"userName": "ann", "emails": [{"type": "work", "value": "a"}]}"#)?;
     patch::operations(&object(change.as_bytes())?)?.iter().try_for_each(|one| one.apply(&mut resource))?;

@@ -18,7 +18,7 @@ use crate::accounts::Secret;
 ///
 /// # Errors
 /// Another site's page has made the request, or the session has ended.
-pub(crate) async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
+pub async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>, Status> {
     let (peer, headers) = (peer(&head.extensions)?, &head.headers);
     let Ok(site) = sign_in.site(headers, &peer) else { return Ok(None) };
     let Some(secret) = site.cookie(headers, COOKIE).and_then(Secret::read) else { return Ok(None) };

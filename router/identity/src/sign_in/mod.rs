@@ -26,8 +26,8 @@ use hansard_router_base::config::{RouterConfig, SignInConfig};
 use hansard_runtime::net::Transport;
 use hansard_runtime::shares::Shares;
 
-pub(crate) use cookie_auth::visitor;
-pub(crate) use redirect::field;
+pub use cookie_auth::visitor;
+pub use redirect::field;
 
 use crate::auth::OperatorRule;
 use crate::context::Identity;
@@ -39,7 +39,7 @@ use oidc::Provider;
 const GUESTS: usize = 64;
 
 /// What signing in needs on this router.
-pub(crate) struct SignIn {
+pub struct SignIn {
     identity: Arc<Identity>,
     ldap: Option<Ldap>,
     config: SignInConfig,
@@ -50,12 +50,12 @@ pub(crate) struct SignIn {
 
 impl SignIn {
     /// The company's directory, if it is one that speaks LDAP.
-    pub(crate) fn ldap(&self) -> Option<&Ldap> {
+    pub fn ldap(&self) -> Option<&Ldap> {
         self.ldap.as_ref()
     }
 
     /// Offers the ways to sign in that the settings name.
-    pub(crate) fn new(
+    pub fn new(
         config: &RouterConfig,
         identity: Arc<Identity>,
         ldap: Option<Ldap>,
@@ -74,7 +74,7 @@ impl SignIn {
 }
 
 /// The HTTP routes for signing in and out, and for changing passwords and passkeys.
-pub(crate) fn routes() -> Router<Arc<SignIn>> {
+pub fn routes() -> Router<Arc<SignIn>> {
     Router::new()
         .route("/v1/sign-in", get(demo::options))
         .route("/v1/sign-in/demo", post(demo::demo))

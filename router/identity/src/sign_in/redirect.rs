@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 const MAX_BYTES: usize = 512;
 
 /// The place, or the root if it is none of ours. Browsers read `//host`, `/\host` and `/<tab>/host` as other sites.
-pub(crate) fn place(asked: Option<&str>) -> &str {
+pub fn place(asked: Option<&str>) -> &str {
     let asked = asked.unwrap_or_default();
     let plain = asked.len() <= MAX_BYTES && asked.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
     let inside = asked.starts_with('/') && !asked.starts_with("//") && !asked.starts_with("/v1/");
@@ -14,7 +14,7 @@ pub(crate) fn place(asked: Option<&str>) -> &str {
 }
 
 /// The fields of a query or of a form.
-pub(crate) fn field(form: &str, name: &str) -> Option<String> {
+pub fn field(form: &str, name: &str) -> Option<String> {
     let mut pairs = form.split('&').filter_map(|pair| pair.split_once('='));
     let (_, value) = pairs.find(|(key, _)| *key == name)?;
     let spaced = value.replace('+', " ");

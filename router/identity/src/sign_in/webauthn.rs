@@ -26,7 +26,7 @@ const ID_LENGTH: usize = 53;
 
 /// Why a passkey is not taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum PasskeyError {
+pub enum PasskeyError {
     /// It is no answer of an authenticator.
     #[error("the browser's answer cannot be read")]
     Malformed,
@@ -49,19 +49,19 @@ pub(crate) enum PasskeyError {
 
 /// What is kept of a passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Passkey {
+pub struct Passkey {
     /// How often it was used, if the authenticator counts.
-    pub(crate) counter: u32,
+    pub counter: u32,
     algorithm: i32,
     /// A SubjectPublicKeyInfo.
     key: Vec<u8>,
 }
 
 /// What was asked for.
-pub(crate) struct Wanted<'a> {
+pub struct Wanted<'a> {
     pub(crate) challenge: &'a str,
-    pub(crate) origin: &'a str,
-    pub(crate) host: &'a str,
+    pub origin: &'a str,
+    pub host: &'a str,
 }
 
 /// The browser's word on what it asked the authenticator for.
@@ -75,7 +75,7 @@ struct ClientData {
 
 /// What the browser says of a new passkey: `PublicKeyCredential.toJSON()`.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Made {
+pub struct Made {
     response: MadeResponse,
 }
 
@@ -91,7 +91,7 @@ struct MadeResponse {
 
 /// What it says of one that was used.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Used {
+pub struct Used {
     id: String,
     response: UsedResponse,
 }
@@ -120,7 +120,7 @@ impl Wanted<'_> {
 
 impl Made {
     /// The new passkey, and the id that its authenticator gave it.
-    pub(crate) fn check(&self, wanted: &Wanted<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
+    pub fn check(&self, wanted: &Wanted<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.create", &client_data, &authenticator)?;
@@ -139,12 +139,12 @@ impl Made {
 
 impl Used {
     /// Which passkey it is.
-    pub(crate) fn id(&self) -> Result<Vec<u8>, PasskeyError> {
+    pub fn id(&self) -> Result<Vec<u8>, PasskeyError> {
         decode(&self.id)
     }
 
     /// The passkey as it is to be kept from now on.
-    pub(crate) fn check(&self, kept: &Passkey, wanted: &Wanted<'_>) -> Result<Passkey, PasskeyError> {
+    pub fn check(&self, kept: &Passkey, wanted: &Wanted<'_>) -> Result<Passkey, PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.get", &client_data, &authenticator)?;
@@ -168,7 +168,7 @@ impl Passkey {
     }
 
     /// Reads what [`Passkey::to_bytes`] wrote.
-    pub(crate) fn read(bytes: &[u8]) -> Option<Self> {
+    pub fn read(bytes: &[u8]) -> Option<Self> {
         let (counter, rest) = bytes.split_first_chunk()?;
         let (algorithm, key) = rest.split_first_chunk()?;
         let (counter, algorithm) = (u32::from_be_bytes(*counter), i32::from_be_bytes(*algorithm));

@@ -1,6 +1,6 @@
 //! Encodes and decodes the frames of a session, as protobuf or ProtoJSON.
 
-pub(crate) mod spelling;
+pub mod spelling;
 
 use bytes::Bytes;
 use hansard_domain::{RequestId, RoomId};
@@ -17,7 +17,7 @@ use spelling::Spelling;
 
 /// Why bytes are no frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum FrameFault {
+pub enum FrameFault {
     /// Larger than a frame may be; the rest of the stream cannot be trusted to be read.
     TooLarge,
     /// No `ConnectRequest`, why, and what it is about.
@@ -28,18 +28,18 @@ pub(crate) enum FrameFault {
 
 /// Which request an answer is for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Tag {
+pub struct Tag {
     /// The request.
-    pub(crate) request: RequestId,
+    pub request: RequestId,
     /// Its room.
-    pub(crate) room: RoomId,
+    pub room: RoomId,
     /// How the client wrote the request's id.
-    pub(crate) spelling: Spelling,
+    pub spelling: Spelling,
 }
 
 /// What a client asks.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Asked {
+pub enum Asked {
     /// Nothing: a sign of life of the carrier's own.
     Nothing,
     /// To commit what it sends, which is all right as it is.
@@ -56,7 +56,7 @@ impl From<ConnectRequest> for Asked {
 
 /// How frames are written.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Codec {
+pub enum Codec {
     /// Binary protobuf.
     Proto,
     /// ProtoJSON.
@@ -65,7 +65,7 @@ pub(crate) enum Codec {
 
 impl Codec {
     /// Writes a frame.
-    pub(crate) fn encode(self, frame: Frame) -> Bytes {
+    pub fn encode(self, frame: Frame) -> Bytes {
         let call = if let Frame::Reply(reply) = &frame { Some(reply.id) } else { None };
         let message = ConnectResponse { frame: Some(frame) };
         match self {
@@ -75,7 +75,7 @@ impl Codec {
     }
 
     /// Writes a frame that every carrier takes: a reply that is too large says so instead.
-    pub(crate) fn encode_bounded(self, frame: Frame) -> Bytes {
+    pub fn encode_bounded(self, frame: Frame) -> Bytes {
         let call = if let Frame::Reply(reply) = &frame { Some(reply.id) } else { None };
         let bytes = self.encode(frame);
         match call {
@@ -85,7 +85,7 @@ impl Codec {
     }
 
     /// Writes an ack.
-    pub(crate) fn ack(self, tag: Tag, committed: Committed) -> Bytes {
+    pub fn ack(self, tag: Tag, committed: Committed) -> Bytes {
         let (Tag { request, room, spelling }, Committed { seq, time_us }) = (tag, committed);
         if self == Self::Proto && spelling.is_plain() {
             return hot::ack(request, room, seq, time_us).into();
@@ -103,7 +103,7 @@ impl Codec {
     ///
     /// # Errors
     /// [`FrameFault::Malformed`] says what is wrong.
-    pub(crate) fn decode(self, bytes: &[u8]) -> Result<Asked, FrameFault> {
+    pub fn decode(self, bytes: &[u8]) -> Result<Asked, FrameFault> {
         let frame = match self {
             Self::Proto => {
                 if let Some(proposal) = hot::read_send(bytes).and_then(|send| proposals::send_of(&send)) {

@@ -7,7 +7,7 @@ const AFTER_HYPHEN: [usize; 4] = [8, 12, 16, 20];
 
 /// What tells an id's text from its 32 lower-case digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct Spelling {
+pub struct Spelling {
     /// It is a UUID's text form.
     hyphens: bool,
     /// A bit for each digit, the first one's lowest: it is a capital letter.
@@ -16,7 +16,7 @@ pub(crate) struct Spelling {
 
 impl Spelling {
     /// That of a text that was read as an id.
-    pub(crate) fn of(text: &str) -> Self {
+    pub fn of(text: &str) -> Self {
         let digits = text.bytes().filter(|byte| *byte != b'-').enumerate();
         let capitals = digits.filter(|(_, digit)| digit.is_ascii_uppercase());
         Self {
@@ -49,7 +49,7 @@ impl Spelling {
 
 /// The two fields by which an answer names a request: the id, and as the client wrote it where that is something else. What is no
 /// id comes back as it is.
-pub(crate) fn fields(asked: &str) -> (String, String) {
+pub fn fields(asked: &str) -> (String, String) {
     match asked.parse::<RequestId>() {
         Ok(id) => (id.to_string(), Spelling::of(asked).unless_plain(id)),
         Err(_) => (asked.to_owned(), String::new()),

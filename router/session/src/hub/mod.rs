@@ -22,11 +22,11 @@ use hansard_router_base::upstream::{Feeds, Start};
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-pub(crate) use people::People;
-pub(crate) use ring::Read;
+pub use people::People;
+pub use ring::Read;
 #[cfg(test)]
 pub(crate) use ring::Ring;
-pub(crate) use shared::SharedEvent;
+pub use shared::SharedEvent;
 
 use budget::Budget;
 use room::{Feed, Room};
@@ -36,16 +36,16 @@ const KEEP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What a feed brought beside its entries.
 #[derive(Debug, Default)]
-pub(crate) struct Fed {
+pub struct Fed {
     /// Entries were missing; they are asked for again.
-    pub(crate) hole: bool,
+    pub hole: bool,
     /// Who is known to be a member only now.
-    pub(crate) members: Vec<PersonId>,
+    pub members: Vec<PersonId>,
 }
 
 /// All hubs of this router.
 #[derive(Debug)]
-pub(crate) struct Hubs {
+pub struct Hubs {
     rooms: Mutex<HashMap<RoomId, Arc<Mutex<Room>>>>,
     /// Rooms whose feed does not stand.
     wanted: Mutex<HashSet<RoomId>>,
@@ -59,13 +59,13 @@ pub(crate) struct Hubs {
 
 impl Hubs {
     /// No room is followed. All rings together keep at most `ring_bytes`.
-    pub(crate) fn new(ring_bytes: usize) -> Self {
+    pub fn new(ring_bytes: usize) -> Self {
         let (rooms, wanted, seen) = (Mutex::default(), Mutex::default(), Mutex::default());
         Self { rooms, wanted, seen, budget: Budget::new(ring_bytes), wake: Notify::new() }
     }
 
     /// Adds a follower; the first one brings the hub up.
-    pub(crate) fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
+    pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
         let mut rooms = lock(&self.rooms);
         let hub = rooms.entry(id).or_insert_with(|| {
             self.want(id);
@@ -77,7 +77,7 @@ impl Hubs {
     }
 
     /// Removes a follower; with the last one the hub goes.
-    pub(crate) fn detach(&self, id: RoomId, session: u64, feeds: &dyn Feeds) {
+    pub fn detach(&self, id: RoomId, session: u64, feeds: &dyn Feeds) {
         let mut rooms = lock(&self.rooms);
         let Some(hub) = rooms.get(&id) else { return };
         let conn = {
@@ -97,22 +97,22 @@ impl Hubs {
     }
 
     /// Reads at most `max` entries after a follower's cursor.
-    pub(crate) fn read(&self, id: RoomId, session: u64, cursor: u64, max: usize) -> Read {
+    pub fn read(&self, id: RoomId, session: u64, cursor: u64, max: usize) -> Read {
         self.hub(id).map_or(Read::NotReady, |hub| lock(&hub).read(session, cursor, max))
     }
 
     /// What all rings keep, bytes.
-    pub(crate) fn kept(&self) -> usize {
+    pub fn kept(&self) -> usize {
         self.budget.bytes()
     }
 
     /// How many rooms are followed.
-    pub(crate) fn len(&self) -> usize {
+    pub fn len(&self) -> usize {
         lock(&self.rooms).len()
     }
 
     /// Something came over a connection for a room.
-    pub(crate) fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> Fed {
+    pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> Fed {
         let hub = {
             let rooms = lock(&self.rooms);
             match rooms.get(&id) {
@@ -148,7 +148,7 @@ impl Hubs {
     }
 
     /// A connection is gone, and the feeds with it.
-    pub(crate) fn on_disconnect(&self, conn: ConnId) {
+    pub fn on_disconnect(&self, conn: ConnId) {
         for (id, hub) in self.all() {
             if lock(&hub).ended(conn, Instant::now()) {
                 self.want(id);
@@ -157,7 +157,7 @@ impl Hubs {
     }
 
     /// Leaders changed: feeds of nodes that do not lead any more are moved.
-    pub(crate) fn on_leaders(&self, feeds: &dyn Feeds) {
+    pub fn on_leaders(&self, feeds: &dyn Feeds) {
         for (id, hub) in self.all() {
             let mut room = lock(&hub);
             let Some(conn) = room.comes_from() else { continue };
@@ -171,31 +171,31 @@ impl Hubs {
     }
 
     /// Somebody types. Returns whether that was passed on.
-    pub(crate) fn typing(&self, id: RoomId, person: PersonId, now: Instant) -> bool {
+    pub fn typing(&self, id: RoomId, person: PersonId, now: Instant) -> bool {
         self.hub(id).is_some_and(|hub| lock(&hub).typing(person, now))
     }
 
     /// Learns who is a member of a followed room, and who is none any more. Returns who is known to be one only now.
-    pub(crate) fn see(&self, id: RoomId, people: &People) -> Vec<PersonId> {
+    pub fn see(&self, id: RoomId, people: &People) -> Vec<PersonId> {
         self.learn(id, Vec::new(), |known, changed| known.learn(people, changed))
     }
 
     /// The same of one person, who was a member at this seq.
-    pub(crate) fn see_one(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
+    pub fn see_one(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
         let learn =
             |known: &mut People, changed: &mut Vec<_>| changed.extend(known.is_in(person, seq).then_some(person));
         !self.learn(id, Vec::new(), learn).is_empty()
     }
 
     /// Tells soft state to everybody who follows a room.
-    pub(crate) fn tell(&self, id: RoomId, soft: &Soft) {
+    pub fn tell(&self, id: RoomId, soft: &Soft) {
         if let Some(hub) = self.hub(id) {
             lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
         }
     }
 
     /// Tells soft state of a person to everybody who follows a room of which the person is a member, once each.
-    pub(crate) fn tell_of(&self, person: PersonId, soft: &Soft) {
+    pub fn tell_of(&self, person: PersonId, soft: &Soft) {
         let mut told = HashSet::new();
         for (_, hub) in self.rooms_with(person) {
             let room = lock(&hub);
@@ -208,12 +208,12 @@ impl Hubs {
     }
 
     /// The members of a room, as far as is known.
-    pub(crate) fn members(&self, id: RoomId) -> Vec<PersonId> {
+    pub fn members(&self, id: RoomId) -> Vec<PersonId> {
         self.hub(id).map(|hub| lock(&hub).people.members().collect()).unwrap_or_default()
     }
 
     /// The rooms whose members are to hear of a person's presence, each with a seq at which the person was a member.
-    pub(crate) fn concerned(&self, person: PersonId) -> Vec<(RoomId, u64)> {
+    pub fn concerned(&self, person: PersonId) -> Vec<(RoomId, u64)> {
         let rooms = self.rooms_with(person).into_iter().filter_map(|(id, hub)| {
             let room = lock(&hub);
             Some((id, room.people.member_at(person).filter(|_| room.tells_presence())?))
@@ -222,7 +222,7 @@ impl Hubs {
     }
 
     /// Subscribes for hubs that have no feed, for ever.
-    pub(crate) async fn keep(&self, feeds: &dyn Feeds) {
+    pub async fn keep(&self, feeds: &dyn Feeds) {
         loop {
             if lock(&self.wanted).is_empty() {
                 self.wake.notified().await;

@@ -16,7 +16,7 @@ struct Standing {
 
 /// See the module.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct People {
+pub struct People {
     known: HashMap<PersonId, Standing>,
     /// How many are remembered.
     most: usize,
@@ -26,12 +26,12 @@ pub(crate) struct People {
 
 impl People {
     /// Nobody is known, and at most so many will be.
-    pub(crate) fn new(most: usize) -> Self {
+    pub fn new(most: usize) -> Self {
         Self { known: HashMap::new(), most, out: 0 }
     }
 
     /// The person was a member at this seq. Returns whether that is news.
-    pub(crate) fn is_in(&mut self, person: PersonId, seq: u64) -> bool {
+    pub fn is_in(&mut self, person: PersonId, seq: u64) -> bool {
         self.note(person, Standing { seq, member: true })
     }
 
@@ -41,19 +41,13 @@ impl People {
     }
 
     /// An entry shows who acted, and whose membership ended by it. Those of whom that is news are added to `changed`.
-    pub(crate) fn saw(
-        &mut self,
-        seq: u64,
-        actor: Option<PersonId>,
-        ends: Option<PersonId>,
-        changed: &mut Vec<PersonId>,
-    ) {
+    pub fn saw(&mut self, seq: u64, actor: Option<PersonId>, ends: Option<PersonId>, changed: &mut Vec<PersonId>) {
         changed.extend(ends.filter(|person| self.is_out(*person, seq)));
         changed.extend(actor.filter(|actor| ends != Some(*actor) && self.is_in(*actor, seq)));
     }
 
     /// Whether the person is known to be a member.
-    pub(crate) fn has(&self, person: PersonId) -> bool {
+    pub fn has(&self, person: PersonId) -> bool {
         self.known.get(&person).is_some_and(|known| known.member)
     }
 
@@ -63,7 +57,7 @@ impl People {
     }
 
     /// The members.
-    pub(crate) fn members(&self) -> impl Iterator<Item = PersonId> + '_ {
+    pub fn members(&self) -> impl Iterator<Item = PersonId> + '_ {
         self.known.iter().filter(|(_, known)| known.member).map(|(person, _)| *person)
     }
 

@@ -15,13 +15,13 @@ use crate::codec::Codec;
 
 /// One entry of a room, ready to be sent.
 #[derive(Debug)]
-pub(crate) struct SharedEvent {
+pub struct SharedEvent {
     /// Its seq.
-    pub(crate) seq: u64,
+    pub seq: u64,
     /// The person who did it; `None` for the system.
-    pub(crate) actor: Option<PersonId>,
+    pub actor: Option<PersonId>,
     /// The person whose membership it ends.
-    pub(crate) ends: Option<PersonId>,
+    pub ends: Option<PersonId>,
     /// The message that it tells of anew: it is for those who may see that.
     pub(crate) tells_of: Option<u64>,
     /// Whether entries before it lost their content.
@@ -45,7 +45,7 @@ impl SharedEvent {
     }
 
     /// Encodes an event; `ends` names the person whose membership it ends.
-    pub(crate) fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
+    pub fn new(event: Event, actor: Option<PersonId>, ends: Option<PersonId>) -> Self {
         let tells = Kind::ALL.iter().any(|kind| kind.tells_of_target() && kind.name() == event.kind);
         let (seq, tells_of) = (event.seq, tells.then_some(event.target_seq));
         let erases = !event.gone_seqs.is_empty();
@@ -63,7 +63,7 @@ impl SharedEvent {
     }
 
     /// The encoded frame, shared by all who ask.
-    pub(crate) fn encoded(&self, codec: Codec) -> Bytes {
+    pub fn encoded(&self, codec: Codec) -> Bytes {
         match codec {
             Codec::Proto => self.proto.clone(),
             Codec::Json => self.json.get_or_init(|| self.to_json()).clone(),
@@ -71,7 +71,7 @@ impl SharedEvent {
     }
 
     /// What it costs to keep in a room's ring, bytes: a JSON copy is reckoned with, as large as the other, be it made or not.
-    pub(crate) fn cost(&self) -> usize {
+    pub fn cost(&self) -> usize {
         2 * self.proto.len() + size_of::<Self>()
     }
 

@@ -20,7 +20,7 @@ use crate::hub::{People, Read, SharedEvent};
 
 /// Something to do for a session.
 #[derive(Debug)]
-pub(crate) enum Effect {
+pub enum Effect {
     /// Find out who holds this token; answer with `on_admitted`.
     Admit(Secret),
     /// Commit this, whose request id was written so; answer with `on_committed`.
@@ -60,7 +60,7 @@ pub(crate) enum Effect {
 
 /// A token on its way to be checked; it shows itself to nobody.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Secret(pub(crate) String);
+pub struct Secret(pub String);
 
 impl std::fmt::Debug for Secret {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -70,24 +70,24 @@ impl std::fmt::Debug for Secret {
 
 /// How a session ends.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct End {
+pub struct End {
     /// Why; `None` when the client went.
-    pub(crate) status: Option<Status>,
+    pub status: Option<Status>,
     /// How long the client should wait before it comes back.
-    pub(crate) after: Option<Duration>,
+    pub after: Option<Duration>,
     /// The session had been opened, so that the client knows what a `reconnect` frame is.
-    pub(crate) welcomed: bool,
+    pub welcomed: bool,
 }
 
 impl End {
     /// Whether the client should come back, here or elsewhere, with what it has: not if it needs a new token first.
-    pub(crate) fn invites_back(&self) -> bool {
+    pub fn invites_back(&self) -> bool {
         let rejected = self.status.as_ref().is_some_and(|status| code_of(status) == Code::Unauthenticated);
         self.after.is_some() && !rejected
     }
 
     /// The last frame, if there is something to say.
-    pub(crate) fn farewell(&self) -> Option<Frame> {
+    pub fn farewell(&self) -> Option<Frame> {
         let status = self.status.clone()?;
         let after = Some(duration(self.after.unwrap_or_default()));
         Some(Frame::Reconnect(Reconnect { address: String::new(), after, status: Some(status) }))
@@ -96,37 +96,37 @@ impl End {
 
 /// Which page of history is wanted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct PageRequest {
+pub struct PageRequest {
     /// The room.
-    pub(crate) room: RoomId,
+    pub room: RoomId,
     /// Comes back with the answer.
     pub(crate) generation: u64,
     /// Entries after this seq.
-    pub(crate) after: u64,
+    pub after: u64,
     /// An empty page at the head instead.
-    pub(crate) from_now: bool,
+    pub from_now: bool,
 }
 
 /// An admitted person.
 #[derive(Debug, Clone)]
-pub(crate) struct Admission {
+pub struct Admission {
     /// Who.
-    pub(crate) principal: Principal,
+    pub principal: Principal,
     /// How fast the person may go on this router, over all sessions.
-    pub(crate) rate: Arc<Mutex<Pace>>,
+    pub rate: Arc<Mutex<Pace>>,
     /// The session's id, for logs and support.
-    pub(crate) session: String,
+    pub session: String,
     /// Other routers.
-    pub(crate) alternates: Vec<String>,
+    pub alternates: Vec<String>,
 }
 
 /// Where a session reads live entries.
-pub(crate) trait Rings {
+pub trait Rings {
     /// At most `max` entries of a room after `cursor`.
     fn read(&self, room: RoomId, cursor: u64, max: usize) -> Read;
 }
 
 /// Whether an entry ends the membership of `person`.
-pub(crate) fn ends(entry: &SharedEvent, person: PersonId) -> bool {
+pub fn ends(entry: &SharedEvent, person: PersonId) -> bool {
     entry.ends == Some(person) && !bug::is(Bug::RemovedStillServed)
 }

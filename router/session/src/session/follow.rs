@@ -69,7 +69,7 @@ struct Follow {
 
 /// All follows of a session.
 #[derive(Debug, Default)]
-pub(crate) struct Follows {
+pub struct Follows {
     rooms: HashMap<RoomId, Follow>,
     generation: u64,
     /// Rooms whose page is under way, maybe for a follow that is over.
@@ -81,7 +81,7 @@ pub(crate) struct Follows {
 
 impl Follows {
     /// The followed rooms.
-    pub(crate) fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
+    pub fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
         self.rooms.keys().copied()
     }
 
@@ -91,7 +91,7 @@ impl Follows {
     }
 
     /// Starts a follow, anew if there is one. False: there are too many.
-    pub(crate) fn start(&mut self, room: RoomId, after: u64, from_now: bool, out: &mut Vec<Effect>) -> bool {
+    pub fn start(&mut self, room: RoomId, after: u64, from_now: bool, out: &mut Vec<Effect>) -> bool {
         if !self.rooms.contains_key(&room) && self.rooms.len() >= MAX_FOLLOWS {
             return false;
         }
@@ -113,13 +113,13 @@ impl Follows {
     }
 
     /// Ends a follow on the client's wish.
-    pub(crate) fn stop(&mut self, room: RoomId, out: &mut Vec<Effect>) {
+    pub fn stop(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         self.forget(room, out);
         send(out, Frame::Unfollowed(Unfollowed { room: room.to_string(), status: None }));
     }
 
     /// The person has left a room that stays theirs, and is muted from now on.
-    pub(crate) fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
+    pub fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         if self.rooms.contains_key(&room) {
             let text = "you have left this room, which stays yours to read: follow it again to hear of it";
             self.end(room, status::new(Code::PermissionDenied, reason::MEMBERSHIP_ENDED, text), out);
@@ -127,20 +127,14 @@ impl Follows {
     }
 
     /// The hub has news.
-    pub(crate) fn news(&mut self, room: RoomId) {
+    pub fn news(&mut self, room: RoomId) {
         if self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Live) {
             self.live.push_back(room);
         }
     }
 
     /// A page came, or not.
-    pub(crate) fn page(
-        &mut self,
-        request: PageRequest,
-        answer: Result<Page, Status>,
-        now: Instant,
-        out: &mut Vec<Effect>,
-    ) {
+    pub fn page(&mut self, request: PageRequest, answer: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
         self.pages.remove(&room);
         let Some(follow) = self.rooms.get_mut(&room) else { return };
@@ -181,7 +175,7 @@ impl Follows {
     }
 
     /// Delivers what is there, at most about `budget` entries, and asks for pages.
-    pub(crate) fn pump(&mut self, person: PersonId, mut budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
+    pub fn pump(&mut self, person: PersonId, mut budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         while budget > 0 {
             let Some(room) = self.live.pop_front() else { break };
             let Some(follow) = self.rooms.get_mut(&room).filter(|follow| follow.step == Step::Live) else { continue };
@@ -229,7 +223,7 @@ impl Follows {
     }
 
     /// Takes up the follows whose pause is over.
-    pub(crate) fn tick(&mut self, now: Instant) {
+    pub fn tick(&mut self, now: Instant) {
         while let Some(&(at, room)) = self.waiting.first().filter(|(at, _)| *at <= now) {
             self.waiting.pop_first();
             if self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Waiting(at)) {
@@ -239,7 +233,7 @@ impl Follows {
     }
 
     /// When the next pause is over.
-    pub(crate) fn next_tick(&self) -> Option<Instant> {
+    pub fn next_tick(&self) -> Option<Instant> {
         self.waiting.first().map(|(at, _)| *at)
     }
 

@@ -37,16 +37,16 @@ use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use effect::{Admission, Effect, End, PageRequest, Rings, Secret};
-pub(crate) use follow::Follows;
-pub(crate) use page::{Item, Page};
+pub use effect::{Admission, Effect, End, PageRequest, Rings, Secret};
+pub use follow::Follows;
+pub use page::{Item, Page};
 
 use crate::codec::{Asked, FrameFault, Tag};
 use pending_follows::Owed;
 
 /// A session.
 #[derive(Debug)]
-pub(crate) struct Session {
+pub struct Session {
     state: State,
     bucket: Bucket,
     heard: Instant,
@@ -77,13 +77,13 @@ struct Open {
 
 impl Session {
     /// A new connection's session.
-    pub(crate) fn new(now: Instant, rates: &Rates) -> Self {
+    pub fn new(now: Instant, rates: &Rates) -> Self {
         let bucket = Bucket::new(rates.session_per_second, rates.session_burst, now);
         Self { state: State::New(now + HELLO_TIMEOUT), bucket, heard: now, probed: now, malformed: 0 }
     }
 
     /// The followed rooms, to be detached when the connection goes.
-    pub(crate) fn follows(&self) -> Option<&Follows> {
+    pub fn follows(&self) -> Option<&Follows> {
         match &self.state {
             State::Open(open) => Some(&open.follows),
             _ => None,
@@ -97,7 +97,7 @@ impl Session {
     }
 
     /// A frame came from the client, or something that is none.
-    pub(crate) fn on_frame(&mut self, now: Instant, frame: Result<Asked, FrameFault>, out: &mut Vec<Effect>) {
+    pub fn on_frame(&mut self, now: Instant, frame: Result<Asked, FrameFault>, out: &mut Vec<Effect>) {
         self.heard = now;
         let frame = match frame {
             Ok(Asked::Nothing) => return,
@@ -148,12 +148,12 @@ impl Session {
     }
 
     /// The client will say nothing more.
-    pub(crate) fn on_closed(&mut self, out: &mut Vec<Effect>) {
+    pub fn on_closed(&mut self, out: &mut Vec<Effect>) {
         self.end(None, None, out);
     }
 
     /// The token was checked.
-    pub(crate) fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
+    pub fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
         let State::Admitting(cursors) = &mut self.state else { return };
         let cursors = std::mem::take(cursors);
         let admission = match answer {
@@ -186,7 +186,7 @@ impl Session {
     }
 
     /// A send or a read mark was committed, or not.
-    pub(crate) fn on_committed(&mut self, tag: Tag, answer: Result<Committed, Status>, out: &mut Vec<Effect>) {
+    pub fn on_committed(&mut self, tag: Tag, answer: Result<Committed, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.sends -= 1;
         out.push(match answer {
@@ -201,7 +201,7 @@ impl Session {
     }
 
     /// A call was answered.
-    pub(crate) fn on_reply(&mut self, id: u64, answer: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
+    pub fn on_reply(&mut self, id: u64, answer: Result<prost_types::Any, Status>, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         open.calls -= 1;
         let outcome = match answer {
@@ -212,27 +212,21 @@ impl Session {
     }
 
     /// A page of history came, or not.
-    pub(crate) fn on_page(
-        &mut self,
-        now: Instant,
-        request: PageRequest,
-        answer: Result<Page, Status>,
-        out: &mut Vec<Effect>,
-    ) {
+    pub fn on_page(&mut self, now: Instant, request: PageRequest, answer: Result<Page, Status>, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
             open.follows.page(request, answer, now, out);
         }
     }
 
     /// A followed room has news.
-    pub(crate) fn on_news(&mut self, room: hansard_domain::RoomId) {
+    pub fn on_news(&mut self, room: hansard_domain::RoomId) {
         if let State::Open(open) = &mut self.state {
             open.follows.news(room);
         }
     }
 
     /// Soft state came.
-    pub(crate) fn on_soft(&mut self, soft: Soft, out: &mut Vec<Effect>) {
+    pub fn on_soft(&mut self, soft: Soft, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
         if let Soft::Left { room } = soft {
             open.follows.left(room, out);
@@ -242,12 +236,12 @@ impl Session {
     }
 
     /// Nothing is read from the client at present, so that its silence says nothing.
-    pub(crate) fn excuse_silence(&mut self, now: Instant) {
+    pub fn excuse_silence(&mut self, now: Instant) {
         self.heard = now;
     }
 
     /// Time passed.
-    pub(crate) fn on_tick(&mut self, now: Instant, out: &mut Vec<Effect>) {
+    pub fn on_tick(&mut self, now: Instant, out: &mut Vec<Effect>) {
         let probe_at = self.probe_at();
         match &mut self.state {
             State::New(by) if now >= *by => {
@@ -277,7 +271,7 @@ impl Session {
     }
 
     /// When `on_tick` is due.
-    pub(crate) fn next_tick(&self) -> Option<Instant> {
+    pub fn next_tick(&self) -> Option<Instant> {
         match &self.state {
             State::New(by) => Some(*by),
             State::Open(open) => {
@@ -289,14 +283,14 @@ impl Session {
     }
 
     /// Delivers at most about `budget` live entries and asks for pages; call it while the client takes frames.
-    pub(crate) fn pump(&mut self, budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
+    pub fn pump(&mut self, budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
             open.follows.pump(open.admission.principal.person, budget, rings, out);
         }
     }
 
     /// Ends the session. `after`: how long the client should wait before it comes back.
-    pub(crate) fn end(&mut self, status: Option<Status>, after: Option<Duration>, out: &mut Vec<Effect>) {
+    pub fn end(&mut self, status: Option<Status>, after: Option<Duration>, out: &mut Vec<Effect>) {
         let welcomed = match std::mem::replace(&mut self.state, State::Over) {
             State::Over => return,
             State::Open(open) => {

@@ -7,13 +7,13 @@ use hansard_router_base::convert;
 
 /// A page of history.
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) struct Page {
+pub struct Page {
     /// Events and gaps, ascending and contiguous.
-    pub(crate) items: Vec<Item>,
+    pub items: Vec<Item>,
     /// The newest seq that the person may know of.
-    pub(crate) head: u64,
+    pub head: u64,
     /// The person's view ends with this page.
-    pub(crate) ended: bool,
+    pub ended: bool,
     /// What the person may see of the room, for what comes later.
     pub(crate) sight: Sight,
 }
@@ -21,7 +21,7 @@ pub(crate) struct Page {
 /// One item of a page.
 #[allow(clippy::large_enum_variant, reason = "gaps are rare: boxing would cost every event")]
 #[derive(Debug, Clone, PartialEq)]
-pub(crate) enum Item {
+pub enum Item {
     /// An entry.
     Event(Event),
     /// Seqs that the person does not get.
@@ -37,7 +37,7 @@ pub(crate) enum Item {
 
 impl Page {
     /// Converts a node's answer.
-    pub(crate) fn from_wire(room: RoomId, page: &edge::HistoryPage) -> Self {
+    pub fn from_wire(room: RoomId, page: &edge::HistoryPage) -> Self {
         let mut items: Vec<Item> = page.entries.iter().map(|entry| Item::Event(convert::event(room, entry))).collect();
         items.extend(page.gaps.iter().map(|gap| Item::Gap {
             from: gap.from_seq,

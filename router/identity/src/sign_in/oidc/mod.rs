@@ -7,5 +7,6 @@ mod pages;
 mod profile;
 mod provider;
 
-pub(crate) use pages::{CALLBACK, come_back, go, logout};
-pub(crate) use provider::Provider;
+pub use pages::go;
+pub(crate) use pages::{CALLBACK, come_back, logout};
+pub use provider::Provider;
