@@ -61,6 +61,7 @@ impl Store {
         let files = Files::open(place)?;
         // Uploads ask for it, too; an operator should know at once.
         let tried = files.clone();
+        #[expect(clippy::disallowed_methods, reason = "tries the store once")]
         tokio::spawn(async move {
             if let Err(error) = tried.prove().await {
                 tracing::error!(%error, "the store of files can't be used");

@@ -21,16 +21,13 @@ use hansard_runtime::drain::drain;
 use hansard_runtime::health::HealthListener;
 use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
 use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
-use tokio::task::JoinSet;
 
 use crate::admission::Places;
 use crate::edge::Edge;
 use crate::file_store::Store;
+use crate::jobs::{JobInputs, RunningJobs};
 use crate::presence::PresenceRelay;
-use crate::{draining, grpc, http as front, links, websocket};
-
-/// How often the router looks at its own state.
-const WATCH_INTERVAL: Duration = Duration::from_millis(250);
+use crate::{draining, websocket};
 
 /// Why a router does not start.
 #[derive(Debug, thiserror::Error)]
@@ -68,7 +65,7 @@ pub struct RouterHandle {
     /// Closes the health listener, last.
     stop_health: DrainTrigger,
     health_listener: HealthListener,
-    tasks: JoinSet<()>,
+    jobs: RunningJobs,
 }
 
 /// Starts a router. It serves at once, and admits people as soon as it has reached the cluster.
@@ -110,15 +107,15 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
 
     let edge = Arc::new(build(&config, &seams, tls, (&grpc_addr, &ws_addr), metrics).await?);
     let (stop, accept) = drain();
-    let mut tasks = JoinSet::new();
-    let (serving, drained, reflection) = (edge.clone(), accept.clone(), config.grpc_reflection);
-    tasks.spawn(async move {
-        if let Err(error) = grpc::serve(serving, grpc_listener, drained, reflection).await {
-            tracing::error!(%error, "the gRPC server failed");
-        }
+    let jobs = RunningJobs::start(JobInputs {
+        edge: edge.clone(),
+        health: health.clone(),
+        seeds: config.nodes.clone(),
+        grpc_reflection: config.grpc_reflection,
+        grpc_listener: Some(grpc_listener),
+        http_listener: Some(ws_listener),
+        drain: accept,
     });
-    tasks.spawn(front::serve(edge.clone(), ws_listener, accept));
-    keep(&edge, &health, config.nodes.clone(), &mut tasks);
     health.set_started();
     Ok(RouterHandle {
         grpc_addr,
@@ -130,7 +127,7 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
         stop,
         stop_health,
         health_listener,
-        tasks,
+        jobs,
     })
 }
 
@@ -141,7 +138,7 @@ impl RouterHandle {
         self.stop.start();
         draining::drain(&self.edge, self.drain_time).await;
         self.edge.refusals.report(&self.edge.upstream).await;
-        self.tasks.shutdown().await;
+        self.jobs.shutdown().await;
         self.stop_health.start();
         self.health_listener.closed().await;
     }
@@ -220,47 +217,6 @@ pub(crate) async fn build(
 fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String) -> String {
     let for_all = listens.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
     said.clone().unwrap_or_else(|| if for_all { String::new() } else { url() })
-}
-
-/// Starts what goes on beside the serving.
-fn keep(edge: &Arc<Edge>, health: &Health, nodes: Vec<String>, tasks: &mut JoinSet<()>) {
-    tasks.spawn(links::keep(edge.clone(), nodes));
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.hubs.keep(kept.upstream.as_ref()).await });
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.identity.auth.keep(&kept.upstream).await });
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.refusals.keep(&kept.upstream).await });
-    let kept = edge.clone();
-    tasks.spawn(async move {
-        if let Some(ldap) = kept.sign_in.ldap() {
-            ldap.keep(&kept.identity).await;
-        }
-    });
-    tasks.spawn(watch(edge.clone(), health.clone()));
-}
-
-/// Looks at the router's own state, for ever: readiness, gauges, a directory that is too old, tokens that have expired, and
-/// presence that is to be passed on.
-async fn watch(edge: Arc<Edge>, health: Health) {
-    loop {
-        let keys = edge.identity.auth.check_settled();
-        health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
-        edge.check_dead();
-        edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
-        edge.presence.tick();
-        let (links, calls) = edge.upstream.load();
-        edge.metrics.links.set(links as i64);
-        edge.metrics.link_calls.set(calls as i64);
-        edge.metrics.hubs.set(edge.hubs.len() as i64);
-        edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
-        edge.metrics.directory_age.set(edge.directory.age_s());
-        if let Some(store) = &edge.store {
-            let counted = &edge.metrics.file_store_troubles;
-            counted.inc_by(store.troubles() - counted.get());
-        }
-        tokio::time::sleep(WATCH_INTERVAL).await;
-    }
 }
 
 #[cfg(test)]

@@ -200,6 +200,7 @@ async fn a_drain_sends_sessions_elsewhere() {
     for carrier in Carrier::ALL {
         clients.push(stage.client(carrier, "alice").await);
     }
+    #[expect(clippy::disallowed_methods, reason = "a test")]
     let shutdown = tokio::spawn(stage.router.shutdown());
     for client in &mut clients {
         let reconnect =

@@ -99,7 +99,7 @@ impl Refusals {
     }
 
     /// Reports from time to time, for ever.
-    pub async fn keep(&self, upstream: &Upstream) {
+    pub async fn report_periodically(&self, upstream: &Upstream) {
         loop {
             tokio::time::sleep(REFUSALS_INTERVAL).await;
             self.report(upstream).await;

@@ -94,6 +94,7 @@ pub(super) async fn go_on(
     }
     let offset = number(head, &OFFSET)?;
     let (edge, who, upload) = (edge.clone(), who.clone(), upload.to_owned());
+    #[expect(clippy::disallowed_methods, reason = "serves one request")]
     let stored = tokio::spawn(async move {
         let store = edge.store()?;
         let _places = store.uploads.wait(who.person).await?;

@@ -65,6 +65,7 @@ pub(crate) async fn serve(
             reporter.set_service_status("", tonic_health::ServingStatus::NotServing).await;
         }
     };
+    #[expect(clippy::disallowed_methods, reason = "waits once for the drain")]
     tokio::spawn(follow_drain);
     let files = files::routes().with_state(edge.clone());
     let calls = layers::stack(edge.clone(), Calls { edge });

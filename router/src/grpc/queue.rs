@@ -177,6 +177,7 @@ mod tests {
     #[tokio::test]
     async fn a_giver_without_room_waits_for_the_taker_and_is_told_when_it_goes() {
         let (giver, mut taker) = queue();
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         let reader = tokio::spawn(async move {
             let first = taker.next().await;
             (first, taker)
@@ -193,6 +194,7 @@ mod tests {
         for _ in 0..GRPC_FRAMES {
             giver.push(Ok(Bytes::new())).unwrap();
         }
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         let waits = tokio::spawn(async move { ready(&giver).await });
         tokio::task::yield_now().await;
         drop(taker);

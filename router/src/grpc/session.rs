@@ -25,6 +25,7 @@ pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Re
     let peer = peer.ok_or_else(|| Status::internal("a session came without a connection"))?;
     let (giver, taker) = queue();
     let (source, sink) = (Source(request.into_inner()), Sink(giver));
+    #[expect(clippy::disallowed_methods, reason = "serves one session")]
     tokio::spawn(connection::serve(edge, peer, source, sink, Codec::Proto, Carrier { transport: "grpc" }));
     Ok(Response::new(taker))
 }

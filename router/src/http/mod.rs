@@ -42,6 +42,7 @@ pub(crate) async fn serve(edge: Arc<Edge>, mut incoming: Incoming, mut drain: Dr
             },
             () = drain.wait() => return,
         };
+        #[expect(clippy::disallowed_methods, reason = "serves one connection")]
         tokio::spawn(serve_one(io, routes.clone(), drain.clone()));
     }
 }

@@ -1,5 +1,7 @@
 //! A node that a router can link to: `EdgeService` over loopback.
 
+#![expect(clippy::disallowed_methods, reason = "the fake node is no part of the router")]
+
 use std::collections::HashMap;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

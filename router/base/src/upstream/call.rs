@@ -418,6 +418,7 @@ mod tests {
     #[tokio::test]
     async fn a_pause_ends_with_news_of_its_own_leader() {
         let (told, news) = (Arc::new(Notify::new()), Arc::new(AtomicBool::new(false)));
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         let pause = tokio::spawn({
             let (told, news) = (told.clone(), news.clone());
             async move { pause_for(LONG, &told, || news.load(Ordering::SeqCst)).await }

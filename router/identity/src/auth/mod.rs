@@ -144,7 +144,7 @@ impl Auth {
     }
 
     /// Renews the keys, for ever.
-    pub async fn keep(&self, upstream: &Upstream) {
+    pub async fn keep_keys_fresh(&self, upstream: &Upstream) {
         tokio::join!(self.keys.keep(), self.share_keys(upstream));
     }
 

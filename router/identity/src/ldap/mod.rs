@@ -17,6 +17,8 @@ use tokio::sync::Semaphore;
 use tokio::time::timeout;
 use tonic::Code;
 
+pub use sync::LEASE_RENEWAL;
+
 use crate::accounts::Holder;
 use crate::context::Identity;
 use crate::leavers;

@@ -23,8 +23,8 @@ use crate::context::Identity;
 use crate::leavers;
 use crate::scim::Scim;
 
-/// How often a router says that it is still there whose turn it is.
-const SAYING: Duration = Duration::from_secs(5);
+/// How often a router asks for the lease to sync, or renews it.
+pub const LEASE_RENEWAL: Duration = Duration::from_secs(5);
 /// For how long its turn lasts if it does not, seconds.
 const HOLDS_S: u32 = 20;
 /// After a look that came to nothing, at most.
@@ -89,7 +89,7 @@ struct Missing {
 
 impl Ldap {
     /// Looks for as long as the router runs, when it is its turn.
-    pub async fn keep(&self, identity: &Identity) {
+    pub async fn keep_in_sync(&self, identity: &Identity) {
         let turn = watch::Sender::new(false);
         let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
         let look = async {
@@ -274,7 +274,7 @@ async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
             // Without a leader of meta nobody can change anything.
             other => tracing::debug!(?other, "nobody says whose turn it is"),
         }
-        tokio::time::sleep(SAYING).await;
+        tokio::time::sleep(LEASE_RENEWAL).await;
     }
 }
 

@@ -222,7 +222,7 @@ impl Hubs {
     }
 
     /// Subscribes for hubs that have no feed, for ever.
-    pub async fn keep(&self, feeds: &dyn Feeds) {
+    pub async fn keep_subscribed(&self, feeds: &dyn Feeds) {
         loop {
             if lock(&self.wanted).is_empty() {
                 self.wake.notified().await;

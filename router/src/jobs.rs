@@ -1,0 +1,173 @@
+//! The table of every loop that a router runs by itself.
+//!
+//! Loops are spawned here alone, from the rows of [`JOBS`]. `router/clippy.toml` forbids spawning anywhere else; the
+//! exceptions, which serve one connection or one request, each give their reason.
+
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::Duration;
+
+use hansard_router_base::limits::{JWKS_URL_INTERVAL, REFUSALS_INTERVAL};
+use hansard_router_identity::ldap::LEASE_RENEWAL;
+use hansard_runtime::net::Incoming;
+use hansard_runtime::{Drain, Health};
+use tokio::task::JoinSet;
+
+use crate::edge::Edge;
+use crate::{grpc, http, links};
+
+/// How often the router checks its own state.
+const WATCH_INTERVAL: Duration = Duration::from_millis(250);
+
+/// A loop that runs for as long as the router does.
+#[derive(Debug, Clone, Copy)]
+pub struct Job {
+    /// Its name, unique within a router.
+    pub name: &'static str,
+    /// What it does, for operators.
+    pub purpose: &'static str,
+    /// The pause between two rounds; `None` if events drive it.
+    pub period: Option<Duration>,
+    start: fn(&mut JobInputs) -> JobFuture,
+}
+
+type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
+
+/// All jobs, in the order in which they are spawned. The simulation's seeds depend on that order.
+pub const JOBS: &[Job] = &[
+    Job { name: "grpc", purpose: "accepts gRPC connections", period: None, start: serve_grpc },
+    Job { name: "http", purpose: "accepts HTTP and WebSocket connections", period: None, start: serve_http },
+    Job {
+        name: "links",
+        purpose: "keeps a link to every node, and follows changes of the placement at once",
+        period: Some(links::REVIEW_INTERVAL),
+        start: keep_links,
+    },
+    Job {
+        name: "feeds",
+        purpose: "subscribes to the followed rooms that have no feed",
+        period: None,
+        start: keep_feeds,
+    },
+    Job {
+        name: "token_keys",
+        purpose: "reloads the keys that sign tokens, more often from a file, and shares them through the nodes",
+        period: Some(JWKS_URL_INTERVAL),
+        start: renew_keys,
+    },
+    Job {
+        name: "refusals",
+        purpose: "reports the requests that this router refused to the record",
+        period: Some(REFUSALS_INTERVAL),
+        start: report_refusals,
+    },
+    Job {
+        name: "ldap",
+        purpose: "if LDAP is set up, asks for the lease to read it, and syncs people and groups while it holds the lease",
+        period: Some(LEASE_RENEWAL),
+        start: sync_ldap,
+    },
+    Job {
+        name: "watch",
+        purpose: "updates readiness and gauges, ends sessions that may not go on, and passes on presence",
+        period: Some(WATCH_INTERVAL),
+        start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
+    },
+];
+
+/// What jobs are started with. Each listener is taken by the job that serves it.
+pub(crate) struct JobInputs {
+    pub(crate) edge: Arc<Edge>,
+    pub(crate) health: Health,
+    /// The addresses of the nodes to link to first.
+    pub(crate) seeds: Vec<String>,
+    pub(crate) grpc_reflection: bool,
+    pub(crate) grpc_listener: Option<Incoming>,
+    pub(crate) http_listener: Option<Incoming>,
+    /// Tells the listeners to stop accepting.
+    pub(crate) drain: Drain,
+}
+
+/// The tasks of all jobs; dropping it aborts them.
+pub(crate) struct RunningJobs(JoinSet<()>);
+
+impl RunningJobs {
+    /// Spawns every row of [`JOBS`].
+    #[expect(clippy::disallowed_methods, reason = "this is where the table is spawned")]
+    pub(crate) fn start(mut inputs: JobInputs) -> Self {
+        let mut tasks = JoinSet::new();
+        for job in JOBS {
+            tasks.spawn((job.start)(&mut inputs));
+        }
+        Self(tasks)
+    }
+
+    /// Aborts all jobs, and waits until they have ended.
+    pub(crate) async fn shutdown(&mut self) {
+        self.0.shutdown().await;
+    }
+}
+
+fn serve_grpc(inputs: &mut JobInputs) -> JobFuture {
+    let listener = inputs.grpc_listener.take().expect("one job serves gRPC");
+    let server = grpc::serve(inputs.edge.clone(), listener, inputs.drain.clone(), inputs.grpc_reflection);
+    Box::pin(async move {
+        if let Err(error) = server.await {
+            tracing::error!(%error, "the gRPC server failed");
+        }
+    })
+}
+
+fn serve_http(inputs: &mut JobInputs) -> JobFuture {
+    let listener = inputs.http_listener.take().expect("one job serves HTTP");
+    Box::pin(http::serve(inputs.edge.clone(), listener, inputs.drain.clone()))
+}
+
+fn keep_links(inputs: &mut JobInputs) -> JobFuture {
+    Box::pin(links::keep(inputs.edge.clone(), inputs.seeds.clone()))
+}
+
+fn keep_feeds(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move { edge.hubs.keep_subscribed(edge.upstream.as_ref()).await })
+}
+
+fn renew_keys(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move { edge.identity.auth.keep_keys_fresh(&edge.upstream).await })
+}
+
+fn report_refusals(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move { edge.refusals.report_periodically(&edge.upstream).await })
+}
+
+fn sync_ldap(inputs: &mut JobInputs) -> JobFuture {
+    let edge = inputs.edge.clone();
+    Box::pin(async move {
+        if let Some(ldap) = edge.sign_in.ldap() {
+            ldap.keep_in_sync(&edge.identity).await;
+        }
+    })
+}
+
+async fn watch(edge: Arc<Edge>, health: Health) {
+    loop {
+        let keys = edge.identity.auth.check_settled();
+        health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
+        edge.check_dead();
+        edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
+        edge.presence.tick();
+        let (links, calls) = edge.upstream.load();
+        edge.metrics.links.set(links as i64);
+        edge.metrics.link_calls.set(calls as i64);
+        edge.metrics.hubs.set(edge.hubs.len() as i64);
+        edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
+        edge.metrics.directory_age.set(edge.directory.age_s());
+        if let Some(store) = &edge.store {
+            let counted = &edge.metrics.file_store_troubles;
+            counted.inc_by(store.troubles() - counted.get());
+        }
+        tokio::time::sleep(WATCH_INTERVAL).await;
+    }
+}
