@@ -18,21 +18,21 @@ use tracing::Span;
 
 /// How many unary calls may be under way. Too much at once is refused at once.
 #[derive(Debug)]
-pub(crate) struct Places {
+pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
     of_people: Shares<PersonId>,
     /// Collections that are made into archives, or sent as such.
     archives: Arc<Semaphore>,
 }
 
-impl Default for Places {
+impl Default for CallSlots {
     fn default() -> Self {
         let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|most| Arc::new(Semaphore::new(most)));
         Self { all, of_people: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
 }
 
-impl Places {
+impl CallSlots {
     /// Whether no call is under way.
     pub(crate) fn are_free(&self) -> bool {
         self.all.available_permits() == UNARY_CALLS
@@ -59,7 +59,7 @@ impl Places {
 /// the cluster's status are let in also while nobody else is: that is when it is wanted most.
 pub(crate) async fn admit(
     identity: &Identity,
-    slots: &Places,
+    slots: &CallSlots,
     headers: &HeaderMap,
     peer: Option<&PeerInfo>,
     wants_status: bool,

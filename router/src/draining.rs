@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use hansard_proto::status;
-use hansard_router_base::inbox::Order;
+use hansard_router_base::inbox::CloseOrder;
 use hansard_router_base::reason;
 use tokio::time::Instant;
 use tonic::Code;
@@ -35,7 +35,7 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
             let after = Duration::from_millis(edge.entropy.below(jitter_ms));
             let status =
                 status::retryable(Code::Unavailable, reason::DRAINING, "this router stops; go to another", after);
-            inbox.order(Order { status, after: Some(after) });
+            inbox.order(CloseOrder { status, after: Some(after) });
         }
     }
     let until = Instant::now() + FAREWELL.min(time);

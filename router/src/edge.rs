@@ -7,7 +7,7 @@ use hansard_domain::{Action, PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_router_base::directory::{Directory, Target};
-use hansard_router_base::inbox::{Order, Soft};
+use hansard_router_base::inbox::{CloseOrder, SoftEvent};
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::pace::{self, Pace};
 use hansard_router_base::principal::Principal;
@@ -22,7 +22,7 @@ use hansard_router_session::hub::Hubs;
 use hansard_runtime::{Clock, Entropy};
 use tokio::time::Instant;
 
-use crate::admission::Places;
+use crate::admission::CallSlots;
 use crate::file_store::{self, Store};
 use crate::presence::PresenceRelay;
 
@@ -47,7 +47,7 @@ pub(crate) struct Edge {
     /// Where files are, if there is a store for them.
     pub(crate) store: Option<Store>,
     /// Unary calls under way.
-    pub(crate) call_slots: Places,
+    pub(crate) call_slots: CallSlots,
     /// Open sessions.
     pub(crate) sessions: Arc<Sessions>,
     /// Refusals on their way to the record.
@@ -88,7 +88,7 @@ impl Edge {
 
     /// A person of this router has read a room so far: told to the person's sessions everywhere, but for the one that knows.
     pub(crate) fn read(&self, session: u64, person: PersonId, room: RoomId, seq: u64) {
-        self.sessions.tell(person, Some(session), &Soft::ReadMark { room, seq });
+        self.sessions.tell(person, Some(session), &SoftEvent::ReadMark { room, seq });
         let signal = Signal { person: bytes(person), room: bytes(room), read_seq: seq, ..Signal::default() };
         self.upstream.signal(Target::Room(room), signal);
     }
@@ -101,7 +101,7 @@ impl Edge {
 
     /// A person has left a room that stays theirs, whose newest seq this is: the person's sessions follow it no more.
     pub(crate) fn left(&self, person: PersonId, room: RoomId, seq: u64) {
-        self.sessions.tell(person, None, &Soft::Left { room });
+        self.sessions.tell(person, None, &SoftEvent::Left { room });
         let signal =
             Signal { person: bytes(person), room: bytes(room), read_seq: seq, left: true, ..Signal::default() };
         self.upstream.signal(Target::Room(room), signal);
@@ -116,7 +116,7 @@ impl Edge {
     pub(crate) fn check_dead(&self) {
         if self.directory.is_dead() {
             let text = "this router has had no sure news of revocations for 30 s; go on at another router";
-            let order = Order {
+            let order = CloseOrder {
                 status: refuse::unavailable(reason::DIRECTORY_STALE, text),
                 after: Some(Duration::from_millis(500 + self.entropy.below(1_500))),
             };

@@ -7,8 +7,8 @@ use hansard_proto::cluster::v1::{NoticeHead, ReadPeople};
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
-use hansard_router_base::directory::{Directory, Judged, Target};
-use hansard_router_base::inbox::Order;
+use hansard_router_base::directory::{Directory, NoticeStanding, Target};
+use hansard_router_base::inbox::CloseOrder;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::sessions::Sessions;
 use hansard_router_base::upstream::Upstream;
@@ -28,7 +28,7 @@ pub(crate) const OPEN: [&str; 4] = [
 /// # Errors
 /// `NOTICE_NOT_ACCEPTED`, with the address where to accept it.
 pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Principal) -> Result<(), Status> {
-    let Judged::Refused(notice) = directory.judge(who) else { return Ok(()) };
+    let NoticeStanding::Refused(notice) = directory.judge(who) else { return Ok(()) };
     let call = Call::ReadPeople(ReadPeople { people: vec![bytes(who.person)], ..ReadPeople::default() });
     let Outcome::People(page) = upstream.call(Some(who), Target::Meta, call).await? else {
         return Err(refuse::wrong_answer().into_status());
@@ -44,12 +44,12 @@ pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Prin
 /// There is a new notice: those who are here are judged by it.
 pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
     let judge = |who: &Principal| match directory.judge(who) {
-        Judged::Free => None,
-        Judged::Refused(notice) => Some(Order { status: unaccepted(&notice), after: None }),
-        Judged::Until(_) => {
+        NoticeStanding::Free => None,
+        NoticeStanding::Refused(notice) => Some(CloseOrder { status: unaccepted(&notice), after: None }),
+        NoticeStanding::Until(_) => {
             let text = "a notice was published: come back with the same token, which is good for a while";
             let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-            Some(Order { status, after: Some(std::time::Duration::ZERO) })
+            Some(CloseOrder { status, after: Some(std::time::Duration::ZERO) })
         }
     };
     sessions.order_some(judge);

@@ -22,7 +22,7 @@ use hansard_runtime::health::HealthListener;
 use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
 use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 
-use crate::admission::Places;
+use crate::admission::CallSlots;
 use crate::edge::Edge;
 use crate::file_store::Store;
 use crate::jobs::{JobInputs, RunningJobs};
@@ -176,7 +176,7 @@ pub(crate) async fn build(
     let hubs = Arc::new(Hubs::new(config.rings_bytes));
     let ldap = Ldap::new(&config.sign_in.ldap);
     let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
-    let call_slots = Places::default();
+    let call_slots = CallSlots::default();
     let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
     let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
     let identity = Arc::new(Identity {

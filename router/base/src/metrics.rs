@@ -14,7 +14,7 @@ use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
 
 /// Why something was refused: one of a fixed set of constants.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
-pub struct Why {
+pub struct ReasonLabel {
     /// The reason.
     pub reason: String,
 }
@@ -43,15 +43,15 @@ pub struct Metrics {
     /// Frames to clients.
     pub frames_out: Family<Carrier, Counter>,
     /// Requests of authenticated people that this router refused.
-    pub refusals: Family<Why, Counter>,
+    pub refusals: Family<ReasonLabel, Counter>,
     /// Messages of accounts that write more than people type.
     pub flood_messages: Counter,
     /// Tokens that were not admitted.
-    pub rejected: Family<Why, Counter>,
+    pub rejected: Family<ReasonLabel, Counter>,
     /// Tokens that were admitted.
     pub admitted: Counter,
     /// Sign-ins by a browser that came to nothing.
-    pub(crate) sign_ins_refused: Family<Why, Counter>,
+    pub(crate) sign_ins_refused: Family<ReasonLabel, Counter>,
     /// The identity provider says that it is another issuer than the settings name.
     pub issuer_wrong: Gauge,
     /// Since when the provider's keys are known, by its last word.
@@ -59,9 +59,9 @@ pub struct Metrics {
     /// Calls to the store of files that failed or took long.
     pub file_store_troubles: Counter,
     /// Sessions that ended by the router's will.
-    pub ended: Family<Why, Counter>,
+    pub ended: Family<ReasonLabel, Counter>,
     /// Calls to nodes that failed.
-    pub(crate) upstream_failures: Family<Why, Counter>,
+    pub(crate) upstream_failures: Family<ReasonLabel, Counter>,
     /// Tries of calls beyond the first.
     pub(crate) upstream_retries: Counter,
     /// Seconds until a node's answer.
@@ -170,14 +170,14 @@ impl Metrics {
     }
 
     /// Counts by a status's reason.
-    pub fn count(family: &Family<Why, Counter>, status: &Status) {
+    pub fn count(family: &Family<ReasonLabel, Counter>, status: &Status) {
         let reason = status::reason_of(status).unwrap_or_else(|| format!("{:?}", status::code_of(status)));
-        family.get_or_create(&Why { reason }).inc();
+        family.get_or_create(&ReasonLabel { reason }).inc();
     }
 
     /// Somebody could not sign in by a browser.
     pub fn sign_in_refused(&self, reason: &str) {
-        self.sign_ins_refused.get_or_create(&Why { reason: reason.to_owned() }).inc();
+        self.sign_ins_refused.get_or_create(&ReasonLabel { reason: reason.to_owned() }).inc();
     }
 
     /// A call to a node ended.

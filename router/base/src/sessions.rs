@@ -10,7 +10,7 @@ use hansard_proto::status;
 use tokio::time::Instant;
 use tonic::Code;
 
-use crate::inbox::{Inbox, Order, Soft};
+use crate::inbox::{CloseOrder, Inbox, SoftEvent};
 use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;
@@ -20,14 +20,14 @@ use crate::{reason, refuse};
 const RATES: usize = 65_536;
 
 #[derive(Debug)]
-struct Here {
+struct OpenSession {
     principal: Principal,
     inbox: Arc<Inbox>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    here: HashMap<u64, Here>,
+    here: HashMap<u64, OpenSession>,
     by_person: HashMap<PersonId, HashSet<u64>>,
     by_token: HashMap<Arc<str>, HashSet<u64>>,
     /// Those of bots.
@@ -101,7 +101,7 @@ impl Sessions {
             state.by_owner.entry(owner).or_default().insert(session);
         }
         state.ends.insert((principal.expires_s, session));
-        state.here.insert(session, Here { principal, inbox });
+        state.here.insert(session, OpenSession { principal, inbox });
         Ok(())
     }
 
@@ -154,7 +154,7 @@ impl Sessions {
     }
 
     /// Leaves soft state with all sessions of a person here, maybe but one.
-    pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &Soft) {
+    pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
         let state = self.lock();
         for session in state.by_person.get(&person).into_iter().flatten().filter(|session| Some(**session) != but) {
             if let Some(here) = state.here.get(session) {
@@ -180,7 +180,7 @@ impl Sessions {
         // Their owner may have left, and then they hear nothing more: nodes say so when they come back.
         let text = "the account of this bot's owner has changed: come back with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-        let order = Order { status, after: Some(std::time::Duration::ZERO) };
+        let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
         let state = self.lock();
         for session in state.by_owner.get(&person).into_iter().flatten() {
             if let Some(here) = state.here.get(session) {
@@ -193,10 +193,10 @@ impl Sessions {
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: come back with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
-        self.end_before(person, epoch, &Order { status, after: Some(std::time::Duration::ZERO) });
+        self.end_before(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
     }
 
-    fn end_before(&self, person: PersonId, epoch: u64, order: &Order) {
+    fn end_before(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
         let state = self.lock();
         for session in state.by_person.get(&person).into_iter().flatten() {
             if let Some(here) = state.here.get(session).filter(|here| here.principal.epoch < epoch) {
@@ -213,7 +213,7 @@ impl Sessions {
         while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
             state.ends.pop_first();
             if let Some(here) = state.here.get(&session) {
-                here.inbox.order(Order {
+                here.inbox.order(CloseOrder {
                     status: refuse::unauthenticated(reason::TOKEN_EXPIRED, refuse::EXPIRED_TEXT),
                     after: None,
                 });
@@ -222,7 +222,7 @@ impl Sessions {
     }
 
     /// Gives orders to sessions, by whose they are.
-    pub fn order_some(&self, order: impl Fn(&Principal) -> Option<Order>) {
+    pub fn order_some(&self, order: impl Fn(&Principal) -> Option<CloseOrder>) {
         for here in self.lock().here.values() {
             if let Some(order) = order(&here.principal) {
                 here.inbox.order(order);
@@ -240,8 +240,8 @@ impl Sessions {
     }
 }
 
-fn revoked() -> Order {
-    Order { status: refuse::unauthenticated(reason::TOKEN_REVOKED, refuse::REVOKED_TEXT), after: None }
+fn revoked() -> CloseOrder {
+    CloseOrder { status: refuse::unauthenticated(reason::TOKEN_REVOKED, refuse::REVOKED_TEXT), after: None }
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use hansard_runtime::{Clock, Entropy};
 
 use crate::accounts::Accounts;
 use crate::auth::Auth;
-use crate::page_starts::Places;
+use crate::page_starts::PageStarts;
 
 /// What it takes to authenticate people and to change their accounts. It knows nothing of rooms or files.
 pub struct Identity {
@@ -26,7 +26,7 @@ pub struct Identity {
     /// Refusals on their way to the record.
     pub refusals: Arc<Refusals>,
     /// Where SCIM's pages of people begin.
-    pub page_starts: Places,
+    pub page_starts: PageStarts,
     /// Where browsers and directories find the routers, if the settings say it.
     pub public_url: Option<String>,
     /// This router's WebSocket URL, from which SCIM derives its own if there is no `public_url`.

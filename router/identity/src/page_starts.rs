@@ -14,9 +14,9 @@ const LASTS: Duration = Duration::from_secs(600);
 
 /// By the number of a person in the list, from 1 on, the id of the one before, and since when that is known.
 #[derive(Debug, Default)]
-pub struct Places(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
+pub struct PageStarts(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
 
-impl Places {
+impl PageStarts {
     /// The nearest known place at or before this one: its number, and after which id it is.
     pub fn before(&self, start: usize) -> (usize, Bytes) {
         let places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
@@ -41,7 +41,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_page_begins_where_the_one_before_ended() {
-        let places = Places::default();
+        let places = PageStarts::default();
         assert_eq!(places.before(1), (1, Bytes::new()));
         places.note(101, Bytes::from_static(b"x"));
         assert_eq!((places.before(101).0, places.before(250).0, places.before(100).0), (101, 101, 1));

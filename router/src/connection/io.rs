@@ -4,29 +4,29 @@ use std::collections::VecDeque;
 use std::future::Future;
 
 use bytes::Bytes;
-use hansard_router_session::codec::{Asked, FrameFault};
+use hansard_router_session::codec::{ClientFrame, FrameFault};
 use hansard_router_session::session::End;
 
 /// The other side is gone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Gone;
+pub(crate) struct Disconnected;
 
 /// Where frames come from.
 pub(crate) trait FrameSource: Send {
     /// The next frame; `None` when the client is gone. Cancel safe.
-    fn next(&mut self) -> impl Future<Output = Option<Result<Asked, FrameFault>>> + Send;
+    fn next(&mut self) -> impl Future<Output = Option<Result<ClientFrame, FrameFault>>> + Send;
 }
 
 /// Where frames go.
 pub(crate) trait FrameSink: Send {
     /// Returns when a frame can be pushed. Cancel safe.
-    fn ready(&mut self) -> impl Future<Output = Result<(), Gone>> + Send;
+    fn ready(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;
     /// Takes a frame; only after `ready`.
-    fn push(&mut self, frame: Bytes) -> Result<(), Gone>;
+    fn push(&mut self, frame: Bytes) -> Result<(), Disconnected>;
     /// Asks the client for a sign of life, where the carrier has a way that clients answer by themselves; only after `ready`.
-    fn probe(&mut self) -> Result<(), Gone>;
+    fn probe(&mut self) -> Result<(), Disconnected>;
     /// Returns when all that was pushed has been handed on. Cancel safe.
-    fn flush(&mut self) -> impl Future<Output = Result<(), Gone>> + Send;
+    fn flush(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;
     /// Ends the stream and says why.
     fn close(&mut self, end: &End) -> impl Future<Output = ()> + Send;
 }

@@ -16,7 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt};
-use hansard_router_base::inbox::{Inbox, Left};
+use hansard_router_base::inbox::{Inbox, InboxContents};
 use hansard_router_base::limits::{
     OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT,
 };
@@ -28,12 +28,12 @@ use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use io::{FrameSink, FrameSource, Gone, Outbound};
+pub(crate) use io::{Disconnected, FrameSink, FrameSource, Outbound};
 
 use crate::edge::Edge;
 use hansard_proto::status;
 use perform::Performer;
-use read_deadline::Patience;
+use read_deadline::ReadDeadline;
 
 /// Frames that are taken from a client before the session's effects are done: few, as each may have several.
 const FRAMES_AT_ONCE: usize = 32;
@@ -65,7 +65,7 @@ struct Connection {
     session: Session,
     performer: Performer,
     outbound: Outbound,
-    patience: Patience,
+    patience: ReadDeadline,
     pushed: bool,
     frames_in: prometheus_client::metrics::counter::Counter,
 }
@@ -79,7 +79,7 @@ impl Connection {
             session,
             performer,
             outbound: Outbound::default(),
-            patience: Patience::default(),
+            patience: ReadDeadline::default(),
             pushed: false,
             frames_in,
         }
@@ -158,8 +158,8 @@ impl Connection {
         }
     }
 
-    fn frame(&mut self, now: Instant, frame: Result<Asked, FrameFault>, effects: &mut Vec<Effect>) {
-        if !matches!(frame, Ok(Asked::Nothing)) {
+    fn frame(&mut self, now: Instant, frame: Result<ClientFrame, FrameFault>, effects: &mut Vec<Effect>) {
+        if !matches!(frame, Ok(ClientFrame::Nothing)) {
             self.frames_in.inc();
         }
         self.session.on_frame(now, frame, effects);
@@ -180,7 +180,7 @@ impl Connection {
     }
 
     /// Hands on what the carrier takes without waiting.
-    fn write(&mut self, sink: &mut impl FrameSink) -> Result<(), Gone> {
+    fn write(&mut self, sink: &mut impl FrameSink) -> Result<(), Disconnected> {
         while !self.outbound.is_empty() || self.outbound.probe {
             match sink.ready().now_or_never() {
                 Some(ready) => ready?,
@@ -220,11 +220,11 @@ impl Connection {
         }
     }
 
-    fn take(&mut self, left: Left, effects: &mut Vec<Effect>) {
+    fn take(&mut self, left: InboxContents, effects: &mut Vec<Effect>) {
         self.performer.answered(left.answers, &mut self.session, effects);
         left.news.into_iter().for_each(|room| self.session.on_news(room));
         left.soft.into_iter().for_each(|soft| self.session.on_soft(soft, effects));
-        if let Some(Order { status, after }) = left.order {
+        if let Some(CloseOrder { status, after }) = left.order {
             self.session.end(Some(status), after, effects);
         }
     }
@@ -261,7 +261,7 @@ impl Connection {
                 self.push_one(sink);
             }
             sink.close(end).await;
-            Ok::<(), Gone>(())
+            Ok::<(), Disconnected>(())
         };
         let _ = tokio::time::timeout(perform::LAST_WORDS, last_words).await;
     }

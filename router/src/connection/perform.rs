@@ -12,14 +12,14 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
-use hansard_router_base::directory::{Judged, Target};
-use hansard_router_base::inbox::{Answered, Inbox};
+use hansard_router_base::directory::{NoticeStanding, Target};
+use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{PAGE_BYTES, PAGE_ENTRIES};
 use hansard_router_base::metrics::Carrier;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
-use hansard_router_base::upstream::{Asker, Conn, First};
+use hansard_router_base::upstream::{Caller, Conn, FailedTry};
 use hansard_router_base::{convert, reason, refuse};
 use hansard_router_session::codec::spelling::Spelling;
 use hansard_router_session::codec::{Codec, Tag};
@@ -143,7 +143,12 @@ impl Performer {
     }
 
     /// Tells the session what nodes answered its proposals, or tries those again that were not committed.
-    pub(super) fn answered(&mut self, answers: Vec<(u32, Answered)>, session: &mut Session, effects: &mut Vec<Effect>) {
+    pub(super) fn answered(
+        &mut self,
+        answers: Vec<(u32, ProposalOutcome)>,
+        session: &mut Session,
+        effects: &mut Vec<Effect>,
+    ) {
         if answers.is_empty() {
             return;
         }
@@ -151,11 +156,11 @@ impl Performer {
         for (number, answer) in answers {
             let Some(flight) = self.flights.take(number) else { continue };
             match answer {
-                Answered::Committed(committed) => {
+                ProposalOutcome::Committed(committed) => {
                     self.edge.upstream.submitted(now - flight.started);
                     self.committed(flight.tag, (is_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
-                Answered::Otherwise(answer) => {
+                ProposalOutcome::Otherwise(answer) => {
                     let Flight { tag, proposal, started, ticket, span } = flight;
                     self.go_on(tag, proposal, started, ticket.first(*answer), span);
                 }
@@ -202,8 +207,8 @@ impl Performer {
         let span = tracing::debug_span!("propose");
         let traceparent = telemetry::traceparent(&span);
         let number = self.flights.number();
-        let asker = Asker::Session(self.inbox.clone(), number);
-        match self.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, asker) {
+        let caller = Caller::Session(self.inbox.clone(), number);
+        match self.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, caller) {
             Ok(ticket) => {
                 if !self.queued.iter().any(|conn| Arc::ptr_eq(conn, &ticket.conn)) {
                     self.queued.push(ticket.conn.clone());
@@ -218,7 +223,7 @@ impl Performer {
     }
 
     /// Tries a proposal again, or tells why not.
-    fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: First, span: tracing::Span) {
+    fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
         let (edge, mark) = (self.edge.clone(), is_mark(&proposal));
         let work =
@@ -271,7 +276,7 @@ async fn admit(
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
     notice::check(&edge.directory, &edge.upstream, &principal).await?;
-    if let Judged::Until(until_s) = edge.directory.judge(&principal) {
+    if let NoticeStanding::Until(until_s) = edge.directory.judge(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
     let session = inbox.session;

@@ -6,14 +6,14 @@ use tokio::time::Instant;
 /// A client must take something in [`STALLED_TIMEOUT`]. While more than [`BACKLOG_BYTES`] wait, it must in
 /// [`BACKLOG_TIMEOUT`] take all that waited at its beginning: else one small frame now and then would keep them for ever.
 #[derive(Debug, Default)]
-pub(super) struct Patience {
+pub(super) struct ReadDeadline {
     /// Since when nothing was taken, though something waits.
     stalled: Option<Instant>,
     /// Since when there is a backlog, or since its last frames left; and how many of those that waited then still do.
     backlog: Option<(Instant, usize)>,
 }
 
-impl Patience {
+impl ReadDeadline {
     /// The carrier took the oldest frame.
     pub(super) fn taken(&mut self) {
         self.stalled = None;
@@ -67,7 +67,7 @@ mod tests {
 
     #[test]
     fn a_client_that_takes_nothing_is_lost() {
-        let (mut patience, now) = (Patience::default(), Instant::now());
+        let (mut patience, now) = (ReadDeadline::default(), Instant::now());
         patience.waits(1, 1, false, || now);
         let due = patience.next_tick().unwrap();
         assert_eq!(due, now + STALLED_TIMEOUT);
@@ -82,7 +82,7 @@ mod tests {
 
     #[test]
     fn a_client_that_takes_a_frame_now_and_then_is_lost_when_much_waits() {
-        let (mut patience, began) = (Patience::default(), Instant::now());
+        let (mut patience, began) = (ReadDeadline::default(), Instant::now());
         let mut now = began;
         // As one leaves another comes.
         while patience.lost(now).is_none() {
@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn a_slow_client_is_not_lost_while_little_waits_or_all_leaves_in_time() {
         for (frames, bytes) in [(256, BACKLOG_BYTES), (3, BACKLOG_BYTES * 2)] {
-            let (mut patience, mut now) = (Patience::default(), Instant::now());
+            let (mut patience, mut now) = (ReadDeadline::default(), Instant::now());
             for _ in 0..100 {
                 patience.waits(frames, bytes, true, || now);
                 now += SIP;

@@ -38,7 +38,7 @@ use prometheus_client::metrics::counter::Counter;
 use tonic::Code;
 
 use super::fault;
-use super::range::{self, Wanted};
+use super::range::{self, RequestedRange};
 use crate::edge::Edge;
 use crate::file_store::Store;
 
@@ -52,12 +52,12 @@ const GUARDED: [(HeaderName, &str); 4] = [
 ];
 
 /// What a download holds while it is under way.
-struct Held {
+struct DownloadGuard {
     _places: [Share; 2],
     sent: Counter,
 }
 
-impl Held {
+impl DownloadGuard {
     fn count(&self, piece: &Result<Bytes, FilesError>) {
         match piece {
             Ok(piece) => {
@@ -99,17 +99,17 @@ pub(super) async fn read(
     }
     let wanted = match has(IF_RANGE).is_none_or(|known| known == tag) {
         true => range::read(has(RANGE), file.bytes),
-        false => Wanted::All,
+        false => RequestedRange::All,
     };
     let (code, part) = match wanted {
-        Wanted::All => (StatusCode::OK, 0..file.bytes),
-        Wanted::Part(part) => (StatusCode::PARTIAL_CONTENT, part),
-        Wanted::Nothing => {
+        RequestedRange::All => (StatusCode::OK, 0..file.bytes),
+        RequestedRange::Part(part) => (StatusCode::PARTIAL_CONTENT, part),
+        RequestedRange::Nothing => {
             let whole = [(CONTENT_RANGE, format!("bytes */{}", file.bytes))];
             return Ok((StatusCode::RANGE_NOT_SATISFIABLE, GUARDED, whole).into_response());
         }
     };
-    let held = Held { _places: places, sent: edge.metrics.file_bytes_out.clone() };
+    let held = DownloadGuard { _places: places, sent: edge.metrics.file_bytes_out.clone() };
     let pieces = store.files.opened(&ticket, &info).read(part.clone()).map(move |piece| {
         held.count(&piece);
         piece

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 /// What a `Range` header asks for.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) enum Wanted {
+pub(super) enum RequestedRange {
     /// All of it: nothing was asked for, or something that need not be known.
     All,
     /// These bytes, at least one.
@@ -14,16 +14,16 @@ pub(super) enum Wanted {
 }
 
 /// Reads the header's value, for a file of this size.
-pub(super) fn read(header: Option<&str>, bytes: u64) -> Wanted {
+pub(super) fn read(header: Option<&str>, bytes: u64) -> RequestedRange {
     let part = header.and_then(|header| header.strip_prefix("bytes=")?.trim().split_once('-'));
-    let Some((from, to)) = part else { return Wanted::All };
+    let Some((from, to)) = part else { return RequestedRange::All };
     let range = match (from.parse::<u64>(), to.parse::<u64>()) {
         (Ok(from), Ok(to)) if from <= to => from..to.saturating_add(1).min(bytes),
         (Ok(from), Err(_)) if to.is_empty() => from..bytes,
         (Err(_), Ok(last)) if from.is_empty() => bytes.saturating_sub(last)..bytes,
-        _ => return Wanted::All,
+        _ => return RequestedRange::All,
     };
-    if range.is_empty() { Wanted::Nothing } else { Wanted::Part(range) }
+    if range.is_empty() { RequestedRange::Nothing } else { RequestedRange::Part(range) }
 }
 
 #[cfg(test)]
@@ -33,21 +33,21 @@ mod tests {
     #[test]
     fn parts_are_those_of_the_file() {
         for (header, wanted) in [
-            ("bytes=0-0", Wanted::Part(0..1)),
-            ("bytes=2-99", Wanted::Part(2..10)),
-            ("bytes=7-", Wanted::Part(7..10)),
-            ("bytes=-3", Wanted::Part(7..10)),
-            ("bytes=-99", Wanted::Part(0..10)),
-            ("bytes=10-", Wanted::Nothing),
-            ("bytes=-0", Wanted::Nothing),
-            ("bytes=18446744073709551615-18446744073709551615", Wanted::Nothing),
-            ("bytes=5-2", Wanted::All),
-            ("bytes=0-1,4-5", Wanted::All),
-            ("lines=1-2", Wanted::All),
-            ("bytes=-", Wanted::All),
+            ("bytes=0-0", RequestedRange::Part(0..1)),
+            ("bytes=2-99", RequestedRange::Part(2..10)),
+            ("bytes=7-", RequestedRange::Part(7..10)),
+            ("bytes=-3", RequestedRange::Part(7..10)),
+            ("bytes=-99", RequestedRange::Part(0..10)),
+            ("bytes=10-", RequestedRange::Nothing),
+            ("bytes=-0", RequestedRange::Nothing),
+            ("bytes=18446744073709551615-18446744073709551615", RequestedRange::Nothing),
+            ("bytes=5-2", RequestedRange::All),
+            ("bytes=0-1,4-5", RequestedRange::All),
+            ("lines=1-2", RequestedRange::All),
+            ("bytes=-", RequestedRange::All),
         ] {
             assert_eq!(read(Some(header), 10), wanted, "{header}");
         }
-        assert_eq!((read(None, 10), read(Some("bytes=0-"), 0)), (Wanted::All, Wanted::Nothing));
+        assert_eq!((read(None, 10), read(Some("bytes=0-"), 0)), (RequestedRange::All, RequestedRange::Nothing));
     }
 }

@@ -15,7 +15,7 @@ use hansard_proto::status;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault, field, too_long, wrong_answer};
-use hansard_router_identity::accounts::cut;
+use hansard_router_identity::accounts::truncate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use http::request::Parts;
 use http::{HeaderName, StatusCode};
@@ -207,7 +207,7 @@ fn name(metadata: &str) -> String {
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
     let turns = |letter: &char| TURNING.iter().any(|marks| marks.contains(letter));
     let line: String = last.chars().filter(|letter| !letter.is_control() && !turns(letter)).collect();
-    match cut(line.trim(), MAX_FILE_NAME_BYTES).trim() {
+    match truncate(line.trim(), MAX_FILE_NAME_BYTES).trim() {
         "" => "file".to_owned(),
         name => name.to_owned(),
     }

@@ -7,7 +7,7 @@ use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
 use hansard_router_base::convert;
-use hansard_router_base::inbox::Soft;
+use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::Rates;
 use hansard_router_base::pace::{MessageRates, Pace};
 use hansard_router_base::principal::Principal;
@@ -120,7 +120,7 @@ impl Conversation {
             Effect::Typing(_) => Deed::Tell(None),
             Effect::Presence { availability, answer_at_s } => {
                 // As another session of somebody's hears of it: this one will do.
-                let soft = Soft::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
+                let soft = SoftEvent::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
                 let mut told = Vec::new();
                 self.session.on_soft(soft, &mut told);
                 let frame = told.into_iter().find_map(|effect| match effect {

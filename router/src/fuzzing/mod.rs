@@ -10,19 +10,19 @@ use hansard_domain::RoomId;
 use hansard_proto::cluster::v1 as edge;
 use hansard_router_base::config;
 use hansard_router_base::directory::{State, Target};
-use hansard_router_identity::auth::{Checked, KeySet, KeysError, Leeway, OperatorRule, Unverified, Wanted};
+use hansard_router_identity::auth::{Checked, KeySet, KeysError, Leeway, OperatorRule, TokenRules, Unverified};
 use hansard_router_identity::scim;
 use hansard_runtime::SystemClock;
 
 pub use calls::Calls;
 pub use conversation::{Conversation, Deed};
 
-use crate::unary::page::Place;
+use crate::unary::page::PageCursor;
 
 /// Checks tokens with fixed keys.
 pub struct Verifier {
     keys: KeySet,
-    wanted: Wanted,
+    wanted: TokenRules,
 }
 
 /// Who a token says its holder is.
@@ -44,7 +44,7 @@ impl Verifier {
     pub fn new(jwks: &[u8], issuer: &str, audience: &str) -> Result<Self, KeysError> {
         let operators = OperatorRule { claim: config::operator_claim(), values: config::operator_values() };
         let (issuer, audience, person_claim) = (issuer.to_owned(), audience.to_owned(), config::person_claim());
-        let wanted = Wanted { issuer, audience, person_claim, operators, leeway: Leeway::OF_CALLS };
+        let wanted = TokenRules { issuer, audience, person_claim, operators, leeway: Leeway::OF_CALLS };
         Ok(Self { keys: KeySet::read("the input", jwks)?, wanted })
     }
 
@@ -69,7 +69,7 @@ impl Verifier {
 /// # Errors
 /// The refusal.
 pub fn page_token(text: &str) -> Result<String, String> {
-    Place::read(text).map(Place::write).map_err(|fault| fault.into_status().message)
+    PageCursor::read(text).map(PageCursor::write).map_err(|fault| fault.into_status().message)
 }
 
 /// Reads a filter and a change as the company's directory sends them, and makes the change.

@@ -11,21 +11,21 @@ use tokio::time::{Sleep, sleep};
 use tonic::codegen::StdError;
 
 /// See the module.
-pub(super) struct Timely<B> {
+pub(super) struct DeadlineBody<B> {
     body: Pin<Box<B>>,
     within: Duration,
     /// Set once the body is waited for: most are there already.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
-impl<B> Timely<B> {
+impl<B> DeadlineBody<B> {
     /// All of `body` within so long from the first look at it, or an error.
     pub(super) fn new(body: B, within: Duration) -> Self {
         Self { body: Box::pin(body), within, timer: None }
     }
 }
 
-impl<B> Body for Timely<B>
+impl<B> Body for DeadlineBody<B>
 where
     B: Body,
     B::Error: Into<StdError>,

@@ -54,14 +54,14 @@ where
 {
     type Response = Response<Body>;
     type Error = Infallible;
-    type Future = Answer;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         // An error shows again at the call.
         self.0.poll_ready(cx).map(|_| Ok(()))
     }
 
-    fn call(&mut self, request: Request<B>) -> Answer {
+    fn call(&mut self, request: Request<B>) -> ResponseFuture {
         let answer = self.0.call(request);
         Box::pin(async move { Ok(answer.await.unwrap_or_else(|error| refused(&error))) })
     }
@@ -83,7 +83,7 @@ struct Admitted<S> {
     edge: Arc<Edge>,
 }
 
-type Answer = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
 
 impl<S, B> Service<Request<B>> for Admitted<S>
 where
@@ -93,13 +93,13 @@ where
 {
     type Response = Response<Body>;
     type Error = Infallible;
-    type Future = Answer;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         self.inner.poll_ready(cx)
     }
 
-    fn call(&mut self, mut request: Request<B>) -> Answer {
+    fn call(&mut self, mut request: Request<B>) -> ResponseFuture {
         let path = request.uri().path();
         let session = grpc::is_session(path);
         // Only paths that are known are shown: the others are the caller's text.

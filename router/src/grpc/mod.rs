@@ -32,7 +32,7 @@ use tower::{Service, service_fn};
 
 use crate::edge::Edge;
 use crate::{files, unary};
-use body_deadline::Timely;
+use body_deadline::DeadlineBody;
 
 /// How often an idle connection is asked whether it lives.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
@@ -102,7 +102,7 @@ struct Calls {
     edge: Arc<Edge>,
 }
 
-type Answer = Pin<Box<dyn Future<Output = Result<http::Response<Body>, Infallible>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<http::Response<Body>, Infallible>> + Send>>;
 
 impl<B> Service<http::Request<B>> for Calls
 where
@@ -112,13 +112,13 @@ where
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = Answer;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, request: http::Request<B>) -> Answer {
+    fn call(&mut self, request: http::Request<B>) -> ResponseFuture {
         let edge = self.edge.clone();
         let most = unary::request_bytes(request.uri().path());
         let mut grpc = Grpc::new(BytesCodec).max_decoding_message_size(most);
@@ -140,7 +140,7 @@ where
                 answer.map(Response::new).map_err(|status| status::to_tonic(&status))
             }
         });
-        let request = request.map(|body| Timely::new(body, UNARY_BODY_TIMEOUT));
+        let request = request.map(|body| DeadlineBody::new(body, UNARY_BODY_TIMEOUT));
         Box::pin(async move { Ok(grpc.unary(call, request).await) })
     }
 }

@@ -10,7 +10,7 @@ use hansard_router_base::limits::{GRPC_BYTES, GRPC_FRAMES};
 use tokio_stream::Stream;
 use tonic::Status;
 
-use crate::connection::Gone;
+use crate::connection::Disconnected;
 
 /// A frame, or how the stream ends.
 type Item = Result<Bytes, Status>;
@@ -28,20 +28,20 @@ struct State {
 
 /// The session's end. Dropped, it ends the stream after what waits.
 #[derive(Debug)]
-pub(super) struct Giver(Arc<Mutex<State>>);
+pub(super) struct QueueSender(Arc<Mutex<State>>);
 
 /// HTTP/2's end. Dropped, the client is gone.
 #[derive(Debug)]
-pub(super) struct Taker {
+pub(super) struct QueueReceiver {
     shared: Arc<Mutex<State>>,
     /// Taken, but not handed on yet.
     taken: VecDeque<Item>,
 }
 
 /// Both ends of an empty queue.
-pub(super) fn queue() -> (Giver, Taker) {
+pub(super) fn queue() -> (QueueSender, QueueReceiver) {
     let shared = Arc::<Mutex<State>>::default();
-    (Giver(shared.clone()), Taker { shared, taken: VecDeque::new() })
+    (QueueSender(shared.clone()), QueueReceiver { shared, taken: VecDeque::new() })
 }
 
 fn lock(shared: &Mutex<State>) -> MutexGuard<'_, State> {
@@ -54,13 +54,13 @@ fn wake(waker: Option<Waker>) {
     }
 }
 
-impl Giver {
+impl QueueSender {
     /// Whether there is room for a frame. While there is none, what waits is on its way.
-    pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<Result<(), Gone>> {
+    pub(super) fn poll_ready(&self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
         let taker = {
             let mut state = lock(&self.0);
             if state.closed {
-                return Poll::Ready(Err(Gone));
+                return Poll::Ready(Err(Disconnected));
             }
             if state.items.len() < GRPC_FRAMES && state.bytes < GRPC_BYTES {
                 return Poll::Ready(Ok(()));
@@ -72,11 +72,11 @@ impl Giver {
         Poll::Pending
     }
 
-    /// Adds an item, which goes with the next [`Giver::flush`].
-    pub(super) fn push(&self, item: Item) -> Result<(), Gone> {
+    /// Adds an item, which goes with the next [`QueueSender::flush`].
+    pub(super) fn push(&self, item: Item) -> Result<(), Disconnected> {
         let mut state = lock(&self.0);
         if state.closed {
-            return Err(Gone);
+            return Err(Disconnected);
         }
         state.bytes += item.as_ref().map_or(0, Bytes::len);
         state.items.push_back(item);
@@ -84,10 +84,10 @@ impl Giver {
     }
 
     /// Has what waits taken.
-    pub(super) fn flush(&self) -> Result<(), Gone> {
+    pub(super) fn flush(&self) -> Result<(), Disconnected> {
         let mut state = lock(&self.0);
         if state.closed {
-            return Err(Gone);
+            return Err(Disconnected);
         }
         let taker = if state.items.is_empty() { None } else { state.taker.take() };
         drop(state);
@@ -96,7 +96,7 @@ impl Giver {
     }
 }
 
-impl Drop for Giver {
+impl Drop for QueueSender {
     fn drop(&mut self) {
         let mut state = lock(&self.0);
         state.closed = true;
@@ -106,7 +106,7 @@ impl Drop for Giver {
     }
 }
 
-impl Stream for Taker {
+impl Stream for QueueReceiver {
     type Item = Item;
 
     fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Item>> {
@@ -135,7 +135,7 @@ impl Stream for Taker {
     }
 }
 
-impl Drop for Taker {
+impl Drop for QueueReceiver {
     fn drop(&mut self) {
         let mut state = lock(&self.shared);
         state.closed = true;
@@ -154,7 +154,7 @@ mod tests {
 
     use super::*;
 
-    async fn ready(giver: &Giver) -> Result<(), Gone> {
+    async fn ready(giver: &QueueSender) -> Result<(), Disconnected> {
         poll_fn(|cx| giver.poll_ready(cx)).await
     }
 
@@ -198,7 +198,7 @@ mod tests {
         let waits = tokio::spawn(async move { ready(&giver).await });
         tokio::task::yield_now().await;
         drop(taker);
-        assert_eq!(waits.await.unwrap(), Err(Gone));
+        assert_eq!(waits.await.unwrap(), Err(Disconnected));
     }
 
     #[tokio::test]

@@ -7,20 +7,20 @@ use bytes::Bytes;
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::status::to_tonic;
 use hansard_router_base::metrics::Carrier;
-use hansard_router_session::codec::{Asked, Codec, FrameFault};
+use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::End;
 use hansard_runtime::net::PeerInfo;
 use tonic::{Code, Request, Response, Status, Streaming};
 
-use super::queue::{Giver, Taker, queue};
-use crate::connection::{self, FrameSink, FrameSource, Gone};
+use super::queue::{QueueReceiver, QueueSender, queue};
+use crate::connection::{self, Disconnected, FrameSink, FrameSource};
 use crate::edge::Edge;
 
 /// Starts a session over a pair of streams.
 ///
 /// # Errors
 /// When nobody knows whose connection it is: a fault of the router's.
-pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Result<Response<Taker>, Status> {
+pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Result<Response<QueueReceiver>, Status> {
     let peer = request.extensions().get::<PeerInfo>().cloned();
     let peer = peer.ok_or_else(|| Status::internal("a session came without a connection"))?;
     let (giver, taker) = queue();
@@ -33,7 +33,7 @@ pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Re
 struct Source(Streaming<Bytes>);
 
 impl FrameSource for Source {
-    async fn next(&mut self) -> Option<Result<Asked, FrameFault>> {
+    async fn next(&mut self) -> Option<Result<ClientFrame, FrameFault>> {
         match self.0.message().await {
             Ok(Some(frame)) if frame.len() > MAX_FRAME_BYTES => Some(Err(FrameFault::TooLarge)),
             Ok(Some(frame)) => Some(Codec::Proto.decode(&frame)),
@@ -43,23 +43,23 @@ impl FrameSource for Source {
     }
 }
 
-struct Sink(Giver);
+struct Sink(QueueSender);
 
 impl FrameSink for Sink {
-    async fn ready(&mut self) -> Result<(), Gone> {
+    async fn ready(&mut self) -> Result<(), Disconnected> {
         poll_fn(|cx| self.0.poll_ready(cx)).await
     }
 
-    fn push(&mut self, frame: Bytes) -> Result<(), Gone> {
+    fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
         self.0.push(Ok(frame))
     }
 
     /// The server asks whole connections (see `KEEPALIVE_INTERVAL`); who is behind a proxy answers `ping`s of its own.
-    fn probe(&mut self) -> Result<(), Gone> {
+    fn probe(&mut self) -> Result<(), Disconnected> {
         Ok(())
     }
 
-    async fn flush(&mut self) -> Result<(), Gone> {
+    async fn flush(&mut self) -> Result<(), Disconnected> {
         self.0.flush()
     }
 

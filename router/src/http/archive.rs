@@ -32,7 +32,7 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 use tonic::Code;
 
-use super::permit_body::Held;
+use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{admission, files, unary};
 
@@ -55,7 +55,8 @@ const FOLDER: HeaderName = HeaderName::from_static("hansard-folder");
 /// The request's body. Its fields are the options of `hansard audit export`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-struct Asked {
+#[serde(expecting = "struct Asked")] // Clients get this text in errors.
+struct ArchiveRequest {
     case: String,
     reason: String,
     collection: String,
@@ -119,11 +120,11 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
         (LEFT_OUT, left_out.len().to_string()),
         (ELSEWHERE, encoded(&elsewhere.unwrap_or_default())),
     ];
-    Ok((head, Body::new(Held::new(archive, [place, of_archive]))).into_response())
+    Ok((head, Body::new(PermitBody::new(archive, [place, of_archive]))).into_response())
 }
 
 fn options(body: &[u8]) -> Result<Options, Fault> {
-    let asked: Asked =
+    let asked: ArchiveRequest =
         serde_json::from_slice(body).map_err(|error| field(reason::INVALID_ARGUMENT, "body", error.to_string()))?;
     let prefix = (!asked.numbers.is_empty()).then(|| production::prefix(&asked.numbers)).transpose();
     let prefix = prefix.map_err(|why| field(reason::INVALID_ARGUMENT, "numbers", format!("`numbers`: {why}")))?;

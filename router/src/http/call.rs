@@ -16,7 +16,7 @@ use hansard_runtime::net::PeerInfo;
 use tokio::time::timeout;
 use tracing::Instrument;
 
-use super::permit_body::Held;
+use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{admission, unary};
 
@@ -44,13 +44,13 @@ pub(super) async fn answer(
     }
 }
 
-async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Held, Status> {
+async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
     let (who, places) =
         admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
             .await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
     let answer = unary::call_json(edge, &who, method, body).await?;
-    Ok(Held::new(answer, places))
+    Ok(PermitBody::new(answer, places))
 }
 
 /// The method's name, with its package.

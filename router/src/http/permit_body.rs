@@ -13,18 +13,18 @@ const PART: usize = 32 << 10;
 
 /// See the module.
 #[derive(Debug)]
-pub(super) struct Held {
+pub(super) struct PermitBody {
     rest: Bytes,
     _places: [Share; 2],
 }
 
-impl Held {
+impl PermitBody {
     pub(super) fn new(answer: impl Into<Bytes>, places: [Share; 2]) -> Self {
         Self { rest: answer.into(), _places: places }
     }
 }
 
-impl Body for Held {
+impl Body for PermitBody {
     type Data = Bytes;
     type Error = Infallible;
 

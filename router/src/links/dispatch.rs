@@ -3,7 +3,7 @@
 use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal};
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::convert;
-use hansard_router_base::inbox::Soft;
+use hansard_router_base::inbox::SoftEvent;
 
 use crate::edge::Edge;
 use crate::notice;
@@ -58,8 +58,8 @@ pub(super) fn signal(edge: &Edge, signal: Signal) {
         (Some(room), 0) => {
             edge.heard_typing(room, person);
         }
-        (Some(room), _) if signal.left => edge.sessions.tell(person, None, &Soft::Left { room }),
-        (Some(room), seq) => edge.sessions.tell(person, None, &Soft::ReadMark { room, seq }),
+        (Some(room), _) if signal.left => edge.sessions.tell(person, None, &SoftEvent::Left { room }),
+        (Some(room), seq) => edge.sessions.tell(person, None, &SoftEvent::ReadMark { room, seq }),
         (None, 0) => edge.presence.on_signal(person, &signal),
         (None, _) => {}
     }

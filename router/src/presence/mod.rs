@@ -40,7 +40,7 @@ pub(crate) struct Change {
 
 /// What another router said of a person.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Heard {
+pub(crate) struct RemotePresence {
     /// What it is.
     pub(crate) presence: Presence,
     /// When the person said so, milliseconds since 1970; 0 if that is not known.
@@ -50,7 +50,7 @@ pub(crate) struct Heard {
 }
 
 #[derive(Debug, Clone, Copy)]
-struct Known {
+struct PresenceEntry {
     presence: Presence,
     said_ms: i64,
     until: Instant,
@@ -67,7 +67,7 @@ struct Passed {
 /// See the module.
 #[derive(Debug, Default)]
 pub(crate) struct Presences {
-    known: HashMap<PersonId, Known>,
+    known: HashMap<PersonId, PresenceEntry>,
     /// Those who changed lately.
     passed: HashMap<PersonId, Passed>,
 }
@@ -82,15 +82,15 @@ impl Presences {
     pub(crate) fn say(&mut self, person: PersonId, presence: Presence, now_ms: i64, now: Instant) -> Option<Change> {
         // Newer than what was said before, also by a router whose clock is ahead.
         let said_ms = self.known.get(&person).map_or(now_ms, |known| now_ms.max(known.said_ms + 1));
-        let tell = self.remember(person, Known { presence, said_ms, until: now + SAID_ONCE });
+        let tell = self.remember(person, PresenceEntry { presence, said_ms, until: now + SAID_ONCE });
         self.pace(Change { person, presence, tell, announce: true }, now)
     }
 
     /// Another router says so. What may be passed on now.
-    pub(crate) fn hear(&mut self, person: PersonId, heard: Heard, now: Instant) -> Option<Change> {
-        let Heard { presence, said_ms, holds } = heard;
+    pub(crate) fn hear(&mut self, person: PersonId, heard: RemotePresence, now: Instant) -> Option<Change> {
+        let RemotePresence { presence, said_ms, holds } = heard;
         let holds = if holds.is_zero() { SAID_ONCE } else { holds };
-        let tell = self.remember(person, Known { presence, said_ms, until: now + holds });
+        let tell = self.remember(person, PresenceEntry { presence, said_ms, until: now + holds });
         if tell { self.pace(Change { person, presence, tell, announce: false }, now) } else { None }
     }
 
@@ -140,7 +140,7 @@ impl Presences {
     }
 
     /// Returns whether it is a change.
-    fn remember(&mut self, person: PersonId, mut now: Known) -> bool {
+    fn remember(&mut self, person: PersonId, mut now: PresenceEntry) -> bool {
         if let Some(known) = self.known.get(&person) {
             match now.said_ms {
                 0 => now.said_ms = known.said_ms,
@@ -191,8 +191,8 @@ mod tests {
     const LATER: Presence = (2, 1_900_000_000);
     const HOLDS: Duration = Duration::from_secs(15);
 
-    fn heard(presence: Presence, said_ms: i64) -> Heard {
-        Heard { presence, said_ms, holds: HOLDS }
+    fn heard(presence: Presence, said_ms: i64) -> RemotePresence {
+        RemotePresence { presence, said_ms, holds: HOLDS }
     }
 
     #[test]
@@ -262,7 +262,7 @@ mod tests {
         assert_eq!(presences.get(ME), Some((BUSY, 50)));
         presences.say(ME, LATER, 20, now + PRESENCE_INTERVAL);
         assert_eq!(presences.get(ME), Some((LATER, 51)), "this router's clock is behind");
-        let gone = Heard { presence: OFFLINE, said_ms: 0, holds: Duration::ZERO };
+        let gone = RemotePresence { presence: OFFLINE, said_ms: 0, holds: Duration::ZERO };
         assert!(presences.hear(ME, gone, now + PRESENCE_INTERVAL * 2).is_some());
         assert_eq!(presences.get(ME), None, "a node says that the person's router is gone");
         assert_eq!(presences.hear(ME, gone, now + PRESENCE_INTERVAL * 4), None, "so does the next one");

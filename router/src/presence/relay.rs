@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
-use hansard_router_base::inbox::{Inbox, Soft};
+use hansard_router_base::inbox::{Inbox, SoftEvent};
 use hansard_router_base::limits::PRESENCE_ROOMS;
 use hansard_router_base::sessions::Sessions;
 use hansard_router_base::upstream::Upstream;
@@ -17,7 +17,7 @@ use hansard_runtime::Clock;
 use prost::Message;
 use tokio::time::Instant;
 
-use super::{Change, Heard, OFFLINE, Presence, Presences, Repeats};
+use super::{Change, OFFLINE, Presence, Presences, RemotePresence, Repeats};
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;
@@ -97,7 +97,8 @@ impl PresenceRelay {
         let rooms = rooms.filter_map(|(room, seq)| Some((convert::room(room)?, *seq)));
         let new: Vec<_> = rooms.filter(|(room, seq)| self.hubs.see_one(*room, person, *seq)).collect();
         let holds = Duration::from_secs(signal.holds_s.into());
-        let change = self.presences().hear(person, Heard { presence, said_ms: signal.said_ms, holds }, Instant::now());
+        let change =
+            self.presences().hear(person, RemotePresence { presence, said_ms: signal.said_ms, holds }, Instant::now());
         if change.is_none() {
             let known = self.presence_events(vec![person]);
             new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.tell(*room, soft)));
@@ -131,7 +132,7 @@ impl PresenceRelay {
     }
 
     /// What is known of these people's presence.
-    fn presence_events(&self, people: Vec<PersonId>) -> Vec<Soft> {
+    fn presence_events(&self, people: Vec<PersonId>) -> Vec<SoftEvent> {
         let presences = self.presences();
         people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).collect()
     }
@@ -194,6 +195,6 @@ impl PresenceRelay {
     }
 }
 
-fn presence_of(person: PersonId, (availability, answer_at_s): Presence) -> Soft {
-    Soft::Presence { person, availability, answer_at_s }
+fn presence_of(person: PersonId, (availability, answer_at_s): Presence) -> SoftEvent {
+    SoftEvent::Presence { person, availability, answer_at_s }
 }

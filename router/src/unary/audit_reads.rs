@@ -16,7 +16,7 @@ use hansard_router_base::{convert, reason};
 
 use super::Cx;
 use super::audit::time_us;
-use super::page::Place;
+use super::page::PageCursor;
 use super::search::{excerpt, in_record};
 
 /// Shards that one page of rooms looks at, if the first have none: each look is an entry.
@@ -110,7 +110,7 @@ pub(super) async fn list_rooms(
     asked: v1::ListScopedRoomsRequest,
 ) -> Result<v1::ListScopedRoomsResponse, Fault> {
     let limit = fields::page_size(asked.page_size)?;
-    let (mut place, shards) = (Place::read(&asked.page_token)?, cx.edge.directory.shards());
+    let (mut place, shards) = (PageCursor::read(&asked.page_token)?, cx.edge.directory.shards());
     let why = because(cx, asked.look)?;
     let mut rooms = Vec::new();
     for _ in 0..SHARDS {
@@ -126,8 +126,8 @@ pub(super) async fn list_rooms(
         let page = look(cx, Target::Ordinal(place.shard), wanted).await?;
         rooms.extend(page.rooms.iter().map(scoped));
         place = match convert::room(&page.next_room) {
-            Some(next) => Place { after: Some(next), ..place },
-            None => Place { shard: place.shard + 1, after: None },
+            Some(next) => PageCursor { after: Some(next), ..place },
+            None => PageCursor { shard: place.shard + 1, after: None },
         };
     }
     Ok(v1::ListScopedRoomsResponse { rooms, next_page_token: place.write() })

@@ -11,7 +11,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 
-use super::page::Place;
+use super::page::PageCursor;
 use super::{Cx, audit};
 
 /// Erases a part of one room. A page token has the room before it, and the seq above which this one goes on.
@@ -22,7 +22,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     }
     let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
     let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
-    let (place, after_seq) = (Place::read(place)?, after_seq.parse().map_err(wrong)?);
+    let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
     let Some((place, room)) = next_room(cx, person, place).await? else {
         return Ok(v1::ErasePersonResponse::default());
     };
@@ -38,14 +38,18 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
     };
     let done = audit::erase_messages(cx, in_room).await?;
     let next_page_token = match done.next_seq {
-        0 => Place { after: Some(room), ..place }.write(),
+        0 => PageCursor { after: Some(room), ..place }.write(),
         next_seq => format!("{}/{next_seq}", place.write()),
     };
     Ok(v1::ErasePersonResponse { room: room.to_string(), done: Some(done), next_page_token })
 }
 
 /// The next room in which the person has done something, and the place just before it.
-async fn next_room(cx: &Cx<'_>, person: PersonId, mut place: Place) -> Result<Option<(Place, RoomId)>, Fault> {
+async fn next_room(
+    cx: &Cx<'_>,
+    person: PersonId,
+    mut place: PageCursor,
+) -> Result<Option<(PageCursor, RoomId)>, Fault> {
     while place.shard < cx.edge.directory.shards() {
         let wanted = FindNextRoom { person: bytes(person), after: place.after_bytes() };
         let Outcome::NextRoom(found) = cx.ask(Target::Ordinal(place.shard), Call::FindNextRoom(wanted)).await? else {
@@ -54,7 +58,7 @@ async fn next_room(cx: &Cx<'_>, person: PersonId, mut place: Place) -> Result<Op
         if let Some(room) = convert::room(&found.room) {
             return Ok(Some((place, room)));
         }
-        place = Place { shard: place.shard + 1, after: None };
+        place = PageCursor { shard: place.shard + 1, after: None };
     }
     Ok(None)
 }

@@ -15,7 +15,7 @@ use hansard_router_base::refuse::{Fault, wrong_answer};
 use hansard_router_base::requests::{fields, proposals};
 
 use super::Cx;
-use super::page::{self, Place};
+use super::page::{self, PageCursor};
 use crate::files;
 
 /// Shards that are asked at once.
@@ -106,8 +106,8 @@ pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Re
         let unread = unread_of(cx, fields::rooms(&asked.rooms)?).await?;
         return Ok(v1::ListUnreadResponse { unread, next_page_token: String::new() });
     }
-    let start = Place::read(&asked.page_token)?;
-    let ask = |place: Place| async move {
+    let start = PageCursor::read(&asked.page_token)?;
+    let ask = |place: PageCursor| async move {
         let call = ReadUnread { after: place.after_bytes(), limit, rooms: vec![] };
         read_unread(cx, Target::Ordinal(place.shard), call).await
     };

@@ -69,7 +69,7 @@ enum Body {
 }
 
 /// A response's bytes, and its type's name.
-struct Answer {
+struct EncodedResponse {
     bytes: Vec<u8>,
     full_name: fn() -> String,
 }
@@ -136,7 +136,7 @@ pub(crate) fn answers_at_length(path: &str) -> bool {
     })
 }
 
-async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<Answer, Status> {
+async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<EncodedResponse, Status> {
     let called = match self::method(method) {
         Some(method) => match is_for(&cx.who.scopes, method) {
             true => match notice::OPEN.contains(&method) {
@@ -195,7 +195,7 @@ macro_rules! methods {
     ($($path:literal => $handler:path $(as $response:ident)?,)*) => {
         const METHODS: &[&str] = &[$($path,)*];
 
-        async fn dispatch(cx: &Cx<'_>, method: &str, body: Body) -> Result<Answer, Fault> {
+        async fn dispatch(cx: &Cx<'_>, method: &str, body: Body) -> Result<EncodedResponse, Fault> {
             match method {
                 $($path => Ok(answered!(cx, body, $handler $(, $response)?)),)*
                 _ => unreachable!("only methods of the list are dispatched"),
@@ -363,8 +363,8 @@ fn read_json<M: Message + Name + Default>(bytes: &[u8]) -> Result<M, Fault> {
     json::decode(text).map_err(|error| wrong(error.to_string()))
 }
 
-fn answer<M: Message + Name>(message: &M) -> Answer {
-    Answer { bytes: message.encode_to_vec(), full_name: M::full_name }
+fn answer<M: Message + Name>(message: &M) -> EncodedResponse {
+    EncodedResponse { bytes: message.encode_to_vec(), full_name: M::full_name }
 }
 
 #[cfg(test)]

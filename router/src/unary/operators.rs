@@ -19,7 +19,7 @@ use hansard_router_base::{convert, reason};
 
 use super::Cx;
 use super::audit::time_us;
-use super::page::Place;
+use super::page::PageCursor;
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;
@@ -81,7 +81,7 @@ fn look(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::Loo
 /// What was sent in some rooms, shard by shard, and where to go on.
 async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
-    let place = Place::read(page_token)?;
+    let place = PageCursor::read(page_token)?;
     if place.shard >= cx.edge.directory.shards() {
         return Ok(Default::default());
     }
@@ -90,8 +90,8 @@ async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result
         return Err(wrong_answer());
     };
     let next = match RoomId::from_slice(&page.next) {
-        Ok(after) => Place { shard: place.shard, after: Some(after) },
-        Err(_) => Place { shard: place.shard + 1, after: None },
+        Ok(after) => PageCursor { shard: place.shard, after: Some(after) },
+        Err(_) => PageCursor { shard: place.shard + 1, after: None },
     };
     let rooms = page.rooms.into_iter().map(|it| v1::SentInRoom {
         room: convert::room_text(&it.room),

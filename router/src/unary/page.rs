@@ -13,12 +13,12 @@ const AT_ONCE: usize = 16;
 
 /// Where a page starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(crate) struct Place {
+pub(crate) struct PageCursor {
     pub(super) shard: usize,
     pub(super) after: Option<RoomId>,
 }
 
-impl Place {
+impl PageCursor {
     /// Reads a page token; the empty one is the beginning.
     pub(crate) fn read(token: &str) -> Result<Self, Fault> {
         if token.is_empty() {
@@ -46,17 +46,17 @@ impl Place {
 /// Collects a page of at most `size` items. `ask` reads one shard from a place on; `id` names an item. Returns the items
 /// and the next page's token.
 pub(super) async fn collect<T, F>(
-    start: Place,
+    start: PageCursor,
     shards: usize,
     size: usize,
-    ask: impl Fn(Place) -> F,
+    ask: impl Fn(PageCursor) -> F,
     id: impl Fn(&T) -> RoomId,
 ) -> Result<(Vec<T>, String), Fault>
 where
     F: Future<Output = Result<(Vec<T>, bool), Fault>>,
 {
     let places =
-        (start.shard..shards).map(|shard| Place { shard, after: start.after.filter(|_| shard == start.shard) });
+        (start.shard..shards).map(|shard| PageCursor { shard, after: start.after.filter(|_| shard == start.shard) });
     let mut answers = stream::iter(places.map(|place| {
         let answer = ask(place);
         async move { (place, answer.await) }
@@ -70,7 +70,7 @@ where
         page.extend(items.into_iter().take(left));
         if cut {
             let after = page.last().map(&id).filter(|_| left > 0).or(place.after);
-            return Ok((page, Place { shard: place.shard, after }.write()));
+            return Ok((page, PageCursor { shard: place.shard, after }.write()));
         }
     }
     Ok((page, String::new()))
@@ -90,12 +90,12 @@ mod tests {
         for size in 1..=8 {
             let (mut all, mut token) = (Vec::new(), String::new());
             loop {
-                let ask = |place: Place| async move {
+                let ask = |place: PageCursor| async move {
                     let rest = shards[place.shard].iter().map(|number| room(*number));
                     let rest: Vec<_> = rest.filter(|room| place.after.is_none_or(|after| *room > after)).collect();
                     Ok((rest.iter().take(size).copied().collect(), rest.len() > size))
                 };
-                let start = Place::read(&token).unwrap();
+                let start = PageCursor::read(&token).unwrap();
                 let (page, next) = collect(start, shards.len(), size, ask, |room| *room).await.unwrap();
                 assert!(page.len() <= size);
                 all.extend(page);
@@ -110,10 +110,10 @@ mod tests {
 
     #[test]
     fn tokens_are_read_or_refused() {
-        let place = Place { shard: 7, after: Some(room(1)) };
-        assert_eq!(Place::read(&place.write()).unwrap(), place);
+        let place = PageCursor { shard: 7, after: Some(room(1)) };
+        assert_eq!(PageCursor::read(&place.write()).unwrap(), place);
         for bad in ["x", "1", "1.zz", "-1.", "."] {
-            assert!(Place::read(bad).is_err(), "{bad}");
+            assert!(PageCursor::read(bad).is_err(), "{bad}");
         }
     }
 }

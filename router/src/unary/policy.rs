@@ -21,7 +21,7 @@ use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::account::{act_done, number};
-use super::page::Place;
+use super::page::PageCursor;
 use super::{Cx, people};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
@@ -154,7 +154,7 @@ pub(super) async fn propose(cx: &Cx<'_>, asked: v1::ProposePolicyRequest) -> Res
 
 pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<v1::CheckPolicyResponse, Fault> {
     cx.only_operators()?;
-    let place = Place::read(&asked.page_token)?;
+    let place = PageCursor::read(&asked.page_token)?;
     let book = match asked.text.is_empty() {
         true => read_book(&ask_policy(cx, About::Version(0)).await?.book)?,
         false => resolve(cx, &asked.text).await?,
@@ -177,8 +177,8 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
         wire::PolicyView::default()
     };
     let next = match page.more {
-        true => Place { shard: place.shard, after: convert::room(&page.last) },
-        false => Place { shard: place.shard + 1, after: None },
+        true => PageCursor { shard: place.shard, after: convert::room(&page.last) },
+        false => PageCursor { shard: place.shard + 1, after: None },
     };
     let last = next.shard >= cx.edge.directory.shards();
     let next_page_token = if last { String::new() } else { next.write() };

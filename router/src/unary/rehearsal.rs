@@ -11,7 +11,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::{convert, reason};
 
 use super::audit_reads::because;
-use super::page::Place;
+use super::page::PageCursor;
 use super::{Cx, policy};
 
 const DAYS: RangeInclusive<u32> = 1..=366;
@@ -22,7 +22,7 @@ pub(super) async fn page(cx: &Cx<'_>, asked: v1::RehearsePolicyRequest) -> Resul
         return Err(field(reason::INVALID_ARGUMENT, "days", "`days` says how far back: 1 to 366"));
     }
     let wire::LookAtShard { case, reason, .. } = because(cx, asked.look)?;
-    let (place, shards) = (Place::read(&asked.page_token)?, cx.edge.directory.shards());
+    let (place, shards) = (PageCursor::read(&asked.page_token)?, cx.edge.directory.shards());
     let book = policy::resolve(cx, &asked.text).await?.encode().into();
     if place.shard >= shards {
         return Ok(v1::RehearsePolicyResponse::default());
@@ -32,8 +32,8 @@ pub(super) async fn page(cx: &Cx<'_>, asked: v1::RehearsePolicyRequest) -> Resul
         return Err(wrong_answer());
     };
     let next = match convert::room(&page.next) {
-        Some(after) => Place { after: Some(after), ..place },
-        None => Place { shard: place.shard + 1, after: None },
+        Some(after) => PageCursor { after: Some(after), ..place },
+        None => PageCursor { shard: place.shard + 1, after: None },
     };
     let room = |wire::RehearsedRoom { room, stopped, unread }| v1::RehearsedRoom {
         room: room.as_ref().map(policy::split_room),

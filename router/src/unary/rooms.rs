@@ -15,7 +15,7 @@ use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::page::{self, Place};
+use super::page::{self, PageCursor};
 use super::{Cx, people};
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
@@ -70,12 +70,12 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetRoomRequest) -> Result<v1::Ge
 
 pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListRoomsRequest) -> Result<v1::ListRoomsResponse, Fault> {
     let limit = fields::page_size(asked.page_size)?;
-    let start = Place::read(&asked.page_token)?;
+    let start = PageCursor::read(&asked.page_token)?;
     let (public, invited) = match v1::RoomFilter::try_from(asked.filter) {
         Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
         Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones")),
     };
-    let ask = |place: Place| async move {
+    let ask = |place: PageCursor| async move {
         let (mut after, mut limit) = (place.after_bytes(), limit);
         loop {
             let call = Call::ScanRooms(ScanRooms { public, invited, after, limit });

@@ -10,10 +10,10 @@ use futures_util::{Sink as _, StreamExt};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::{FrameIds, status};
 use hansard_router_base::reason;
-use hansard_router_session::codec::{Asked, Codec, FrameFault};
+use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::End;
 
-use crate::connection::{FrameSink, FrameSource, Gone};
+use crate::connection::{Disconnected, FrameSink, FrameSource};
 
 /// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
 const MAX_CLOSE_REASON: usize = 120;
@@ -30,13 +30,13 @@ impl Source {
 }
 
 impl FrameSource for Source {
-    async fn next(&mut self) -> Option<Result<Asked, FrameFault>> {
+    async fn next(&mut self) -> Option<Result<ClientFrame, FrameFault>> {
         let bytes = match (self.stream.next().await?, self.codec) {
             (Ok(Message::Text(text)), Codec::Json) => Bytes::from(text),
             (Ok(Message::Binary(bytes)), Codec::Proto) => bytes,
             (Ok(Message::Text(_)), Codec::Proto) => return Some(Err(wrong_kind("binary messages"))),
             (Ok(Message::Binary(_)), Codec::Json) => return Some(Err(wrong_kind("text messages"))),
-            (Ok(Message::Ping(_) | Message::Pong(_)), _) => return Some(Ok(Asked::Nothing)),
+            (Ok(Message::Ping(_) | Message::Pong(_)), _) => return Some(Ok(ClientFrame::Nothing)),
             (Ok(Message::Close(_)), _) => return None,
             (Err(error), _) => return fault(&error.to_string()).map(Err),
         };
@@ -73,31 +73,31 @@ impl Sink {
         Self { sink, codec }
     }
 
-    fn start(&mut self, message: Message) -> Result<(), Gone> {
-        Pin::new(&mut self.sink).start_send(message).map_err(|_| Gone)
+    fn start(&mut self, message: Message) -> Result<(), Disconnected> {
+        Pin::new(&mut self.sink).start_send(message).map_err(|_| Disconnected)
     }
 }
 
 impl FrameSink for Sink {
-    async fn ready(&mut self) -> Result<(), Gone> {
-        poll_fn(|cx| Pin::new(&mut self.sink).poll_ready(cx)).await.map_err(|_| Gone)
+    async fn ready(&mut self) -> Result<(), Disconnected> {
+        poll_fn(|cx| Pin::new(&mut self.sink).poll_ready(cx)).await.map_err(|_| Disconnected)
     }
 
-    fn push(&mut self, frame: Bytes) -> Result<(), Gone> {
+    fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
         let message = match self.codec {
             Codec::Proto => Message::Binary(frame),
-            Codec::Json => Message::Text(Utf8Bytes::try_from(frame).map_err(|_| Gone)?),
+            Codec::Json => Message::Text(Utf8Bytes::try_from(frame).map_err(|_| Disconnected)?),
         };
         self.start(message)
     }
 
     /// Browsers and libraries answer a Ping without the client's doing, also where a hidden page's timers hardly run.
-    fn probe(&mut self) -> Result<(), Gone> {
+    fn probe(&mut self) -> Result<(), Disconnected> {
         self.start(Message::Ping(Bytes::new()))
     }
 
-    async fn flush(&mut self) -> Result<(), Gone> {
-        poll_fn(|cx| Pin::new(&mut self.sink).poll_flush(cx)).await.map_err(|_| Gone)
+    async fn flush(&mut self) -> Result<(), Disconnected> {
+        poll_fn(|cx| Pin::new(&mut self.sink).poll_flush(cx)).await.map_err(|_| Disconnected)
     }
 
     async fn close(&mut self, end: &End) {
@@ -111,7 +111,7 @@ impl FrameSink for Sink {
             self.flush().await
         };
         // A client that is gone needs no farewell.
-        let _: Result<(), Gone> = closing.await;
+        let _: Result<(), Disconnected> = closing.await;
     }
 }
 

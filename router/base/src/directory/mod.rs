@@ -13,7 +13,7 @@ use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
 
-pub use state::{Changes, Judged, Route, State, Target};
+pub use state::{Changes, NoticeStanding, Route, State, Target};
 
 use crate::conn_id::ConnId;
 use crate::principal::Principal;
@@ -62,7 +62,7 @@ impl Directory {
     }
 
     /// See [`State::judge`].
-    pub fn judge(&self, who: &Principal) -> Judged {
+    pub fn judge(&self, who: &Principal) -> NoticeStanding {
         self.read().judge(who, &*self.clock)
     }
 

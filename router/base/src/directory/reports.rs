@@ -13,18 +13,18 @@ use crate::conn_id::ConnId;
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(super) struct Words(HashMap<ConnId, Word>);
+pub(super) struct NodeReports(HashMap<ConnId, NodeReport>);
 
 /// One node's.
 #[derive(Debug, Default)]
-struct Word {
+struct NodeReport {
     revision: u64,
     placement: Option<edge::Placement>,
     /// Shards with the terms and their leaders, as far as the node knows of any.
     leaders: HashMap<ShardId, (u64, NodeId)>,
 }
 
-impl Words {
+impl NodeReports {
     /// A node has said this.
     pub(super) fn heard(&mut self, link: ConnId, message: &edge::Directory) {
         let word = self.0.entry(link).or_default();

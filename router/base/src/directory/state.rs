@@ -8,7 +8,7 @@ use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
 
-use super::reports::Words;
+use super::reports::NodeReports;
 use super::revoked::Revoked;
 use crate::conn_id::ConnId;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
@@ -60,7 +60,7 @@ pub struct Changes {
 
 /// What the notice that is in force says of somebody.
 #[derive(Debug, PartialEq)]
-pub enum Judged {
+pub enum NoticeStanding {
     /// The person has accepted it, or there is none.
     Free,
     /// The person's token was issued before it was published, and is good without it until then, seconds since 1970.
@@ -100,7 +100,7 @@ pub struct State {
     logins: HashMap<PersonId, Revoked>,
     /// When a quorum of meta last stood behind what is known.
     fresh: Option<Moment>,
-    words: Words,
+    words: NodeReports,
     /// Since when one stands behind an earlier revision, and no linked node knows this one.
     doubted: Option<Moment>,
     routers: Vec<String>,
@@ -122,7 +122,7 @@ impl State {
         self.cluster.as_ref()
     }
 
-    /// A linked node says this, which is to be merged: see [`Words`].
+    /// A linked node says this, which is to be merged: see [`NodeReports`].
     pub fn heard(&mut self, link: ConnId, message: &edge::Directory) {
         self.words.heard(link, message);
     }
@@ -168,16 +168,16 @@ impl State {
     }
 
     /// What the notice says of somebody: nothing but memory is asked.
-    pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> Judged {
-        let Some(notice) = &self.notice else { return Judged::Free };
+    pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> NoticeStanding {
+        let Some(notice) = &self.notice else { return NoticeStanding::Free };
         let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
         if accepted >= notice.version || *notice.published_by == *who.person.as_bytes() {
-            return Judged::Free;
+            return NoticeStanding::Free;
         }
         let before = who.program && who.issued_s.saturating_mul(1_000_000) < notice.published_us;
         match before && clock.now_us() < notice.programs_until_us {
-            true => Judged::Until(notice.programs_until_us.div_euclid(1_000_000)),
-            false => Judged::Refused(notice.clone()),
+            true => NoticeStanding::Until(notice.programs_until_us.div_euclid(1_000_000)),
+            false => NoticeStanding::Refused(notice.clone()),
         }
     }
 

@@ -9,13 +9,13 @@ use hansard_domain::{PersonId, RoomId};
 use hansard_proto::rpc::Status;
 use tokio::sync::Notify;
 
-pub use outcome::{Answer, Answered, Lost};
+pub use outcome::{CallResult, Lost, ProposalOutcome};
 
 use crate::limits::INBOX_SIGNALS;
 
 /// Something that is not kept: it is dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub enum Soft {
+pub enum SoftEvent {
     /// Somebody types.
     Typing {
         /// Where.
@@ -46,7 +46,7 @@ pub enum Soft {
     },
 }
 
-impl Soft {
+impl SoftEvent {
     /// Whether whoever hears of the one need not hear of the other, which came before.
     fn replaces(&self, before: &Self) -> bool {
         match (self, before) {
@@ -70,7 +70,7 @@ impl Soft {
 
 /// An order to leave.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Order {
+pub struct CloseOrder {
     /// Why.
     pub status: Status,
     /// How long the client should wait before it comes back; `None`: it should not come back with this token.
@@ -79,15 +79,15 @@ pub struct Order {
 
 /// What was left since the last look.
 #[derive(Debug, Default)]
-pub struct Left {
+pub struct InboxContents {
     /// What became of proposals, by their numbers.
-    pub answers: Vec<(u32, Answered)>,
+    pub answers: Vec<(u32, ProposalOutcome)>,
     /// Rooms with news; each at most once between two reads of it.
     pub news: Vec<RoomId>,
     /// Soft state, oldest first.
-    pub soft: VecDeque<Soft>,
+    pub soft: VecDeque<SoftEvent>,
     /// The order to leave, if any.
-    pub order: Option<Order>,
+    pub order: Option<CloseOrder>,
 }
 
 /// One connection's inbox. Bounded by what the session has under way, by its follows and by [`INBOX_SIGNALS`].
@@ -95,7 +95,7 @@ pub struct Left {
 pub struct Inbox {
     /// The session's number on this router.
     pub session: u64,
-    left: Mutex<Left>,
+    left: Mutex<InboxContents>,
     notify: Notify,
 }
 
@@ -106,7 +106,7 @@ impl Inbox {
     }
 
     /// Leaves an answer. True: it is the first one since the last look, and the session must be woken when all of them are there.
-    pub fn answered(&self, number: u32, answer: Answered) -> bool {
+    pub fn answered(&self, number: u32, answer: ProposalOutcome) -> bool {
         let mut left = self.lock();
         left.answers.push((number, answer));
         left.answers.len() == 1
@@ -124,7 +124,7 @@ impl Inbox {
     }
 
     /// Leaves soft state, the newest of each kind; the oldest of what matters least goes when there is too much.
-    pub fn soft(&self, soft: Soft) {
+    pub fn soft(&self, soft: SoftEvent) {
         let mut left = self.lock();
         if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
             *before = soft;
@@ -140,23 +140,23 @@ impl Inbox {
     }
 
     /// Orders the session to leave; the first order stands.
-    pub fn order(&self, order: Order) {
+    pub fn order(&self, order: CloseOrder) {
         self.lock().order.get_or_insert(order);
         self.notify.notify_one();
     }
 
     /// Takes what was left.
-    pub fn take(&self) -> Left {
+    pub fn take(&self) -> InboxContents {
         std::mem::take(&mut *self.lock())
     }
 
     /// Takes what was left but for soft state, for which the client has no room: that waits here, where it is bounded and
     /// newer replaces older. Typing does not wait, since nobody types any more by then.
-    pub fn take_but_soft(&self) -> Left {
+    pub fn take_but_soft(&self) -> InboxContents {
         let mut left = self.lock();
         let mut soft = std::mem::take(&mut left.soft);
-        soft.retain(|soft| !matches!(soft, Soft::Typing { .. }));
-        std::mem::replace(&mut *left, Left { soft, ..Left::default() })
+        soft.retain(|soft| !matches!(soft, SoftEvent::Typing { .. }));
+        std::mem::replace(&mut *left, InboxContents { soft, ..InboxContents::default() })
     }
 
     /// Returns once something was left since the last call. Cancel safe.
@@ -164,7 +164,7 @@ impl Inbox {
         self.notify.notified().await;
     }
 
-    fn lock(&self) -> MutexGuard<'_, Left> {
+    fn lock(&self) -> MutexGuard<'_, InboxContents> {
         self.left.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -175,8 +175,8 @@ mod tests {
 
     const ROOM: RoomId = RoomId::from_bytes([7; 16]);
 
-    fn presence(person: u8, answer_at_s: i64) -> Soft {
-        Soft::Presence { person: PersonId::from_bytes([person; 16]), availability: 1, answer_at_s }
+    fn presence(person: u8, answer_at_s: i64) -> SoftEvent {
+        SoftEvent::Presence { person: PersonId::from_bytes([person; 16]), availability: 1, answer_at_s }
     }
 
     #[test]
@@ -185,13 +185,13 @@ mod tests {
         for n in 1..=1_000 {
             inbox.soft(presence(1, n));
             inbox.soft(presence(2, n));
-            inbox.soft(Soft::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
-            inbox.soft(Soft::ReadMark { room: ROOM, seq: n as u64 });
+            inbox.soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
+            inbox.soft(SoftEvent::ReadMark { room: ROOM, seq: n as u64 });
             inbox.news(ROOM);
             let left = inbox.take_but_soft();
             assert!(left.soft.is_empty() && left.news == [ROOM], "only soft state waits");
         }
-        let last = [presence(1, 1_000), presence(2, 1_000), Soft::ReadMark { room: ROOM, seq: 1_000 }];
+        let last = [presence(1, 1_000), presence(2, 1_000), SoftEvent::ReadMark { room: ROOM, seq: 1_000 }];
         assert_eq!(inbox.take().soft, last);
         assert!(inbox.take().soft.is_empty());
     }
@@ -209,11 +209,11 @@ mod tests {
     #[test]
     fn typing_and_presence_displace_no_read_marks() {
         let inbox = Inbox::new(1);
-        let mark = |room: u8| Soft::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 };
+        let mark = |room: u8| SoftEvent::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 };
         let bound = u8::try_from(INBOX_SIGNALS).unwrap();
         (0..bound - 1).for_each(|room| inbox.soft(mark(room)));
         (0..=u8::MAX).for_each(|person| inbox.soft(presence(person, 0)));
-        inbox.soft(Soft::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
+        inbox.soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
         let marks = (0..bound - 1).map(mark);
         assert_eq!(inbox.take().soft, marks.chain([presence(u8::MAX, 0)]).collect::<Vec<_>>());
         (0..=bound).for_each(|room| inbox.soft(mark(room)));

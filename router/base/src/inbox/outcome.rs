@@ -18,13 +18,13 @@ pub enum Lost {
 }
 
 /// What a try of a call came to.
-pub type Answer = Result<Outcome, Lost>;
+pub type CallResult = Result<Outcome, Lost>;
 
 /// What became of a session's proposal.
 #[derive(Debug)]
-pub enum Answered {
+pub enum ProposalOutcome {
     /// It was committed.
     Committed(Committed),
     /// Anything else.
-    Otherwise(Box<Answer>),
+    Otherwise(Box<CallResult>),
 }

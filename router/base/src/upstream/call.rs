@@ -21,10 +21,10 @@ use tokio::sync::Notify;
 use tokio::time::Instant;
 use tonic::Code;
 
-use super::caller::Asker;
+use super::caller::Caller;
 use super::{Conn, Upstream};
 use crate::directory::{Route, Target};
-use crate::inbox::{Answer, Lost};
+use crate::inbox::{CallResult, Lost};
 use crate::limits::{CALL_TIMEOUT, LINK_CALLS, RETRY_PAUSE};
 use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
@@ -60,7 +60,7 @@ pub struct Ticket {
 
 /// A first try that came to nothing.
 #[derive(Debug)]
-pub struct First {
+pub struct FailedTry {
     led: Option<NodeId>,
     again: Again,
 }
@@ -72,7 +72,7 @@ impl Upstream {
     /// The node's refusal, or `UNAVAILABLE` with `RetryInfo` when the outcome is unknown after [`CALL_TIMEOUT`]; `OVERLOADED` for a page of
     /// somebody who has too many under way.
     pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
-        let _held = self.leave(who, target, &call).await?;
+        let _held = self.page_permit(who, target, &call).await?;
         let (started, traceparent) = (Instant::now(), telemetry::traceparent(&tracing::Span::current()));
         let template = NodeCall {
             principal: who.map(Principal::to_wire),
@@ -92,7 +92,7 @@ impl Upstream {
     /// time, or the person has too many pages under way; the leader is to be asked.
     pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
         let started = Instant::now();
-        let _held = self.leave_now(who, target)?;
+        let _held = self.try_page_permit(who, target)?;
         let route = self.directory.route(target)?;
         let voters = self.directory.voters_at(target, &self.hello.site);
         let conn = voters.into_iter().find_map(|voter| self.conn(voter))?;
@@ -117,7 +117,7 @@ impl Upstream {
     /// # Errors
     /// Why none can, rather than that one does not know the call.
     pub async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
-        let _held = self.leave(Some(who), Target::Meta, &call).await?;
+        let _held = self.page_permit(Some(who), Target::Meta, &call).await?;
         let (started, near) = (Instant::now(), self.directory.nodes_at(&self.hello.site));
         let traceparent = telemetry::traceparent(&tracing::Span::current());
         let mut call = NodeCall {
@@ -184,7 +184,7 @@ impl Upstream {
         proposal
     }
 
-    /// Queues a proposal of a session, without a task or a timer of its own: the answer comes to `asker`, at the latest soon after
+    /// Queues a proposal of a session, without a task or a timer of its own: the answer comes to `caller`, at the latest soon after
     /// [`CALL_TIMEOUT`]. One that is no commit is for [`Upstream::go_on`].
     ///
     /// # Errors
@@ -195,13 +195,13 @@ impl Upstream {
         proposal: &Proposal,
         traceparent: Option<&str>,
         started: Instant,
-        asker: Asker,
-    ) -> Result<Ticket, First> {
+        caller: Caller,
+    ) -> Result<Ticket, FailedTry> {
         let target = Target::Room(proposal.room);
-        let (route, conn) = self.aim(target, None).map_err(|again| First { led: self.led_by(target), again })?;
+        let (route, conn) = self.aim(target, None).map_err(|again| FailedTry { led: self.led_by(target), again })?;
         if proposal.action.level() > FIRST && !conn.knows_later_actions() {
             let again = Again::Refused(status::from_refusal(Refusal::LevelTooLow));
-            return Err(First { led: route.leader, again });
+            return Err(FailedTry { led: route.leader, again });
         }
         let call = ProposeCall {
             id: 0,
@@ -218,9 +218,9 @@ impl Upstream {
             target_seq: proposal.target_seq(),
             content: &proposal.content,
         };
-        match conn.propose(call, started + CALL_TIMEOUT, asker) {
+        match conn.propose(call, started + CALL_TIMEOUT, caller) {
             Ok(call) => Ok(Ticket { conn, call, led: route.leader }),
-            Err(lost) => Err(First { led: route.leader, again: judge_lost(lost) }),
+            Err(lost) => Err(FailedTry { led: route.leader, again: judge_lost(lost) }),
         }
     }
 
@@ -233,7 +233,7 @@ impl Upstream {
         who: &Principal,
         proposal: Proposal,
         started: Instant,
-        first: First,
+        first: FailedTry,
     ) -> Result<Committed, Status> {
         let template = NodeCall {
             principal: Some(who.to_wire()),
@@ -259,12 +259,12 @@ impl Upstream {
         deadline: Instant,
         target: Target,
         template: NodeCall,
-        mut first: Option<First>,
+        mut first: Option<FailedTry>,
     ) -> Result<Outcome, Status> {
         let (mut pause, mut unknown, mut hint, mut hinted) = (RETRY_PAUSE.0, false, None, false);
         loop {
             let (tried, attempt) = match first.take() {
-                Some(First { led, again }) => (led, Err(again)),
+                Some(FailedTry { led, again }) => (led, Err(again)),
                 None => (self.led_by(target), self.attempt(deadline, target, hint.take(), template.clone()).await),
             };
             let nothing = match attempt {
@@ -322,12 +322,12 @@ impl Upstream {
 
 impl Ticket {
     /// What to go on with when the answer is no commit.
-    pub fn first(self, answer: Answer) -> First {
+    pub fn first(self, answer: CallResult) -> FailedTry {
         let again = match judge(answer) {
             Ok(_) => Again::Refused(refuse::wrong_answer().into_status()),
             Err(again) => again,
         };
-        First { led: self.led, again }
+        FailedTry { led: self.led, again }
     }
 }
 
@@ -355,7 +355,7 @@ fn committed(outcome: Outcome) -> Result<Committed, Status> {
     }
 }
 
-fn judge(answer: Answer) -> Result<Outcome, Again> {
+fn judge(answer: CallResult) -> Result<Outcome, Again> {
     match answer {
         Ok(Outcome::Status(status)) => Err(judge_status(status)),
         Ok(outcome) => Ok(outcome),

@@ -6,14 +6,14 @@ use hansard_proto::cluster::v1::Proposed;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use tokio::sync::oneshot;
 
-use crate::inbox::{Answer, Answered, Inbox};
+use crate::inbox::{CallResult, Inbox, ProposalOutcome};
 use crate::requests::proposal::Committed;
 
 /// See the module.
 #[derive(Debug)]
-pub enum Asker {
+pub enum Caller {
     /// A future of its own.
-    Call(oneshot::Sender<Answer>),
+    Call(oneshot::Sender<CallResult>),
     /// A session, for its proposal of this number: it is told of many at a time.
     Session(Arc<Inbox>, u32),
 }
@@ -26,35 +26,35 @@ pub(super) struct Answers {
 
 impl Answers {
     /// Leaves a commit with the one who asked.
-    pub(super) fn committed(&mut self, asker: Asker, committed: Committed) {
-        match asker {
-            Asker::Call(asker) => {
+    pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
+        match caller {
+            Caller::Call(caller) => {
                 let Committed { seq, time_us } = committed;
                 let proposed = Proposed { seq, time_us, ..Proposed::default() };
                 // Whoever asked may have gone.
-                drop(asker.send(Ok(Outcome::Proposed(proposed))));
+                drop(caller.send(Ok(Outcome::Proposed(proposed))));
             }
-            Asker::Session(inbox, number) => self.answered(inbox, number, Answered::Committed(committed)),
+            Caller::Session(inbox, number) => self.answered(inbox, number, ProposalOutcome::Committed(committed)),
         }
     }
 
     /// Leaves any other answer with the one who asked.
-    pub(super) fn otherwise(&mut self, asker: Asker, answer: Answer) {
-        match asker {
-            Asker::Call(asker) => drop(asker.send(answer)),
-            Asker::Session(inbox, number) => {
+    pub(super) fn otherwise(&mut self, caller: Caller, answer: CallResult) {
+        match caller {
+            Caller::Call(caller) => drop(caller.send(answer)),
+            Caller::Session(inbox, number) => {
                 let answered = match answer {
                     Ok(Outcome::Proposed(Proposed { seq, time_us, .. })) => {
-                        Answered::Committed(Committed { seq, time_us })
+                        ProposalOutcome::Committed(Committed { seq, time_us })
                     }
-                    answer => Answered::Otherwise(Box::new(answer)),
+                    answer => ProposalOutcome::Otherwise(Box::new(answer)),
                 };
                 self.answered(inbox, number, answered);
             }
         }
     }
 
-    fn answered(&mut self, inbox: Arc<Inbox>, number: u32, answered: Answered) {
+    fn answered(&mut self, inbox: Arc<Inbox>, number: u32, answered: ProposalOutcome) {
         if inbox.answered(number, answered) {
             self.wake.push(inbox);
         }

@@ -17,11 +17,11 @@ use tokio::sync::oneshot;
 use tokio::time::Instant;
 
 use super::batch::{Batches, Item};
-use super::caller::{Answers, Asker};
-use super::waiting::{Waiting, Waitings};
-use super::window::{Held, Window};
+use super::caller::{Answers, Caller};
+use super::waiting::{Waiting, WaitingCalls};
+use super::window::{QueuedCall, Window};
 use crate::conn_id::ConnId;
-use crate::inbox::{Answer, Lost};
+use crate::inbox::{CallResult, Lost};
 use crate::requests::proposal::Committed;
 
 /// See the module.
@@ -39,7 +39,7 @@ pub(super) struct Outgoing(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
-    waiting: Waitings,
+    waiting: WaitingCalls,
     window: Window,
     batches: Batches,
     /// The link is gone.
@@ -53,7 +53,7 @@ impl Conn {
 
     /// Sends a call and waits for its answer until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the future forgets
     /// the call.
-    pub(super) async fn call(&self, shard: ShardId, mut call: NodeCall, deadline: Instant) -> Answer {
+    pub(super) async fn call(&self, shard: ShardId, mut call: NodeCall, deadline: Instant) -> CallResult {
         if !self.knows_later_actions()
             && let Some(Call::Propose(wanted)) = &mut call.call
         {
@@ -63,8 +63,8 @@ impl Conn {
                 None => return Ok(Outcome::Status(status::from_refusal(Refusal::LevelTooLow))),
             }
         }
-        let (asker, answered) = oneshot::channel();
-        let waiting = Waiting { shard, deadline, asker: Asker::Call(asker), lane: None };
+        let (caller, answered) = oneshot::channel();
+        let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };
         let id = self.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
         self.kick();
         let forget = Forget { conn: self, id };
@@ -79,9 +79,9 @@ impl Conn {
         self.protocol >= convert::ENCODED_ACTIONS
     }
 
-    /// Queues a proposal, whose answer comes to `asker`; it is on its way after the next [`Conn::kick`]. Returns the call's id.
-    pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, asker: Asker) -> Result<u64, Lost> {
-        let waiting = Waiting { shard: call.shard, deadline, asker, lane: None };
+    /// Queues a proposal, whose answer comes to `caller`; it is on its way after the next [`Conn::kick`]. Returns the call's id.
+    pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, caller: Caller) -> Result<u64, Lost> {
+        let waiting = Waiting { shard: call.shard, deadline, caller, lane: None };
         self.put(waiting, |id| Item::Propose(ProposeCall { id, ..call }))
     }
 
@@ -136,14 +136,14 @@ impl Conn {
         let mut state = self.outgoing.lock();
         for (id, (seq, time_us)) in calls.into_iter().zip(seqs.into_iter().zip(times_us)) {
             if let Some(waiting) = state.remove(id) {
-                answers.committed(waiting.asker, Committed { seq, time_us });
+                answers.committed(waiting.caller, Committed { seq, time_us });
             }
         }
         for NodeReply { id, outcome } in others {
             if let Some(outcome) = outcome
                 && let Some(waiting) = state.remove(id)
             {
-                answers.otherwise(waiting.asker, Ok(outcome));
+                answers.otherwise(waiting.caller, Ok(outcome));
             }
         }
         let writer = state.go_on();
@@ -171,7 +171,7 @@ impl Conn {
         };
         wake(writer);
         let mut answers = Answers::default();
-        lost.into_iter().for_each(|call| answers.otherwise(call.asker, Err(why)));
+        lost.into_iter().for_each(|call| answers.otherwise(call.caller, Err(why)));
         answers.tell();
     }
 
@@ -223,7 +223,7 @@ impl State {
         let (item, mut call) = (item(id), BytesMut::new());
         let person = item.person();
         item.encode(&mut call);
-        let too_many = self.window.hold(lane, person, Held { id, call });
+        let too_many = self.window.hold(lane, person, QueuedCall { id, call });
         Ok((id, too_many.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
     }
 
@@ -254,7 +254,7 @@ fn tell(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
         if id == own {
             of_own = true;
         } else {
-            answers.otherwise(call.asker, Err(why));
+            answers.otherwise(call.caller, Err(why));
         }
     }
     answers.tell();

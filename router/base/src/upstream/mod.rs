@@ -22,8 +22,8 @@ use hansard_runtime::shares::Shares;
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
 
-pub use call::{First, Ticket};
-pub use caller::Asker;
+pub use call::{FailedTry, Ticket};
+pub use caller::Caller;
 pub use conn::Conn;
 pub use feeds::{Feeds, Start};
 pub use link::{LinkError, OpenLink};

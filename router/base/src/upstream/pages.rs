@@ -18,7 +18,7 @@ impl Upstream {
     ///
     /// # Errors
     /// There was no leave in the time of a call; nothing was done.
-    pub(super) async fn leave(
+    pub(super) async fn page_permit(
         &self,
         who: Option<&Principal>,
         target: Target,
@@ -30,7 +30,7 @@ impl Upstream {
     }
 
     /// Leave for a page, if it can be had at once.
-    pub(super) fn leave_now(&self, who: &Principal, target: Target) -> Option<Share> {
+    pub(super) fn try_page_permit(&self, who: &Principal, target: Target) -> Option<Share> {
         self.pages.take(self.holder(who, target))
     }
 

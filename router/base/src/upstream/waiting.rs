@@ -3,7 +3,7 @@
 use hansard_domain::ShardId;
 use tokio::time::Instant;
 
-use super::caller::Asker;
+use super::caller::Caller;
 use crate::limits::LINK_CALLS;
 
 /// Bits of a call's id that are its place; the others count how often the place was taken.
@@ -15,33 +15,33 @@ const _: () = assert!(LINK_CALLS.is_power_of_two(), "places are the lowest bits 
 pub(super) struct Waiting {
     pub(super) shard: ShardId,
     pub(super) deadline: Instant,
-    pub(super) asker: Asker,
+    pub(super) caller: Caller,
     /// The lane of the link's window that it is under way in; none while it is held back.
     pub(super) lane: Option<usize>,
 }
 
 /// See the module. At most [`LINK_CALLS`]; found by their place, without a search.
 #[derive(Debug, Default)]
-pub(super) struct Waitings {
-    places: Vec<Place>,
+pub(super) struct WaitingCalls {
+    places: Vec<Slot>,
     free: Vec<u32>,
     added: u64,
 }
 
 #[derive(Debug, Default)]
-struct Place {
+struct Slot {
     turn: u32,
     /// With the number of those added before it.
     call: Option<(u64, Waiting)>,
 }
 
-impl Waitings {
+impl WaitingCalls {
     /// Adds a call and names it; `None` when there are too many.
     pub(super) fn add(&mut self, call: Waiting) -> Option<u64> {
         let at = match self.free.pop() {
             Some(at) => at,
             None if self.places.len() < LINK_CALLS => {
-                self.places.push(Place::default());
+                self.places.push(Slot::default());
                 self.places.len() as u32 - 1
             }
             None => return None,
@@ -65,7 +65,7 @@ impl Waitings {
         self.place(id)?.call.as_mut().map(|(_, call)| call)
     }
 
-    fn place(&mut self, id: u64) -> Option<&mut Place> {
+    fn place(&mut self, id: u64) -> Option<&mut Slot> {
         self.places.get_mut(at(id)).filter(|place| u64::from(place.turn) == id >> PLACE_BITS)
     }
 
@@ -100,12 +100,12 @@ mod tests {
 
     fn waiting(shard: u8) -> Waiting {
         let shard = ShardId::from_bytes([shard; 16]);
-        Waiting { shard, deadline: Instant::now(), asker: Asker::Call(oneshot::channel().0), lane: None }
+        Waiting { shard, deadline: Instant::now(), caller: Caller::Call(oneshot::channel().0), lane: None }
     }
 
     #[test]
     fn a_name_is_not_used_again_and_there_is_a_bound() {
-        let mut calls = Waitings::default();
+        let mut calls = WaitingCalls::default();
         let first = calls.add(waiting(1)).unwrap();
         assert!(calls.remove(first).is_some() && calls.remove(first).is_none());
         let second = calls.add(waiting(1)).unwrap();
@@ -121,7 +121,7 @@ mod tests {
 
     #[test]
     fn are_taken_in_the_order_in_which_they_were_added() {
-        let mut calls = Waitings::default();
+        let mut calls = WaitingCalls::default();
         let ids: Vec<u64> = (0..3).map(|_| calls.add(waiting(1)).unwrap()).collect();
         calls.remove(ids[0]);
         calls.remove(ids[1]);

@@ -23,12 +23,12 @@ pub(super) struct Window {
 struct Lane {
     shard: ShardId,
     under_way: usize,
-    held: FairQueue<PersonId, Held>,
+    held: FairQueue<PersonId, QueuedCall>,
 }
 
 /// A call that waits, as it will be sent.
 #[derive(Debug)]
-pub(super) struct Held {
+pub(super) struct QueuedCall {
     pub(super) id: u64,
     pub(super) call: BytesMut,
 }
@@ -48,13 +48,13 @@ impl Window {
         // is done.
         let may = self.lanes[lane].held.is_empty() && self.has_room(lane);
         if may {
-            self.leave(lane);
+            self.page_permit(lane);
         }
         may
     }
 
     /// Has a call wait. Returns those that there is no room for, which may include this one.
-    pub(super) fn hold(&mut self, lane: usize, person: PersonId, held: Held) -> Vec<Held> {
+    pub(super) fn hold(&mut self, lane: usize, person: PersonId, held: QueuedCall) -> Vec<QueuedCall> {
         let weight = held.call.len().max(HELD_LEAST_BYTES);
         let too_many = self.lanes[lane].held.push(person, weight, held);
         self.held = self.held + 1 - too_many.len();
@@ -68,7 +68,7 @@ impl Window {
     }
 
     /// The next call that may leave, and its lane; it is under way then.
-    pub(super) fn next(&mut self) -> Option<(usize, Held)> {
+    pub(super) fn next(&mut self) -> Option<(usize, QueuedCall)> {
         if self.held == 0 {
             return None;
         }
@@ -78,7 +78,7 @@ impl Window {
         let held = self.lanes[lane].held.pop()?;
         self.turn = lane + 1;
         self.held -= 1;
-        self.leave(lane);
+        self.page_permit(lane);
         Some((lane, held))
     }
 
@@ -86,7 +86,7 @@ impl Window {
         self.under_way < WINDOW_CALLS && self.lanes[lane].under_way < WINDOW_CALLS_PER_SHARD
     }
 
-    fn leave(&mut self, lane: usize) {
+    fn page_permit(&mut self, lane: usize) {
         self.lanes[lane].under_way += 1;
         self.under_way += 1;
     }
@@ -99,8 +99,8 @@ mod tests {
     const FLOODER: PersonId = PersonId::from_bytes([1; 16]);
     const OTHER: PersonId = PersonId::from_bytes([2; 16]);
 
-    fn held(id: u64) -> Held {
-        Held { id, call: BytesMut::new() }
+    fn held(id: u64) -> QueuedCall {
+        QueuedCall { id, call: BytesMut::new() }
     }
 
     #[test]
@@ -129,7 +129,7 @@ mod tests {
         let lane = window.lane(ShardId::from_bytes([1; 16]));
         let most = (HELD_BYTES / HELD_LEAST_BYTES) as u64;
         assert!((0..most).all(|id| window.hold(lane, FLOODER, held(id)).is_empty()));
-        let ids = |gone: Vec<Held>| gone.into_iter().map(|held| held.id).collect::<Vec<_>>();
+        let ids = |gone: Vec<QueuedCall>| gone.into_iter().map(|held| held.id).collect::<Vec<_>>();
         assert_eq!(ids(window.hold(lane, OTHER, held(most))), [most - 1]);
         assert_eq!(ids(window.hold(lane, FLOODER, held(most + 1))), [most + 1]);
         assert_eq!(window.held as u64, most);

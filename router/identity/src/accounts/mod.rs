@@ -5,14 +5,14 @@
 //! [`Holder`]: [`Holder::check_active`] refuses whoever has left the company.
 //!
 //! **Signing in.** [`Accounts::begin_session`] makes a browser's session: its [`Secret`] goes into the cookie, and the server keeps the
-//! hash. [`Accounts::held`] finds who holds a secret, be it of a browser or an invitation. [`Accounts::page_token`] derives what a page
+//! hash. [`Accounts::by_secret`] finds who holds a secret, be it of a browser or an invitation. [`Accounts::page_token`] derives what a page
 //! shows instead, for an hour, without a write. [`Accounts::end`] ends one credential and [`Accounts::end_all`] all of a person's; live
 //! sessions are cut within a second.
 //!
 //! **Passwords and passkeys** are kept as texts and bytes that this module does not look into: [`Accounts::password`],
 //! [`Accounts::set_password`], [`Accounts::passkey`], [`Accounts::add_passkey`].
 //!
-//! **Invitations.** [`Accounts::held`] says who is invited, and [`Accounts::accept`] gives them an account.
+//! **Invitations.** [`Accounts::by_secret`] says who is invited, and [`Accounts::accept`] gives them an account.
 //!
 //! Every change has a request id, which whoever repeats it gives again.
 
@@ -68,7 +68,7 @@ pub struct Holder {
 
 /// A credential and whom it lets in; for an invitation, who invited.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Held {
+pub struct HeldCredential {
     /// Its id.
     pub id: CredentialId,
     /// What it is.
@@ -201,7 +201,7 @@ impl<'a> Accounts<'a> {
         let secret = Secret::draw(self.entropy);
         let expires_s = self.now_s() + life_s;
         let mut attributes = Attributes::default()
-            .with(Attribute::Label, cut(label, 128))
+            .with(Attribute::Label, truncate(label, 128))
             .with(Attribute::SecretHash, secret.hash())
             .with(Attribute::PageKey, secret.page_key());
         if !named.is_empty() && named.len() <= MAX_NAME_BYTES {
@@ -217,9 +217,9 @@ impl<'a> Accounts<'a> {
     }
 
     /// Who holds this secret, if it is good for anything.
-    pub async fn held(&self, secret: &Secret) -> Result<Option<Held>, Status> {
+    pub async fn by_secret(&self, secret: &Secret) -> Result<Option<HeldCredential>, Status> {
         let found = self.credential(secret.id()).await?;
-        let good = |held: &Held| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
+        let good = |held: &HeldCredential| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
         Ok(found.filter(|held| good(held) && held.credential.expires_s() > self.now_s()))
     }
 
@@ -288,7 +288,7 @@ impl<'a> Accounts<'a> {
         right: bool,
         most: u32,
     ) -> Result<Option<Duration>, Status> {
-        let (account, address) = (cut(account, 256).to_owned(), address.to_owned());
+        let (account, address) = (truncate(account, 256).to_owned(), address.to_owned());
         let tried = Call::CountGuess(wire::CountGuess { account, address, right, most });
         match self.upstream.call(None, Target::Meta, tried).await? {
             Outcome::Guess(told) => Ok((told.wait_ms > 0).then(|| Duration::from_millis(told.wait_ms.into()))),
@@ -303,7 +303,7 @@ impl<'a> Accounts<'a> {
     }
 
     /// A passkey, by the id that its authenticator gave it, with what [`Accounts::add_passkey`] was given.
-    pub(crate) async fn passkey(&self, raw_id: &[u8]) -> Result<Option<Held>, Status> {
+    pub(crate) async fn passkey(&self, raw_id: &[u8]) -> Result<Option<HeldCredential>, Status> {
         self.credential(passkey_id(raw_id)).await
     }
 
@@ -316,7 +316,7 @@ impl<'a> Accounts<'a> {
         label: &str,
         state: &[u8],
     ) -> Result<(), Status> {
-        let mut attributes = Attributes::default().with(Attribute::Label, cut(label, 128));
+        let mut attributes = Attributes::default().with(Attribute::Label, truncate(label, 128));
         // By it an authenticator is told which ones it has.
         let name = BASE64URL_NOPAD.encode(raw_id);
         if name.len() <= MAX_NAME_BYTES {
@@ -385,7 +385,7 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    async fn credential(&self, id: CredentialId) -> Result<Option<Held>, Status> {
+    async fn credential(&self, id: CredentialId) -> Result<Option<HeldCredential>, Status> {
         credential(self.upstream, id, false).await
     }
 
@@ -395,12 +395,16 @@ impl<'a> Accounts<'a> {
 }
 
 /// The credential with this id, with whom it lets in. `confirmed`: as a quorum of meta knows it, not as a replica did a moment ago.
-pub async fn credential(upstream: &Upstream, id: CredentialId, confirmed: bool) -> Result<Option<Held>, Status> {
+pub async fn credential(
+    upstream: &Upstream,
+    id: CredentialId,
+    confirmed: bool,
+) -> Result<Option<HeldCredential>, Status> {
     let wanted = wire::ReadCredentials { ids: vec![bytes(id)], confirmed, ..wire::ReadCredentials::default() };
     read_credential(upstream, wanted).await
 }
 
-async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<Held>, Status> {
+async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<HeldCredential>, Status> {
     let call = Call::ReadCredentials(wanted);
     let Outcome::Credentials(page) = upstream.call(None, Target::Meta, call).await? else {
         return Err(wrong_answer().into_status());
@@ -408,10 +412,10 @@ async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> 
     let Some(found) = page.credentials.first() else { return Ok(None) };
     let id = CredentialId::from_slice(&found.id).map_err(|_| wrong_answer().into_status())?;
     let credential = Credential::decode(&found.row).map_err(|_| wrong_answer().into_status())?;
-    Ok(Some(Held { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
+    Ok(Some(HeldCredential { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
 }
 
 /// The beginning of a text that has so many bytes at most.
-pub fn cut(text: &str, bytes: usize) -> &str {
+pub fn truncate(text: &str, bytes: usize) -> &str {
     &text[..text.floor_char_boundary(bytes)]
 }

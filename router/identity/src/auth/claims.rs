@@ -156,7 +156,7 @@ pub struct Checked {
 }
 
 /// Whom tokens must be of and for, and what they say of operators.
-pub struct Wanted {
+pub struct TokenRules {
     pub issuer: String,
     pub audience: String,
     /// The claim that names a person.
@@ -186,7 +186,7 @@ impl Claims {
     }
 
     /// Checks from whom a token is whose signature holds, and for whom.
-    pub(crate) fn check_parties(&self, wanted: &Wanted) -> Result<(), TokenError> {
+    pub(crate) fn check_parties(&self, wanted: &TokenRules) -> Result<(), TokenError> {
         let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a text" })?;
         if issuer != wanted.issuer {
             return Err(TokenError::WrongIssuer(wanted.issuer.clone()));
@@ -213,7 +213,7 @@ impl Claims {
     }
 
     /// All of that, and who holds it. What everybody needs must be there and right; the others, of whatever form, bar nobody.
-    pub fn check(&self, wanted: &Wanted, now_us: i64) -> Result<Checked, TokenError> {
+    pub fn check(&self, wanted: &TokenRules, now_us: i64) -> Result<Checked, TokenError> {
         self.check_parties(wanted)?;
         let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;

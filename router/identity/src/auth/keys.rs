@@ -69,7 +69,7 @@ pub(super) enum Source {
 
 pub(super) struct Keys {
     source: Source,
-    known: RwLock<Known>,
+    known: RwLock<CachedKeys>,
     /// When they were last asked for, whatever came of it.
     asked: tokio::sync::Mutex<Option<Instant>>,
     /// By host, those who wait until they were.
@@ -84,7 +84,7 @@ pub(super) struct Keys {
 
 /// The keys as last told.
 #[derive(Default)]
-struct Known {
+struct CachedKeys {
     set: Arc<KeySet>,
     /// As they were told.
     text: Bytes,
@@ -192,7 +192,7 @@ impl Keys {
                 if known.set.is_empty() {
                     tracing::warn!("the identity provider's keys are those that the cluster remembers");
                 }
-                *known = Known { set: Arc::new(set), text: told.keys, told_us: told.told_us };
+                *known = CachedKeys { set: Arc::new(set), text: told.keys, told_us: told.told_us };
             }
         }
         self.nodes_asked.store(true, Ordering::Relaxed);
@@ -233,7 +233,7 @@ impl Keys {
         *asked = Some(Instant::now());
         match done {
             Ok((set, text)) => {
-                let known = Known { set: Arc::new(set), text, told_us: self.clock.now_us() };
+                let known = CachedKeys { set: Arc::new(set), text, told_us: self.clock.now_us() };
                 *self.known.write().unwrap_or_else(PoisonError::into_inner) = known;
                 Ok(())
             }

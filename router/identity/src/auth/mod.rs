@@ -28,14 +28,14 @@ use hansard_proto::status;
 use hansard_router_base::config::RouterConfig;
 use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::limits::TOKEN_LEEWAY_S;
-use hansard_router_base::metrics::{Metrics, Why};
+use hansard_router_base::metrics::{Metrics, ReasonLabel};
 use hansard_router_base::principal::{Principal, Scopes};
 use hansard_router_base::refuse;
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::Clock;
 use hansard_runtime::net::{TcpTransport, Transport};
 
-pub use claims::{Checked, Claims, Leeway, TokenError, Wanted};
+pub use claims::{Checked, Claims, Leeway, TokenError, TokenRules};
 pub use discovery::{Discovered, Issuer};
 pub use fetch::FetchError;
 pub use key_set::KeySet;
@@ -47,7 +47,7 @@ use crate::accounts::Holder;
 use fetch::Fetch;
 use keys::{Keys, Source};
 use own_tokens::OwnTokens;
-use person_cache::{Known, People};
+use person_cache::{CachedPerson, PersonCache};
 
 /// How old a note may be that the company says that somebody is an operator, seconds: half as old as it counts.
 const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
@@ -95,8 +95,8 @@ pub enum Presented {
 /// Checks tokens and finds out who holds them.
 pub struct Auth {
     keys: Keys,
-    wanted: Wanted,
-    people: People,
+    wanted: TokenRules,
+    people: PersonCache,
     own: OwnTokens,
     directory: Arc<Directory>,
     clock: Arc<dyn Clock>,
@@ -127,14 +127,14 @@ impl Auth {
             }
             started => started?,
         }
-        let wanted = Wanted {
+        let wanted = TokenRules {
             issuer: config.issuer.clone(),
             audience: config.audience.clone(),
             person_claim: config.person_claim.clone(),
             operators: OperatorRule { claim: config.operator_claim.clone(), values: config.operator_values.clone() },
             leeway: Leeway::OF_CALLS,
         };
-        let (people, own) = (People::default(), OwnTokens::default());
+        let (people, own) = (PersonCache::default(), OwnTokens::default());
         Ok(Self { keys, wanted, people, own, directory, clock, metrics, zone: config.zone() })
     }
 
@@ -339,7 +339,7 @@ impl Auth {
         claims.check(&self.wanted, self.clock.now_us())
     }
 
-    async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<Known, Status> {
+    async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<CachedPerson, Status> {
         let newest = |person| self.directory.person_revoked(person).1;
         let known = self.people.get(&checked.issuer, &checked.subject);
         // Whose tokens were revoked since then may have left, or have another role.
@@ -357,7 +357,7 @@ impl Auth {
         Ok(known)
     }
 
-    async fn ask(&self, checked: &Checked, confirmed: bool, upstream: &Upstream) -> Result<Known, Status> {
+    async fn ask(&self, checked: &Checked, confirmed: bool, upstream: &Upstream) -> Result<CachedPerson, Status> {
         let call = Call::ResolvePerson(ResolvePerson {
             issuer: checked.issuer.to_string(),
             subject: checked.subject.clone(),
@@ -379,7 +379,7 @@ impl Auth {
         }
         let Holder { person, epoch, notice, .. } = holder;
         let told_s = self.clock.now_us().div_euclid(1_000_000);
-        Ok(Known { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
+        Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
     }
 
     /// Notes, once a month, that the company says that somebody is an operator: so no other one alone can lock them out.
@@ -414,7 +414,7 @@ impl Auth {
     }
 
     fn rejected(&self, error: TokenError) -> Status {
-        self.metrics.rejected.get_or_create(&Why { reason: error.label().to_owned() }).inc();
+        self.metrics.rejected.get_or_create(&ReasonLabel { reason: error.label().to_owned() }).inc();
         error.into_status()
     }
 }

@@ -12,7 +12,7 @@ use tokio::time::Instant;
 
 use super::TokenError;
 use super::generations::Generations;
-use crate::accounts::{Held, PageToken, Secret, credential};
+use crate::accounts::{HeldCredential, PageToken, Secret, credential};
 
 /// A token of the cluster's own, on its way to be looked up.
 pub struct Token {
@@ -27,12 +27,12 @@ enum What {
 }
 
 /// A credential, and when a node said so, seconds since 1970.
-type Known = (Arc<Held>, i64);
+type CachedCredential = (Arc<HeldCredential>, i64);
 
 /// See the module.
 #[derive(Debug)]
 pub(super) struct OwnTokens {
-    known: Mutex<Generations<CredentialId, Known>>,
+    known: Mutex<Generations<CredentialId, CachedCredential>>,
     /// By host, those whose tokens are being looked up.
     askers: Shares<String>,
 }
@@ -64,8 +64,9 @@ impl OwnTokens {
         now_s: i64,
         newest: impl Fn(PersonId) -> u64,
         upstream: &Upstream,
-    ) -> Result<Option<Arc<Held>>, Status> {
-        let is_new = |held: &Held| held.holder.as_ref().is_none_or(|holder| holder.epoch >= newest(holder.person));
+    ) -> Result<Option<Arc<HeldCredential>>, Status> {
+        let is_new =
+            |held: &HeldCredential| held.holder.as_ref().is_none_or(|holder| holder.epoch >= newest(holder.person));
         let known = self.lock().get(&token.id()).filter(|(held, told_s)| {
             // A clock that was put back makes nothing new again.
             (0..CREDENTIAL_TRUST_S).contains(&(now_s - told_s)) && is_new(held)
@@ -82,7 +83,7 @@ impl OwnTokens {
         Ok(Some(held))
     }
 
-    fn lock(&self) -> MutexGuard<'_, Generations<CredentialId, Known>> {
+    fn lock(&self) -> MutexGuard<'_, Generations<CredentialId, CachedCredential>> {
         self.known.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
@@ -100,7 +101,7 @@ impl Token {
     ///
     /// # Errors
     /// It is not of this credential, or has ended.
-    pub(super) fn check(&self, held: &Held, now_s: i64) -> Result<i64, TokenError> {
+    pub(super) fn check(&self, held: &HeldCredential, now_s: i64) -> Result<i64, TokenError> {
         let (credential, ends_s) = (&held.credential, held.credential.expires_s());
         let (good, expires_s) = match &self.what {
             What::Secret(secret) => {
@@ -127,14 +128,14 @@ mod tests {
 
     use super::*;
 
-    fn held(secret: &Secret, kind: CredentialKind) -> Held {
+    fn held(secret: &Secret, kind: CredentialKind) -> HeldCredential {
         let mut attributes = Attributes::default()
             .with(Attribute::SecretHash, secret.hash())
             .with(Attribute::PageKey, secret.page_key());
         attributes.set_number(Attribute::ExpiresS, Some(1_000));
         let person = PersonId::from_bytes([1; 16]);
         let credential = Credential { kind, person, created_us: 0, attributes, data: "".into() };
-        Held { id: secret.id(), credential, holder: None }
+        HeldCredential { id: secret.id(), credential, holder: None }
     }
 
     async fn presented(text: &str) -> Token {

@@ -9,7 +9,7 @@ use super::generations::Generations;
 
 /// A person as last told by meta.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Known {
+pub(super) struct CachedPerson {
     pub(super) person: PersonId,
     pub(super) epoch: u64,
     pub(super) not_before_s: i64,
@@ -25,21 +25,21 @@ pub(super) struct Known {
 
 /// People by issuer and subject.
 #[derive(Debug)]
-pub(super) struct People(Mutex<Generations<(Arc<str>, String), Known>>);
+pub(super) struct PersonCache(Mutex<Generations<(Arc<str>, String), CachedPerson>>);
 
-impl Default for People {
+impl Default for PersonCache {
     fn default() -> Self {
         Self(Mutex::new(Generations::new(PEOPLE_CACHE)))
     }
 }
 
-impl People {
-    pub(super) fn get(&self, issuer: &Arc<str>, subject: &str) -> Option<Known> {
+impl PersonCache {
+    pub(super) fn get(&self, issuer: &Arc<str>, subject: &str) -> Option<CachedPerson> {
         let key = (issuer.clone(), subject.to_owned());
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&key)
     }
 
-    pub(super) fn put(&self, issuer: Arc<str>, subject: String, known: Known) {
+    pub(super) fn put(&self, issuer: Arc<str>, subject: String, known: CachedPerson) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).put((issuer, subject), known);
     }
 }

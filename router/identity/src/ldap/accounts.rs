@@ -11,7 +11,7 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::wrong_answer;
 use tonic::Code;
 
-use crate::accounts::{Holder, cut};
+use crate::accounts::{Holder, truncate};
 use crate::context::Identity;
 
 /// How often a change is tried again that met another one.
@@ -129,7 +129,7 @@ fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool,
     let first = first.into_iter().filter(|(attribute, ..)| !known.has(*attribute));
     for (attribute, text, most) in told.into_iter().chain(first) {
         let plain: String = text.chars().map(|letter| if letter.is_control() { ' ' } else { letter }).collect();
-        let text = cut(plain.trim(), most).trim_end();
+        let text = truncate(plain.trim(), most).trim_end();
         if known.text(attribute) != text {
             changes.set(attribute, text);
         }

@@ -40,7 +40,7 @@ const SERVERS: usize = 16;
 
 /// Why a look came to nothing.
 #[derive(Debug, thiserror::Error)]
-enum LookError {
+enum SyncError {
     #[error(transparent)]
     Directory(#[from] DirectoryError),
     #[error("the cluster does not take what the directory says: {}", .0.message)]
@@ -49,7 +49,7 @@ enum LookError {
     Groups(String),
 }
 
-impl From<Status> for LookError {
+impl From<Status> for SyncError {
     fn from(status: Status) -> Self {
         Self::Cluster(status)
     }
@@ -57,18 +57,18 @@ impl From<Status> for LookError {
 
 /// What was known after the look before.
 #[derive(Default)]
-struct Known {
+struct SyncState {
     /// Of each entry that was taken over its mark: whom a server has shown is among those of that server.
     marks: Marks,
     /// Those whom the directory has, or had, by id.
-    people: HashMap<String, Kept>,
+    people: HashMap<String, SyncedPerson>,
     groups: KnownGroups,
     /// Whether the accounts of earlier looks are among `people`.
     is_whole: bool,
 }
 
 #[derive(Clone)]
-struct Kept {
+struct SyncedPerson {
     person: PersonId,
     /// When the person's account ends in the directory, seconds since 1970.
     ends_s: Option<i64>,
@@ -109,7 +109,7 @@ impl Ldap {
     }
 
     async fn look_on(&self, identity: &Identity) -> std::convert::Infallible {
-        let mut known = Known::default();
+        let mut known = SyncState::default();
         loop {
             let pause = match self.look(identity, &mut known).await {
                 Ok(()) => {
@@ -127,7 +127,7 @@ impl Ldap {
     }
 
     /// Those who have left go first: nothing else is urgent.
-    async fn look(&self, identity: &Identity, known: &mut Known) -> Result<(), LookError> {
+    async fn look(&self, identity: &Identity, known: &mut SyncState) -> Result<(), SyncError> {
         let keeper = self.keeper(identity).await?;
         if !known.is_whole {
             known.people = kept(identity, &keeper).await?;
@@ -168,7 +168,7 @@ impl Ldap {
             let kept = Scim::by(identity, keeper).keep_groups(groups.collect()).await;
             if let Err(refused) = kept {
                 known.groups = KnownGroups::default();
-                return Err(LookError::Groups(refused.detail));
+                return Err(SyncError::Groups(refused.detail));
             }
         }
         Ok(())
@@ -179,10 +179,10 @@ impl Ldap {
         &self,
         identity: &Identity,
         keeper: &Principal,
-        known: &mut Known,
+        known: &mut SyncState,
         look: &Look,
         left: Vec<String>,
-    ) -> Result<Option<usize>, LookError> {
+    ) -> Result<Option<usize>, SyncError> {
         let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
         // A directory that shows nobody has lost its people, or the right to see them, however few they were.
         let most = if look.there.is_empty() { 0 } else { self.most_leavers };
@@ -201,7 +201,7 @@ impl Ldap {
     }
 }
 
-impl Known {
+impl SyncState {
     /// Who is not there any more. `since`: what was changed later need not have come to all servers.
     fn missing(&self, look: &Look, since: &str) -> Missing {
         let there: HashSet<&str> = look.there.iter().map(|there| there.id.as_str()).collect();
@@ -234,7 +234,7 @@ fn digits(at_s: i64) -> String {
 async fn take_over_changed(
     identity: &Identity,
     keeper: &Principal,
-    known: &mut Known,
+    known: &mut SyncState,
     look: &Look,
     since: &str,
 ) -> usize {
@@ -248,7 +248,7 @@ async fn take_over_changed(
             match taken {
                 Ok(holder) => {
                     let (ends_s, is_out, changed) = (person.ends_s, person.inactive, there.changed.clone());
-                    let kept = Kept { person: holder.person, ends_s, is_out, changed };
+                    let kept = SyncedPerson { person: holder.person, ends_s, is_out, changed };
                     came += usize::from(known.people.insert(person.id.clone(), kept).is_none());
                     let marks = known.marks.entry(look.server.clone()).or_default();
                     marks.insert(person.id.clone(), there.mark.clone());
@@ -279,7 +279,7 @@ async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
 }
 
 /// Those whom the directory had when it was last looked at, by whichever router.
-async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, Kept>, Status> {
+async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, SyncedPerson>, Status> {
     let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
     loop {
         let scan = Call::ScanPeople(wire::ScanPeople { after, limit: PAGE, users: false });
@@ -293,8 +293,12 @@ async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String,
             if let (true, true, Ok(person)) =
                 (known.has(Attribute::Ldap), known.has(Attribute::UserName), PersonId::from_slice(&view.person))
             {
-                let kept =
-                    Kept { person, ends_s: None, is_out: known.has(Attribute::Inactive), changed: String::new() };
+                let kept = SyncedPerson {
+                    person,
+                    ends_s: None,
+                    is_out: known.has(Attribute::Inactive),
+                    changed: String::new(),
+                };
                 found.insert(known.text(Attribute::ExternalId).to_owned(), kept);
             }
         }
@@ -319,11 +323,11 @@ mod tests {
     }
 
     /// Ann and Ben, as a controller has shown them: Ann was changed an hour ago, and Ben long ago.
-    fn known() -> Known {
-        let mut known = Known::default();
+    fn known() -> SyncState {
+        let mut known = SyncState::default();
         for (number, id, changed_s) in [(1, "ann", NOW_S - 3_600), (2, "ben", NOW_S - 90_000)] {
             let (person, changed) = (PersonId::from_bytes([number; 16]), digits(changed_s));
-            known.people.insert(id.to_owned(), Kept { person, ends_s: None, is_out: id == "ann", changed });
+            known.people.insert(id.to_owned(), SyncedPerson { person, ends_s: None, is_out: id == "ann", changed });
             known.marks.entry("dc1".to_owned()).or_default().insert(id.to_owned(), "1".to_owned());
         }
         known

@@ -17,7 +17,7 @@ use super::patch::{Op, Operation, operations};
 use super::path::get;
 use super::query::{Query, list};
 use super::schema::CORE;
-use crate::accounts::cut;
+use crate::accounts::truncate;
 
 /// Members that are shown with each change of a group.
 const FEW_MEMBERS: u64 = 10;
@@ -311,11 +311,11 @@ impl Scim<'_> {
     }
 
     async fn keep_group(&self, known: Option<Group>, external_id: &str, name: &str) -> Result<GroupId, Refused> {
-        let name = cut(name, 200);
+        let name = truncate(name, 200);
         let request = self.draw();
         let group = known.as_ref().map_or_else(|| GroupId::derive(self.who.person, request), |known| known.id);
         // Two of them may have one name where each is in a folder of its own.
-        for name in [name.to_owned(), format!("{name} ({})", cut(external_id, 50))] {
+        for name in [name.to_owned(), format!("{name} ({})", truncate(external_id, 50))] {
             let mut attributes =
                 Attributes::default().with(Attribute::Name, &name).with(Attribute::ExternalId, external_id);
             attributes.set_flag(Attribute::Managed, true);

@@ -52,7 +52,7 @@ pub struct Scim<'a> {
 
 /// What is answered.
 #[derive(Default)]
-struct Answer {
+struct ScimResponse {
     status: u16,
     body: Option<Value>,
     version: Option<String>,
@@ -65,10 +65,10 @@ pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request
         Ok(scim) => scim.serve(&request).await,
         Err(status) => Err(status.into()),
     };
-    let answer = answer.unwrap_or_else(|refused| Answer {
+    let answer = answer.unwrap_or_else(|refused| ScimResponse {
         status: refused.status,
         body: Some(refused.body()),
-        ..Answer::default()
+        ..ScimResponse::default()
     });
     let mut response = Response::builder().status(StatusCode::from_u16(answer.status).unwrap_or_default());
     let headers = [(header::ETAG, answer.version), (header::LOCATION, answer.location)];
@@ -116,7 +116,7 @@ fn place(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
 }
 
 impl Scim<'_> {
-    async fn serve(&self, request: &Request<Bytes>) -> Result<Answer, Refused> {
+    async fn serve(&self, request: &Request<Bytes>) -> Result<ScimResponse, Refused> {
         let path = request.uri().path();
         let path: Vec<&str> =
             path.strip_prefix(PREFIX).unwrap_or(path).split('/').filter(|part| !part.is_empty()).collect();
@@ -125,20 +125,20 @@ impl Scim<'_> {
         let body = || object(request.body());
         let method = request.method();
         Ok(match (method.as_str(), &path[..]) {
-            ("GET", ["ServiceProviderConfig"]) => Answer::of(schema::config(&self.base)),
-            ("GET", ["ResourceTypes"]) => Answer::all(schema::types(&self.base)),
-            ("GET", ["Schemas"]) => Answer::all(schema::schemas(&self.base)),
-            ("GET", ["ResourceTypes", id]) => Answer::one_of(schema::types(&self.base), id)?,
-            ("GET", ["Schemas", id]) => Answer::one_of(schema::schemas(&self.base), id)?,
-            ("GET", ["Users"]) => Answer::of(self.list_users(&query).await?),
-            ("POST", ["Users", ".search"]) => Answer::of(self.list_users(&Query::read(&body()?)?).await?),
+            ("GET", ["ServiceProviderConfig"]) => ScimResponse::of(schema::config(&self.base)),
+            ("GET", ["ResourceTypes"]) => ScimResponse::all(schema::types(&self.base)),
+            ("GET", ["Schemas"]) => ScimResponse::all(schema::schemas(&self.base)),
+            ("GET", ["ResourceTypes", id]) => ScimResponse::one_of(schema::types(&self.base), id)?,
+            ("GET", ["Schemas", id]) => ScimResponse::one_of(schema::schemas(&self.base), id)?,
+            ("GET", ["Users"]) => ScimResponse::of(self.list_users(&query).await?),
+            ("POST", ["Users", ".search"]) => ScimResponse::of(self.list_users(&Query::read(&body()?)?).await?),
             ("POST", ["Users"]) => self.user_made(&self.create_user(body()?).await?, &query),
             ("GET", ["Users", id]) => self.user_shown(&self.user(id).await?, &query),
             ("PUT", ["Users", id]) => self.user_shown(&self.replace_user(id, body()?, seen).await?, &query),
             ("PATCH", ["Users", id]) => self.user_shown(&self.patch_user(id, &body()?, seen).await?, &query),
-            ("DELETE", ["Users", id]) => self.delete_user(id, seen).await.map(|()| Answer::nothing())?,
-            ("GET", ["Groups"]) => Answer::of(self.list_groups(&query).await?),
-            ("POST", ["Groups", ".search"]) => Answer::of(self.list_groups(&Query::read(&body()?)?).await?),
+            ("DELETE", ["Users", id]) => self.delete_user(id, seen).await.map(|()| ScimResponse::nothing())?,
+            ("GET", ["Groups"]) => ScimResponse::of(self.list_groups(&query).await?),
+            ("POST", ["Groups", ".search"]) => ScimResponse::of(self.list_groups(&Query::read(&body()?)?).await?),
             ("POST", ["Groups"]) => self.group_shown(&self.create_group(&body()?).await?, &query, 201).await?,
             ("GET", ["Groups", id]) => self.group_shown(&self.group(id).await?, &query, 200).await?,
             ("PUT", ["Groups", id]) => {
@@ -148,12 +148,12 @@ impl Scim<'_> {
                 let group = self.patch_group(id, &body()?, seen).await?;
                 match group.is_large() && !query.names_attributes() {
                     // RFC 7644, 3.5.2 leaves it open whether a change is answered by the group, and Microsoft asks for none.
-                    true => Answer { version: Some(group.version()), ..Answer::nothing() },
+                    true => ScimResponse { version: Some(group.version()), ..ScimResponse::nothing() },
                     false => self.group_shown(&group, &query, 200).await?,
                 }
             }
-            ("DELETE", ["Groups", id]) => self.delete_group(id, seen).await.map(|()| Answer::nothing())?,
-            ("POST", [".search"]) => Answer::of(self.search(Query::read(&body()?)?).await?),
+            ("DELETE", ["Groups", id]) => self.delete_group(id, seen).await.map(|()| ScimResponse::nothing())?,
+            ("POST", [".search"]) => ScimResponse::of(self.search(Query::read(&body()?)?).await?),
             ("POST", ["Bulk"]) | (_, ["Me"]) => {
                 return Err(Refused { status: 501, kind: None, detail: "this is not served here".to_owned() });
             }
@@ -182,16 +182,17 @@ impl Scim<'_> {
         Ok(query::list(total, start, resources))
     }
 
-    fn user_shown(&self, user: &users::User, query: &Query) -> Answer {
-        Answer { version: Some(Self::user_version(user)), ..Answer::of(self.show_user(user, query)) }
+    fn user_shown(&self, user: &users::User, query: &Query) -> ScimResponse {
+        ScimResponse { version: Some(Self::user_version(user)), ..ScimResponse::of(self.show_user(user, query)) }
     }
 
-    fn user_made(&self, user: &users::User, query: &Query) -> Answer {
+    fn user_made(&self, user: &users::User, query: &Query) -> ScimResponse {
         self.user_shown(user, query).made()
     }
 
-    async fn group_shown(&self, group: &groups::Group, query: &Query, status: u16) -> Result<Answer, Refused> {
-        let answer = Answer { version: Some(group.version()), ..Answer::of(self.show_group(group, query).await?) };
+    async fn group_shown(&self, group: &groups::Group, query: &Query, status: u16) -> Result<ScimResponse, Refused> {
+        let answer =
+            ScimResponse { version: Some(group.version()), ..ScimResponse::of(self.show_group(group, query).await?) };
         Ok(if status == 201 { answer.made() } else { answer })
     }
 
@@ -209,7 +210,7 @@ impl Scim<'_> {
     }
 }
 
-impl Answer {
+impl ScimResponse {
     fn of(body: Value) -> Self {
         Self { status: 200, body: Some(body), ..Self::default() }
     }

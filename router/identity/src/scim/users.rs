@@ -17,7 +17,7 @@ use super::patch::operations;
 use super::path::{get, is_schema, key};
 use super::query::Query;
 use super::schema::{CORE, ENTERPRISE};
-use crate::accounts::{Holder, cut};
+use crate::accounts::{Holder, truncate};
 
 /// What only the server says, or nobody may keep.
 const NOT_KEPT: [&str; 5] = ["id", "meta", "schemas", "groups", "password"];
@@ -317,7 +317,7 @@ fn attributes(said: &Map<String, Value>) -> Result<Attributes, Refused> {
         (Attribute::Office, office(said), 128),
     ] {
         if !value.is_empty() {
-            found.set(attribute, cut(&value, most));
+            found.set(attribute, truncate(&value, most));
         }
     }
     let active = match get(said, "active") {

@@ -11,7 +11,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use tokio::time::{sleep, timeout};
 
 use super::SignIn;
-use super::request::Own;
+use super::request::OwnPageRequest;
 use super::site::Site;
 use crate::accounts::{Holder, Secret};
 
@@ -67,7 +67,7 @@ pub(super) async fn begin_by(
 
 /// The same for whoever has another password now. Whoever knew the one before may have come in by it, so all that was begun until now ends: within the
 /// same second, too, so the new session waits for the next.
-pub(super) async fn begin_anew(sign_in: &SignIn, own: &Own, holder: &Holder) -> Result<HeaderValue, Status> {
+pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &Holder) -> Result<HeaderValue, Status> {
     sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
     sleep(Duration::from_millis(1_100)).await;
     // Nobody acts by the epoch of before. Routers hear of the new one within a second, if they are not too busy.
@@ -84,7 +84,7 @@ pub(super) async fn begin_anew(sign_in: &SignIn, own: &Own, holder: &Holder) -> 
 
 /// Ends a session, if it is one.
 pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
-    let Some(held) = sign_in.identity.accounts().held(secret).await? else { return Ok(()) };
+    let Some(held) = sign_in.identity.accounts().by_secret(secret).await? else { return Ok(()) };
     let Some(holder) = held.holder else { return Ok(()) };
     sign_in.identity.accounts().end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), held.id).await
 }

@@ -28,7 +28,7 @@ pub async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>
     }
     // Whether it is anybody's, the cluster is asked.
     let place = sign_in.place(&peer).await?;
-    let held = sign_in.identity.accounts().held(&secret).await?;
+    let held = sign_in.identity.accounts().by_secret(&secret).await?;
     drop(place);
     let held = held.ok_or_else(|| refuse::unauthenticated(reason::SIGNED_OUT, "sign in first"))?;
     let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);

@@ -14,7 +14,7 @@ use tonic::Code;
 
 use super::SignIn;
 use super::begin::{begin, done};
-use super::request::{Own, Refused, peer};
+use super::request::{OwnPageRequest, Refused, peer};
 
 /// `GET /v1/sign-in`: what the page offers.
 pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
@@ -40,7 +40,7 @@ struct Who {
 }
 
 /// `POST /v1/sign-in/demo`.
-pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let Who { name } = own.read()?;
     if !sign_in.config.demo_people.contains(&name) {
         let text = "the demonstration has nobody of this name";

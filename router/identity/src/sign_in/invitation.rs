@@ -19,8 +19,8 @@ use super::SignIn;
 use super::begin::{begin, begin_anew, done};
 use super::hashing::check_new;
 use super::passwords::check_offered;
-use super::request::{Own, Refused, peer};
-use crate::accounts::{Held, Secret};
+use super::request::{OwnPageRequest, Refused, peer};
+use crate::accounts::{HeldCredential, Secret};
 
 /// Longest user name, bytes.
 const MAX_USER_NAME: usize = 256;
@@ -51,7 +51,7 @@ pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request
 }
 
 /// `POST /v1/invitation`: comes, and is signed in.
-pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let guest: Guest = own.read()?;
     let (secret, held) = find(&sign_in, &own.headers).await?;
@@ -81,12 +81,12 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: Own) -> Resu
     Ok(done(begin_anew(&sign_in, &own, &holder).await?))
 }
 
-async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, Held), Status> {
+async fn find(sign_in: &SignIn, headers: &HeaderMap) -> Result<(Secret, HeldCredential), Status> {
     let over = || {
         refuse::unauthenticated(reason::SIGN_IN_REFUSED, "this invitation was used, or is over: ask for another one")
     };
     let secret = bearer(headers).and_then(Secret::read).ok_or_else(over)?;
-    let held = sign_in.identity.accounts().held(&secret).await?;
+    let held = sign_in.identity.accounts().by_secret(&secret).await?;
     let held = held.filter(|held| held.credential.kind == CredentialKind::Invitation);
     Ok((secret, held.ok_or_else(over)?))
 }

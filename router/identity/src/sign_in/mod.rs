@@ -1,7 +1,7 @@
 //! How people come in by a browser: at the company's identity provider, by a password or passkey of their own, by an invitation, or as one of a
 //! demonstration's people. All of it ends in a browser's session, which a cookie holds that no script sees; the page gets tokens for an hour.
 //!
-//! Whatever a cookie authorises is asked for by [`Own`] requests, which only the page itself can make.
+//! Whatever a cookie authorises is asked for by [`OwnPageRequest`] requests, which only the page itself can make.
 
 mod begin;
 mod common_passwords;

@@ -19,8 +19,8 @@ use serde_json::{Value, json};
 use super::SignIn;
 use super::begin::{begin_by, done};
 use super::passwords::check_offered;
-use super::request::{Own, Refused};
-use super::webauthn::{ALGORITHMS, Made, Passkey, PasskeyError, Used, Wanted};
+use super::request::{OwnPageRequest, Refused};
+use super::webauthn::{ALGORITHMS, ExpectedClientData, MadePasskey, Passkey, PasskeyError, Used};
 use crate::accounts::sha256;
 
 /// The cookie that holds a challenge.
@@ -35,21 +35,21 @@ impl From<PasskeyError> for Refused {
 }
 
 /// `POST /v1/sign-in/passkey/begin`.
-pub(super) async fn begin_using(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn begin_using(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let options = |challenge: &str| json!({ "challenge": challenge, "rpId": own.site.host(), "timeout": SECONDS * 1_000, "userVerification": "required" });
     Ok(challenge(&sign_in, &own, options))
 }
 
 /// `POST /v1/sign-in/passkey/finish`, with `PublicKeyCredential.toJSON()`.
-pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let used: Used = own.read()?;
     let (id, challenge, origin) = (used.id()?, challenged(&sign_in, &own)?, own.site.origin());
     let unknown = || refuse::unauthenticated(reason::SIGN_IN_REFUSED, "nobody here has this passkey");
     let held = sign_in.identity.accounts().passkey(&id).await?.ok_or_else(unknown)?;
     let (holder, kept) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
-    let now = used.check(&kept, &Wanted { challenge, origin: &origin, host: own.site.host() })?;
+    let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let known = &held.credential.attributes;
     // Not for its name alone, which those of earlier releases lack: it would be dated anew.
     if now != kept {
@@ -65,7 +65,7 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: Own) -
 }
 
 /// `POST /v1/account/passkey/begin`.
-pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let who = own.signed_in(&sign_in).await?.holder;
     let company = Some(sign_in.config.company.as_str()).filter(|name| !name.is_empty()).unwrap_or("Hansard");
@@ -90,19 +90,22 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: Own) -
 }
 
 /// `POST /v1/account/passkey/finish`, with `PublicKeyCredential.toJSON()`, and a `label` if one wishes.
-pub(super) async fn finish_adding(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn finish_adding(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let who = own.signed_in(&sign_in).await?.holder;
-    let (made, said): (Made, Value) = (own.read()?, own.read()?);
+    let (made, said): (MadePasskey, Value) = (own.read()?, own.read()?);
     let (challenge, origin) = (challenged(&sign_in, &own)?, own.site.origin());
-    let (id, passkey) = made.check(&Wanted { challenge, origin: &origin, host: own.site.host() })?;
+    let (id, passkey) = made.check(&ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let label = said["label"].as_str().unwrap_or("Passkey");
     sign_in.identity.accounts().add_passkey(&who, answer_to(challenge), &id, label, &passkey.to_bytes()).await?;
     Ok(done(own.site.set_cookie(COOKIE, "", 0, false)))
 }
 
 /// Draws a challenge: the time, and 24 random bytes.
-fn challenge(sign_in: &SignIn, own: &Own, options: impl FnOnce(&str) -> Value) -> Response {
+fn challenge(sign_in: &SignIn, own: &OwnPageRequest, options: impl FnOnce(&str) -> Value) -> Response {
     let mut bytes = [0; 32];
     sign_in.identity.entropy.fill(&mut bytes);
     bytes[..8].copy_from_slice(&now_s(sign_in).to_be_bytes());
@@ -112,7 +115,7 @@ fn challenge(sign_in: &SignIn, own: &Own, options: impl FnOnce(&str) -> Value) -
 }
 
 /// The challenge that the browser has, if it is not too old.
-fn challenged<'a>(sign_in: &SignIn, own: &'a Own) -> Result<&'a str, Status> {
+fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, Status> {
     let challenge = own.site.cookie(&own.headers, COOKIE);
     let drawn_s = challenge.and_then(|text| {
         let bytes = BASE64URL_NOPAD.decode(text.as_bytes()).ok()?;

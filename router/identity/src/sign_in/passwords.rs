@@ -14,11 +14,12 @@ use tonic::Code;
 use super::SignIn;
 use super::begin::{begin, begin_anew, done};
 use super::hashing::check_new;
-use super::request::{Own, Refused};
+use super::request::{OwnPageRequest, Refused};
 use crate::accounts::Holder;
 
 #[derive(Deserialize)]
-struct Given {
+#[serde(expecting = "struct Given")] // Clients get this text in errors.
+struct NameAndPassword {
     name: String,
     password: String,
 }
@@ -31,8 +32,8 @@ struct Changed {
 }
 
 /// `POST /v1/sign-in/password`: by the password that the company's directory has, or by one's own.
-pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
-    let Given { name, password } = own.read()?;
+pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
+    let NameAndPassword { name, password } = own.read()?;
     if sign_in.ldap.is_none() {
         check_offered(&sign_in)?;
     }
@@ -61,7 +62,10 @@ async fn by_directory(sign_in: &SignIn, given: (&str, &str), address: &str) -> R
 }
 
 /// `POST /v1/account/password`: another one, or the first.
-pub(super) async fn change_password(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn change_password(
+    State(sign_in): State<Arc<SignIn>>,
+    own: OwnPageRequest,
+) -> Result<Response, Refused> {
     let Changed { current, password } = own.read()?;
     check_offered(&sign_in)?;
     let holder = own.signed_in(&sign_in).await?.holder;
@@ -91,7 +95,7 @@ pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
 }
 
 /// Counts a try before it is looked at; `account` is what it is counted by.
-async fn count(sign_in: &SignIn, own: &Own, account: &str) -> Result<(), Status> {
+async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<(), Status> {
     let Some(wait) = sign_in.identity.accounts().count_guess(account, &own.peer.host(), false, 0).await? else {
         return Ok(());
     };

@@ -36,7 +36,7 @@ impl IntoResponse for Refused {
 }
 
 /// See the module. Its address has a place for it, as anybody may ask.
-pub struct Own {
+pub struct OwnPageRequest {
     pub(super) site: Site,
     pub(super) headers: HeaderMap,
     pub(super) peer: PeerInfo,
@@ -44,7 +44,7 @@ pub struct Own {
     _place: Share,
 }
 
-impl FromRequest<Arc<SignIn>> for Own {
+impl FromRequest<Arc<SignIn>> for OwnPageRequest {
     type Rejection = Refused;
 
     async fn from_request(request: Request<Body>, sign_in: &Arc<SignIn>) -> Result<Self, Refused> {
@@ -58,7 +58,7 @@ impl FromRequest<Arc<SignIn>> for Own {
     }
 }
 
-impl Own {
+impl OwnPageRequest {
     /// What the page has sent.
     pub(super) fn read<T: DeserializeOwned>(&self) -> Result<T, Status> {
         let wrong =

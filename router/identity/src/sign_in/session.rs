@@ -15,23 +15,23 @@ use tokio::time::Instant;
 
 use super::SignIn;
 use super::begin::{COOKIE, done, forget};
-use super::request::{Own, Refused};
-use crate::accounts::{Held, Holder, Secret};
+use super::request::{OwnPageRequest, Refused};
+use crate::accounts::{HeldCredential, Holder, Secret};
 
 /// Who is signed in by a browser.
 pub(super) struct SignedIn {
     pub(super) holder: Holder,
-    held: Held,
+    held: HeldCredential,
     secret: Secret,
 }
 
-impl Own {
+impl OwnPageRequest {
     /// Who has made the request.
     pub(super) async fn signed_in(&self, sign_in: &SignIn) -> Result<SignedIn, Status> {
         sign_in.identity.directory.check_fresh()?;
         let signed_out = || refuse::unauthenticated(reason::SIGNED_OUT, "sign in first");
         let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::read).ok_or_else(signed_out)?;
-        let held = sign_in.identity.accounts().held(&secret).await?.ok_or_else(signed_out)?;
+        let held = sign_in.identity.accounts().by_secret(&secret).await?.ok_or_else(signed_out)?;
         let holder = held.holder.clone().ok_or_else(signed_out)?;
         // What holds for the page's tokens holds for it: the person may have left, or have signed out everywhere.
         let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
@@ -48,7 +48,7 @@ impl Own {
 }
 
 /// `POST /v1/session/token`: for `hello` and for calls.
-pub(super) async fn token(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn token(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let who = own.signed_in(&sign_in).await?;
     let (token, expires_s) = sign_in.identity.accounts().page_token(&who.secret, &who.held.credential);
     let expires = convert::timestamp_s(expires_s).to_string();
@@ -63,7 +63,7 @@ struct Ending {
 }
 
 /// `POST /v1/session/end`: signs out, here or everywhere.
-pub(super) async fn end(State(sign_in): State<Arc<SignIn>>, own: Own) -> Result<Response, Refused> {
+pub(super) async fn end(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     let Ending { everywhere } = if own.is_empty() { Ending::default() } else { own.read()? };
     if everywhere {
         let who = own.signed_in(&sign_in).await?;

@@ -58,7 +58,7 @@ pub struct Passkey {
 }
 
 /// What was asked for.
-pub struct Wanted<'a> {
+pub struct ExpectedClientData<'a> {
     pub(crate) challenge: &'a str,
     pub origin: &'a str,
     pub host: &'a str,
@@ -75,7 +75,8 @@ struct ClientData {
 
 /// What the browser says of a new passkey: `PublicKeyCredential.toJSON()`.
 #[derive(Debug, Deserialize)]
-pub struct Made {
+#[serde(expecting = "struct Made")] // Clients get this text in errors.
+pub struct MadePasskey {
     response: MadeResponse,
 }
 
@@ -105,7 +106,7 @@ struct UsedResponse {
     signature: String,
 }
 
-impl Wanted<'_> {
+impl ExpectedClientData<'_> {
     fn check(&self, purpose: &str, client_data: &[u8], authenticator: &[u8]) -> Result<(), PasskeyError> {
         let said: ClientData = serde_json::from_slice(client_data).map_err(|_| PasskeyError::Malformed)?;
         let meant = said.purpose == purpose && said.challenge == self.challenge && said.origin == self.origin;
@@ -118,9 +119,9 @@ impl Wanted<'_> {
     }
 }
 
-impl Made {
+impl MadePasskey {
     /// The new passkey, and the id that its authenticator gave it.
-    pub fn check(&self, wanted: &Wanted<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
+    pub fn check(&self, wanted: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.create", &client_data, &authenticator)?;
@@ -144,7 +145,7 @@ impl Used {
     }
 
     /// The passkey as it is to be kept from now on.
-    pub fn check(&self, kept: &Passkey, wanted: &Wanted<'_>) -> Result<Passkey, PasskeyError> {
+    pub fn check(&self, kept: &Passkey, wanted: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.get", &client_data, &authenticator)?;
@@ -203,7 +204,8 @@ mod tests {
 
     use super::*;
 
-    const WANTED: Wanted<'_> = Wanted { challenge: "c", origin: "https://chat.example", host: "chat.example" };
+    const WANTED: ExpectedClientData<'_> =
+        ExpectedClientData { challenge: "c", origin: "https://chat.example", host: "chat.example" };
 
     enum Key {
         Ec(EcdsaKeyPair),
@@ -246,7 +248,7 @@ mod tests {
                 "authenticatorData": BASE64URL_NOPAD.encode(&attested),
                 "publicKey": BASE64URL_NOPAD.encode(&key), "publicKeyAlgorithm": algorithm, "transports": ["internal"],
             }});
-            serde_json::from_value::<Made>(made).unwrap().check(&WANTED)
+            serde_json::from_value::<MadePasskey>(made).unwrap().check(&WANTED)
         }
 
         fn answer(&self, said: &serde_json::Value) -> Used {

@@ -39,7 +39,7 @@ pub struct Tag {
 
 /// What a client asks.
 #[derive(Debug, Clone, PartialEq)]
-pub enum Asked {
+pub enum ClientFrame {
     /// Nothing: a sign of life of the carrier's own.
     Nothing,
     /// To commit what it sends, which is all right as it is.
@@ -48,7 +48,7 @@ pub enum Asked {
     Frame(ConnectRequest),
 }
 
-impl From<ConnectRequest> for Asked {
+impl From<ConnectRequest> for ClientFrame {
     fn from(frame: ConnectRequest) -> Self {
         Self::Frame(frame)
     }
@@ -103,11 +103,11 @@ impl Codec {
     ///
     /// # Errors
     /// [`FrameFault::Malformed`] says what is wrong.
-    pub fn decode(self, bytes: &[u8]) -> Result<Asked, FrameFault> {
+    pub fn decode(self, bytes: &[u8]) -> Result<ClientFrame, FrameFault> {
         let frame = match self {
             Self::Proto => {
                 if let Some(proposal) = hot::read_send(bytes).and_then(|send| proposals::send_of(&send)) {
-                    return Ok(Asked::Send(proposal));
+                    return Ok(ClientFrame::Send(proposal));
                 }
                 let malformed =
                     |error| FrameFault::Malformed(format!("no protobuf frame: {error}"), FrameIds::of_proto(bytes));
@@ -119,7 +119,7 @@ impl Codec {
                 json::decode(text).map_err(|error| FrameFault::Malformed(error.to_string(), FrameIds::of_json(text)))
             }
         };
-        frame.map(Asked::Frame)
+        frame.map(ClientFrame::Frame)
     }
 }
 

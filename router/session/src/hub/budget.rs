@@ -11,9 +11,9 @@ use super::ring::Ring;
 
 /// Bytes of the entries that rings have taken and that are still there, JSON copies included.
 #[derive(Debug, Default)]
-pub(super) struct Kept(AtomicUsize);
+pub(super) struct RingBytes(AtomicUsize);
 
-impl Kept {
+impl RingBytes {
     pub(super) fn add(&self, bytes: usize) {
         self.0.fetch_add(bytes, Ordering::Relaxed);
     }
@@ -27,7 +27,7 @@ impl Kept {
 #[derive(Debug)]
 pub(super) struct Budget {
     most: usize,
-    kept: Arc<Kept>,
+    kept: Arc<RingBytes>,
     order: Mutex<Order>,
 }
 

@@ -16,7 +16,7 @@ use std::time::Duration;
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::RoomFeed;
 use hansard_router_base::conn_id::ConnId;
-use hansard_router_base::inbox::{Inbox, Soft};
+use hansard_router_base::inbox::{Inbox, SoftEvent};
 use hansard_router_base::limits::PRESENCE_ROOMS;
 use hansard_router_base::upstream::{Feeds, Start};
 use tokio::sync::Notify;
@@ -36,7 +36,7 @@ const KEEP_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What a feed brought beside its entries.
 #[derive(Debug, Default)]
-pub struct Fed {
+pub struct FeedOutcome {
     /// Entries were missing; they are asked for again.
     pub hole: bool,
     /// Who is known to be a member only now.
@@ -112,7 +112,7 @@ impl Hubs {
     }
 
     /// Something came over a connection for a room.
-    pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> Fed {
+    pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> FeedOutcome {
         let hub = {
             let rooms = lock(&self.rooms);
             match rooms.get(&id) {
@@ -122,7 +122,7 @@ impl Hubs {
                     if feed.ended.is_none() {
                         feeds.unsubscribe(conn, id);
                     }
-                    return Fed::default();
+                    return FeedOutcome::default();
                 }
             }
         };
@@ -144,7 +144,7 @@ impl Hubs {
             self.want(id);
         }
         let members = if changed.is_empty() { changed } else { self.learn(id, changed, |_, _| {}) };
-        Fed { hole: !whole, members }
+        FeedOutcome { hole: !whole, members }
     }
 
     /// A connection is gone, and the feeds with it.
@@ -188,14 +188,14 @@ impl Hubs {
     }
 
     /// Tells soft state to everybody who follows a room.
-    pub fn tell(&self, id: RoomId, soft: &Soft) {
+    pub fn tell(&self, id: RoomId, soft: &SoftEvent) {
         if let Some(hub) = self.hub(id) {
             lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
         }
     }
 
     /// Tells soft state of a person to everybody who follows a room of which the person is a member, once each.
-    pub fn tell_of(&self, person: PersonId, soft: &Soft) {
+    pub fn tell_of(&self, person: PersonId, soft: &SoftEvent) {
         let mut told = HashSet::new();
         for (_, hub) in self.rooms_with(person) {
             let room = lock(&hub);

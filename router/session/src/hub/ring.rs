@@ -6,7 +6,7 @@ use std::sync::Arc;
 use hansard_router_base::limits::{RING_BYTES, RING_ENTRIES};
 
 use super::SharedEvent;
-use super::budget::Kept;
+use super::budget::RingBytes;
 
 /// What a follower gets for its cursor.
 #[derive(Debug)]
@@ -41,14 +41,14 @@ pub struct Ring {
     after: Option<u64>,
     entries: VecDeque<Arc<SharedEvent>>,
     bytes: usize,
-    kept: Arc<Kept>,
+    kept: Arc<RingBytes>,
     /// Where it stands among the rings that share a budget.
     pub(super) place: Option<u64>,
 }
 
 impl Ring {
     /// One whose entries are counted with those of others.
-    pub(super) fn counted_by(kept: Arc<Kept>) -> Self {
+    pub(super) fn counted_by(kept: Arc<RingBytes>) -> Self {
         Self { kept, ..Self::default() }
     }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::{PersonId, RoomId};
 use hansard_router_base::conn_id::ConnId;
-use hansard_router_base::inbox::{Inbox, Soft};
+use hansard_router_base::inbox::{Inbox, SoftEvent};
 use hansard_router_base::limits::{PRESENCE_FOLLOWERS, SUBSCRIBE_TIMEOUT, TYPING_INTERVAL};
 use hansard_router_base::upstream::Start;
 use tokio::time::Instant;
@@ -178,7 +178,7 @@ impl Room {
             self.typed.clear();
         }
         self.typed.insert(person, now);
-        let soft = Soft::Typing { room: self.id, person };
+        let soft = SoftEvent::Typing { room: self.id, person };
         self.members().for_each(|inbox| inbox.soft(soft.clone()));
         true
     }

@@ -10,7 +10,7 @@ use hansard_proto::v1::{ConnectResponse, Event, connect_response::Frame};
 use hansard_router_base::convert;
 use prost::Message;
 
-use super::budget::Kept;
+use super::budget::RingBytes;
 use crate::codec::Codec;
 
 /// One entry of a room, ready to be sent.
@@ -29,7 +29,7 @@ pub struct SharedEvent {
     proto: Bytes,
     json: OnceLock<Bytes>,
     /// Where its bytes are counted for as long as it is there.
-    counted_by: Option<Arc<Kept>>,
+    counted_by: Option<Arc<RingBytes>>,
 }
 
 impl SharedEvent {
@@ -81,7 +81,7 @@ impl SharedEvent {
     }
 
     /// Counts its bytes from now on, a JSON copy's as soon as there is one.
-    pub(super) fn count(&mut self, kept: &Arc<Kept>) {
+    pub(super) fn count(&mut self, kept: &Arc<RingBytes>) {
         kept.add(self.weight());
         self.counted_by = Some(kept.clone());
     }

@@ -64,7 +64,7 @@ fn a_client_that_answers_probes_alone_stays() {
     for answer in 0..3 {
         let now = start + Duration::from_secs(answer * 30);
         let mut out = Vec::new();
-        session.on_frame(now, Ok(codec::Asked::Nothing), &mut out);
+        session.on_frame(now, Ok(codec::ClientFrame::Nothing), &mut out);
         assert!(out.is_empty());
         assert_eq!(session.next_tick(), Some(now + PING_INTERVAL));
         session.on_tick(now + PING_INTERVAL, &mut out);

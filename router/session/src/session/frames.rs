@@ -10,7 +10,7 @@ use hansard_proto::v1::{
     Availability, Call, Follow, Hello, Pong, Presence, ReadMark, Refusal, Reply, Send, SetPresence, SetReadMark,
     Typing, reply,
 };
-use hansard_router_base::inbox::Soft;
+use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{MAX_AGENT_BYTES, MAX_CALLS, MAX_SENDS, MAX_TOKEN_BYTES};
 use hansard_router_base::refuse::{Fault, field, overloaded, too_long, unauthenticated};
 use hansard_router_base::requests::proposal::Proposal;
@@ -76,18 +76,18 @@ impl Open {
     }
 
     /// The frame for soft state, if this session is to see it.
-    pub(super) fn soft(&self, soft: Soft) -> Option<Frame> {
+    pub(super) fn soft(&self, soft: SoftEvent) -> Option<Frame> {
         let own = self.admission.principal.person;
         match soft {
-            Soft::Typing { room, person } => (person != own && self.follows.is_live(room))
+            SoftEvent::Typing { room, person } => (person != own && self.follows.is_live(room))
                 .then(|| Frame::Typing(Typing { room: room.to_string(), person: person.to_string() })),
-            Soft::Presence { person, availability, answer_at_s } => Some(Frame::Presence(Presence {
+            SoftEvent::Presence { person, availability, answer_at_s } => Some(Frame::Presence(Presence {
                 person: person.to_string(),
                 availability,
                 answer_at: (answer_at_s != 0).then(|| convert::timestamp_s(answer_at_s)),
             })),
-            Soft::ReadMark { room, seq } => Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq })),
-            Soft::Left { .. } => None,
+            SoftEvent::ReadMark { room, seq } => Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq })),
+            SoftEvent::Left { .. } => None,
         }
     }
 

@@ -27,7 +27,7 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{self, ConnectRequest, Refusal, Reply, Welcome, connect_request, reply};
-use hansard_router_base::inbox::Soft;
+use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
 use hansard_router_base::pace::Pace;
 use hansard_router_base::requests::fields;
@@ -41,8 +41,8 @@ pub use effect::{Admission, Effect, End, PageRequest, Rings, Secret};
 pub use follow::Follows;
 pub use page::{Item, Page};
 
-use crate::codec::{Asked, FrameFault, Tag};
-use pending_follows::Owed;
+use crate::codec::{ClientFrame, FrameFault, Tag};
+use pending_follows::PendingFollows;
 
 /// A session.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ enum State {
 struct Open {
     admission: Admission,
     follows: Follows,
-    owed: Owed,
+    owed: PendingFollows,
     sends: usize,
     calls: usize,
 }
@@ -97,13 +97,13 @@ impl Session {
     }
 
     /// A frame came from the client, or something that is none.
-    pub fn on_frame(&mut self, now: Instant, frame: Result<Asked, FrameFault>, out: &mut Vec<Effect>) {
+    pub fn on_frame(&mut self, now: Instant, frame: Result<ClientFrame, FrameFault>, out: &mut Vec<Effect>) {
         self.heard = now;
         let frame = match frame {
-            Ok(Asked::Nothing) => return,
-            Ok(Asked::Send(send)) => return self.on_send(now, send, out),
-            Ok(Asked::Frame(ConnectRequest { frame: Some(frame) })) => frame,
-            Ok(Asked::Frame(ConnectRequest { frame: None })) => {
+            Ok(ClientFrame::Nothing) => return,
+            Ok(ClientFrame::Send(send)) => return self.on_send(now, send, out),
+            Ok(ClientFrame::Frame(ConnectRequest { frame: Some(frame) })) => frame,
+            Ok(ClientFrame::Frame(ConnectRequest { frame: None })) => {
                 return self.on_malformed("the frame holds nothing".into(), FrameIds::default(), out);
             }
             Err(FrameFault::Malformed(why, about)) => return self.on_malformed(why, about, out),
@@ -172,7 +172,7 @@ impl Session {
             expires: Some(convert::timestamp_s(principal.expires_s)),
         };
         out.push(Effect::Send(Box::new(Frame::Welcome(welcome))));
-        let (follows, owed) = (Follows::default(), Owed::default());
+        let (follows, owed) = (Follows::default(), PendingFollows::default());
         let mut open = Open { admission, follows, owed, sends: 0, calls: 0 };
         for v1::Cursor { room, after_seq } in cursors {
             match fields::room(&room) {
@@ -226,9 +226,9 @@ impl Session {
     }
 
     /// Soft state came.
-    pub fn on_soft(&mut self, soft: Soft, out: &mut Vec<Effect>) {
+    pub fn on_soft(&mut self, soft: SoftEvent, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
-        if let Soft::Left { room } = soft {
+        if let SoftEvent::Left { room } = soft {
             open.follows.left(room, out);
         } else if let Some(frame) = open.soft(soft) {
             out.push(Effect::Send(Box::new(frame)));

@@ -14,12 +14,12 @@ const STEP: Duration = Duration::from_millis(10);
 
 /// See the module.
 #[derive(Debug, Default)]
-pub(super) struct Owed {
+pub(super) struct PendingFollows {
     cursors: VecDeque<(RoomId, u64)>,
     due: Option<Instant>,
 }
 
-impl Owed {
+impl PendingFollows {
     /// One more, after those that wait already.
     pub(super) fn push(&mut self, room: RoomId, after_seq: u64) {
         self.cursors.push_back((room, after_seq));

@@ -436,7 +436,7 @@ fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
     let typing = || Asked::Typing(SetTyping { room: ROOM.to_string() });
     let heard = |session: &mut Session| {
         let mut out = Vec::new();
-        session.on_soft(Soft::Typing { room: ROOM, person: PersonId::from_bytes([2; 16]) }, &mut out);
+        session.on_soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([2; 16]) }, &mut out);
         out.len()
     };
     for pages in [vec![page_of(1..=3, 3, true)], vec![page_of(1..=2, 3, false), page_of(3..=3, 3, true)]] {
@@ -483,7 +483,7 @@ fn soft_state_is_for_those_who_follow() {
     assert!(matches!(say(&mut session, now, typing())[..], [Effect::Typing(ROOM)]));
     let mut out = Vec::new();
     for person in [1, 2] {
-        session.on_soft(Soft::Typing { room: ROOM, person: PersonId::from_bytes([person; 16]) }, &mut out);
+        session.on_soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([person; 16]) }, &mut out);
     }
     assert!(matches!(sent(&out)[..], [Frame::Typing(_)]), "one's own typing is no news");
     let presence = |availability| Asked::Presence(SetPresence { availability, answer_at: None });

@@ -5,7 +5,7 @@ use hansard_domain::{CredentialId, RequestId};
 use hansard_proto::rpc::Status;
 
 use super::provider::OidcError;
-use crate::auth::{Claims, Wanted};
+use crate::auth::{Claims, TokenRules};
 use crate::sign_in::SignIn;
 
 /// The event that a logout token must tell of.
@@ -24,7 +24,7 @@ pub(super) struct SignedOut {
 
 impl SignedOut {
     /// Reads a token whose signature holds.
-    pub(super) fn read(claims: &Claims, wanted: &Wanted, now_us: i64) -> Result<Self, OidcError> {
+    pub(super) fn read(claims: &Claims, wanted: &TokenRules, now_us: i64) -> Result<Self, OidcError> {
         if claims.get("events").and_then(|events| events.get(EVENT)).is_none() {
             return Err(OidcError::Logout("its `events` tell of no logout"));
         }
@@ -95,7 +95,7 @@ mod tests {
         for (name, value) in change.as_object().unwrap() {
             claims[name] = value.clone();
         }
-        let wanted = Wanted {
+        let wanted = TokenRules {
             issuer: "https://id".to_owned(),
             audience: "hansard".to_owned(),
             person_claim: "sub".to_owned(),

@@ -16,8 +16,8 @@ use http::{HeaderValue, StatusCode};
 use tonic::Code;
 
 use super::attempt::Attempt;
-use super::provider::{Provider, Told};
-use crate::accounts::{Holder, cut};
+use super::provider::{Provider, ProviderSignIn};
+use crate::accounts::{Holder, truncate};
 use crate::sign_in::SignIn;
 use crate::sign_in::begin::begin_named;
 use crate::sign_in::redirect::{field, place};
@@ -148,11 +148,11 @@ async fn check_directory(sign_in: &SignIn, holder: &Holder, subject: &str) -> Re
 }
 
 /// What the provider calls somebody is what others see, unless the company's directory says it.
-async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &Told) -> Result<(), Status> {
+async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) -> Result<(), Status> {
     let known = &holder.account.attributes;
     // An address that is cut short would be another one.
     let email = if told.email.len() <= 254 { told.email.as_str() } else { "" };
-    let news = [(Attribute::Name, cut(&told.name, 256)), (Attribute::Email, email)];
+    let news = [(Attribute::Name, truncate(&told.name, 256)), (Attribute::Email, email)];
     let mut changes = Attributes::default();
     for (attribute, text) in
         news.into_iter().filter(|(attribute, text)| !text.is_empty() && known.text(*attribute) != *text)

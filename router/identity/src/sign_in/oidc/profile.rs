@@ -4,13 +4,13 @@
 
 use serde_json::Value;
 
-use super::provider::{OidcError, Told};
+use super::provider::{OidcError, ProviderSignIn};
 use crate::auth::{Checked, Claims, OperatorRule};
 
 /// See the module. The ID token comes first.
-pub(super) struct Said(Vec<Claims>);
+pub(super) struct ProfileClaims(Vec<Claims>);
 
-impl Said {
+impl ProfileClaims {
     /// By a token that was checked.
     pub(super) fn by(id_token: Claims) -> Self {
         Self(vec![id_token])
@@ -36,7 +36,7 @@ impl Said {
         who: Checked,
         required: &[(String, String)],
         operators: &OperatorRule,
-    ) -> Result<Told, OidcError> {
+    ) -> Result<ProviderSignIn, OidcError> {
         if let Some((claim, _)) = required.iter().find(|(claim, value)| !self.has(claim, value)) {
             return Err(OidcError::Required(claim.clone()));
         }
@@ -48,7 +48,7 @@ impl Said {
             );
         }
         let who = Checked { operator, ..who };
-        Ok(Told { who, name: self.name(), email: self.text("email"), session: self.text("sid") })
+        Ok(ProviderSignIn { who, name: self.name(), email: self.text("email"), session: self.text("sid") })
     }
 
     /// What others call the person.
@@ -110,14 +110,14 @@ mod tests {
         OperatorRule { claim: claim.to_owned(), values: vec!["operator".to_owned()] }
     }
 
-    fn told(said: &Said, required: &[(String, String)], claim: &str) -> Result<Told, OidcError> {
+    fn told(said: &ProfileClaims, required: &[(String, String)], claim: &str) -> Result<ProviderSignIn, OidcError> {
         said.tell(who(), required, &operators(claim))
     }
 
     #[test]
     fn what_the_id_token_lacks_is_taken_from_elsewhere() {
         // Keycloak's defaults: see `OIDCLoginProtocolFactory.initBuiltIns`.
-        let mut said = Said::by(claims(&json!({"sub": "1", "name": "Zoe", "sid": "s"})));
+        let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "name": "Zoe", "sid": "s"})));
         let roles = operators("realm_access.roles");
         assert!(said.is_thin(&[], &roles));
         said.add(Some(claims(
@@ -133,7 +133,7 @@ mod tests {
 
     #[test]
     fn nobody_is_told_by_what_is_said_of_another_one() {
-        let mut said = Said::by(claims(&json!({"sub": "1", "preferred_username": "zoe"})));
+        let mut said = ProfileClaims::by(claims(&json!({"sub": "1", "preferred_username": "zoe"})));
         said.add(Some(claims(&json!({"sub": "2", "name": "Mallory", "roles": "operator", "hd": "example.com"}))));
         said.add(Some(claims(&json!({"name": "Nobody"}))));
         let zoe = told(&said, &[], "roles").unwrap();
@@ -144,7 +144,8 @@ mod tests {
 
     #[test]
     fn groups_that_are_left_out_are_noticed() {
-        let said = Said::by(claims(&json!({"sub": "1", "_claim_names": {"groups": "src1"}, "_claim_sources": {}})));
+        let said =
+            ProfileClaims::by(claims(&json!({"sub": "1", "_claim_names": {"groups": "src1"}, "_claim_sources": {}})));
         assert!(said.leaves_out("groups") && !said.leaves_out("roles"));
     }
 }

@@ -13,8 +13,10 @@ use tokio::time::{Instant, timeout};
 
 use super::attempt::Attempt;
 use super::logout::SignedOut;
-use super::profile::Said;
-use crate::auth::{Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, Wanted};
+use super::profile::ProfileClaims;
+use crate::auth::{
+    Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, TokenRules,
+};
 
 /// How long it is believed what the provider said of itself.
 const KNOWN: Duration = Duration::from_secs(3_600);
@@ -61,12 +63,12 @@ pub struct Provider {
     secret: Hidden,
     scopes: String,
     required: Vec<(String, String)>,
-    wanted: Wanted,
+    wanted: TokenRules,
     known: Mutex<Option<(Instant, Arc<Discovered>)>>,
 }
 
 /// Who has signed in.
-pub(super) struct Told {
+pub(super) struct ProviderSignIn {
     pub(super) who: Checked,
     pub(super) name: String,
     pub(super) email: String,
@@ -117,7 +119,7 @@ impl Provider {
             secret: sign_in.oidc_client_secret.clone(),
             scopes: sign_in.oidc_scopes.join(" "),
             required: pairs.map(|(claim, value)| (claim.to_owned(), value.to_owned())).collect(),
-            wanted: Wanted {
+            wanted: TokenRules {
                 issuer: config.issuer.clone(),
                 audience: client_id.clone(),
                 person_claim: config.person_claim.clone(),
@@ -153,7 +155,7 @@ impl Provider {
         attempt: &Attempt,
         (code, redirect): (&str, &str),
         now_us: i64,
-    ) -> Result<Told, OidcError> {
+    ) -> Result<ProviderSignIn, OidcError> {
         let found = self.discovered().await?;
         let verifier = attempt.verifier();
         let fields = [
@@ -168,7 +170,7 @@ impl Provider {
         if claims.text("nonce") != Some(&attempt.nonce()) {
             return Err(OidcError::Nonce);
         }
-        let mut said = Said::by(claims);
+        let mut said = ProfileClaims::by(claims);
         said.add(auth.signed_by(&self.wanted.issuer, &told.access_token).await);
         if said.is_thin(&self.required, &self.wanted.operators) {
             said.add(self.userinfo(auth, &found, &told.access_token).await);
