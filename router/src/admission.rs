@@ -5,13 +5,14 @@ use std::sync::{Arc, PoisonError};
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::bearer;
 use hansard_router_base::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::{reason, refuse};
 use hansard_router_identity::context::Identity;
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::shares::{Share, Shares};
-use http::{HeaderMap, header};
+use http::HeaderMap;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Span;
@@ -81,12 +82,6 @@ pub(crate) async fn admit(
     let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_of(who.person));
     let of_person = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
     Ok((who, [place, of_person]))
-}
-
-/// The token in a request's head.
-pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
-    value.strip_prefix("Bearer ").or_else(|| value.strip_prefix("bearer "))
 }
 
 /// Makes a call's span part of the trace that its caller names.

@@ -161,7 +161,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);
         edge.metrics.link_calls.set(calls as i64);
-        edge.metrics.hubs.set(edge.hubs.len() as i64);
+        edge.metrics.hubs.set(edge.hubs.count() as i64);
         edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
         edge.metrics.directory_age.set(edge.directory.age_s());
         if let Some(store) = &edge.store {

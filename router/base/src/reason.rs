@@ -1,6 +1,6 @@
 //! The reasons that only the router gives; the others are in `hansard_proto::reason`.
 
-pub(crate) use hansard_proto::reason::*;
+pub use hansard_proto::reason::*;
 
 /// The first frame was not a hello.
 pub const HELLO_EXPECTED: &str = "HELLO_EXPECTED";

@@ -16,13 +16,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt};
-use hansard_router_base::inbox::{Inbox, InboxContents};
+use hansard_router_base::inbox::{CloseOrder, InboxContents};
 use hansard_router_base::limits::{
     OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT,
 };
 use hansard_router_base::metrics::{Carrier, Metrics};
 use hansard_router_base::reason;
-use hansard_router_session::codec::{Codec, FrameFault};
+use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::{Effect, End, Session};
 use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;

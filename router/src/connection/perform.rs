@@ -20,7 +20,7 @@ use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::upstream::{Caller, Conn, FailedTry};
-use hansard_router_base::{convert, reason, refuse};
+use hansard_router_base::{reason, refuse};
 use hansard_router_session::codec::spelling::Spelling;
 use hansard_router_session::codec::{Codec, Tag};
 use hansard_router_session::hub::Read;

@@ -24,7 +24,7 @@ use hansard_domain::Refusal;
 use hansard_files::{FilesError, Size};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
-use hansard_router_base::http_util::response;
+use hansard_router_base::http_util::{bearer, response};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault};
@@ -75,7 +75,7 @@ async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
 
 /// Who asks: by a token, or else by the browser's own session.
 async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
-    let visitor = match admission::bearer(&head.headers) {
+    let visitor = match bearer(&head.headers) {
         Some(_) => None,
         None => sign_in::visitor(&edge.sign_in, head).await?,
     };

@@ -6,14 +6,13 @@ use std::sync::{Arc, Mutex};
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
-use hansard_router_base::convert;
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::Rates;
 use hansard_router_base::pace::{MessageRates, Pace};
 use hansard_router_base::principal::Principal;
 use hansard_router_session::codec::Codec;
 use hansard_router_session::hub::Read;
-use hansard_router_session::session::{Admission, Effect, PageRequest, Rings, Session};
+use hansard_router_session::session::{Admission, Effect, Page, PageRequest, Rings, Session};
 use tokio::time::Instant;
 
 /// A client's conversation with a router that has no nodes: frames go in, what the router does comes out.

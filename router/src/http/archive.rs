@@ -145,8 +145,8 @@ async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> 
     if memory.is_full() {
         return Err(too_large());
     }
-    let written = written?;
-    Ok((memory.into_archive(folder)?, written))
+    let written = written.map_err(|ArchiveFault(fault)| fault)?;
+    Ok((memory.into_archive(folder).map_err(|error| ArchiveFault::from(error).0)?, written))
 }
 
 /// A collection's name, as far as that is the name of a folder on any computer.
@@ -162,27 +162,36 @@ fn too_large() -> Fault {
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
 }
 
-impl From<ExportError> for Fault {
+/// A [`Fault`] that the exporter can make of its own errors.
+struct ArchiveFault(Fault);
+
+impl From<Fault> for ArchiveFault {
+    fn from(fault: Fault) -> Self {
+        Self(fault)
+    }
+}
+
+impl From<ExportError> for ArchiveFault {
     fn from(error: ExportError) -> Self {
         let text = error.to_string();
-        Self::Here(match error {
+        Self(Fault::Here(match error {
             ExportError::Refused(_) | ExportError::NotFound(_) => {
                 status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
             }
             ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
             _ => status::new(Code::Internal, reason::INTERNAL, text),
-        })
+        }))
     }
 }
 
 impl Cluster for Within<'_> {
-    type Error = Fault;
+    type Error = ArchiveFault;
 
     async fn call<Request: Message + Name, Response: Message + Name + Default>(
         &self,
         method: &str,
         request: &Request,
-    ) -> Result<Response, Fault> {
+    ) -> Result<Response, ArchiveFault> {
         let called = unary::call_bytes(self.edge, self.who, method, request.encode_to_vec().into());
         let answer = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
         let answer = answer.map_err(Fault::There)?;
@@ -190,9 +199,9 @@ impl Cluster for Within<'_> {
             self.answered.set(self.answered.get() + answer.len());
         }
         if self.answered.get() > ARCHIVE_BYTES as usize {
-            return Err(too_large());
+            return Err(too_large().into());
         }
-        Response::decode(answer).map_err(|_| wrong_answer())
+        Response::decode(answer).map_err(|_| wrong_answer().into())
     }
 
     async fn download(
@@ -201,13 +210,13 @@ impl Cluster for Within<'_> {
         message: &attached::Message,
         place: usize,
         into: &mut Writer<'_>,
-    ) -> Result<Option<String>, Fault> {
+    ) -> Result<Option<String>, ArchiveFault> {
         let place = (fields::room(&message.room)?, message.seq, place as u32);
         let Err(fault) = files::copy_in_scope(self.edge, self.who, look, place, into).await else { return Ok(None) };
         let refused = fault.into_status();
         // A scanner's verdict, or none yet: nobody may open it.
         let is_closed = status::reason_of(&refused).is_some_and(|reason| reason.starts_with("FILE_"));
-        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused)) }
+        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused).into()) }
     }
 }
 

@@ -15,7 +15,6 @@ use hansard_router_base::limits::{PRESENCE_INTERVAL, PRESENCES};
 use tokio::time::Instant;
 
 pub(crate) use relay::PresenceRelay;
-use repeats::Repeats;
 
 /// Availability and the time when an answer can be had, seconds since 1970.
 pub(crate) type Presence = (i32, i64);

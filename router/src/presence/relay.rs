@@ -17,7 +17,8 @@ use hansard_runtime::Clock;
 use prost::Message;
 use tokio::time::Instant;
 
-use super::{Change, OFFLINE, Presence, Presences, RemotePresence, Repeats};
+use super::repeats::Repeats;
+use super::{Change, OFFLINE, Presence, Presences, RemotePresence};
 
 /// People of a room of whose presence a new follower is told.
 const PRESENCES_TOLD: usize = 64;

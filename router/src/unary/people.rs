@@ -34,7 +34,7 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPeopleRequest) -> Result<v1::
         page.people.iter().filter_map(|person| Some((convert::person(&person.person)?, person))).collect();
     let now_us = cx.edge.clock.now_us();
     let there = wanted.iter().filter_map(|person| found.get(person));
-    Ok(v1::GetPeopleResponse { people: there.map(|person| super::shown::to(cx.who, person, now_us)).collect() })
+    Ok(v1::GetPeopleResponse { people: there.map(|person| super::views::to(cx.who, person, now_us)).collect() })
 }
 
 pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Result<v1::ResolvePersonResponse, Fault> {
@@ -61,7 +61,7 @@ pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Res
     else {
         return Err(wrong_answer());
     };
-    Ok(v1::ResolvePersonResponse { person: Some(super::shown::person(&person, cx.edge.clock.now_us())) })
+    Ok(v1::ResolvePersonResponse { person: Some(super::views::person(&person, cx.edge.clock.now_us())) })
 }
 
 /// The person of this subject or user name, if the caller finds anybody by it.
@@ -187,7 +187,7 @@ pub(super) async fn list_groups(cx: &Cx<'_>, asked: v1::ListGroupsRequest) -> Re
     let Outcome::Groups(page) = cx.ask(Target::Meta, Call::ReadGroups(wanted)).await? else {
         return Err(wrong_answer());
     };
-    let groups: Vec<v1::Group> = page.groups.iter().map(super::shown::group).collect::<Result<_, _>>()?;
+    let groups: Vec<v1::Group> = page.groups.iter().map(super::views::group).collect::<Result<_, _>>()?;
     let last = groups.last().filter(|_| page.more).map(|group| group.id.clone());
     let next = if query.is_empty() { last.unwrap_or_default() } else { HEXLOWER.encode(&page.next) };
     Ok(v1::ListGroupsResponse { next_page_token: next, groups })
@@ -211,7 +211,7 @@ pub(super) async fn list_group_members(
 
 fn shown(cx: &Cx<'_>, people: &[PersonView]) -> Vec<v1::Person> {
     let now_us = cx.edge.clock.now_us();
-    listed(cx.who.operator, people).map(|person| super::shown::person(person, now_us)).collect()
+    listed(cx.who.operator, people).map(|person| super::views::person(person, now_us)).collect()
 }
 
 /// The company's directory reads nothing that is written to it: operators alone find its account, as they may lock it out.

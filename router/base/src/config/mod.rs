@@ -11,7 +11,7 @@ use hansard_runtime::net::TlsPaths;
 use serde::{Deserialize, Serialize};
 
 pub use ldap::LdapConfig;
-pub use sign_in::{Hidden, SignInConfig, SignInError};
+pub use sign_in::{Hidden, SignInConfig, SignInError, name_of};
 
 use crate::limits::{FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;

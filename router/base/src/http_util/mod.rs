@@ -2,3 +2,11 @@
 
 pub mod body;
 pub mod response;
+
+use http::{HeaderMap, header};
+
+/// The token in a request's head.
+pub fn bearer(headers: &HeaderMap) -> Option<&str> {
+    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
+    value.strip_prefix("Bearer ").or_else(|| value.strip_prefix("bearer "))
+}

@@ -27,7 +27,7 @@ use crate::requests::proposal::Committed;
 /// See the module.
 #[derive(Debug)]
 pub struct Conn {
-    pub(super) id: ConnId,
+    pub id: ConnId,
     /// The newest version of the link's messages that the node speaks.
     protocol: u32,
     outgoing: Arc<Outgoing>,

@@ -65,7 +65,7 @@ pub enum FetchError {
 }
 
 /// A URL that can be fetched again and again.
-pub struct Fetch {
+pub(crate) struct Fetch {
     url: String,
     host: String,
     /// Host and port as the URL has them: providers build their issuer's name from that.
@@ -79,7 +79,7 @@ pub struct Fetch {
 
 impl Fetch {
     /// Reads the URL, and for https the authorities: those in `roots`, or the machine's.
-    pub fn new(url: &str, roots: Option<&Path>, transport: Arc<dyn Transport>) -> Result<Self, FetchError> {
+    pub(crate) fn new(url: &str, roots: Option<&Path>, transport: Arc<dyn Transport>) -> Result<Self, FetchError> {
         let wrong = |why: &str| FetchError::Url { url: url.to_owned(), why: why.to_owned() };
         let uri: Uri = url.parse().map_err(|error: http::uri::InvalidUri| wrong(&error.to_string()))?;
         let authority = uri.authority().map(|all| all.as_str().rsplit('@').next().unwrap_or_default().to_owned());
@@ -99,7 +99,7 @@ impl Fetch {
         Ok(Self { url: url.to_owned(), host, authority, address, path, roots, transport })
     }
 
-    pub fn url(&self) -> &str {
+    pub(crate) fn url(&self) -> &str {
         &self.url
     }
 
@@ -111,7 +111,7 @@ impl Fetch {
     }
 
     /// What is there.
-    pub async fn get(&self) -> Result<Vec<u8>, FetchError> {
+    pub(crate) async fn get(&self) -> Result<Vec<u8>, FetchError> {
         self.get_by(None).await
     }
 
@@ -128,7 +128,11 @@ impl Fetch {
     }
 
     /// What is answered to a form, and by which code.
-    pub async fn post(&self, authorization: Option<String>, form: String) -> Result<(StatusCode, Vec<u8>), FetchError> {
+    pub(crate) async fn post(
+        &self,
+        authorization: Option<String>,
+        form: String,
+    ) -> Result<(StatusCode, Vec<u8>), FetchError> {
         let mut request = Request::post(&self.path).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         if let Some(authorization) = authorization {
             request = request.header(header::AUTHORIZATION, authorization);

@@ -235,7 +235,7 @@ impl ScimResponse {
     }
 }
 
-/// For [`hansard_router::fuzzing`]: all that is read of a request.
+/// For fuzzing: all that is read of a request.
 pub fn read(filter: &str, change: &str) -> Result<(), Refused> {
     let query = Query::read(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
     let mut resource = object(br#"{"userName": "ann", "emails": [{"type": "work", "value": "a"}]}"#)?;

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Request, State};
 use axum::response::Response;
-use hansard_router_base::config::sign_in::name_of;
+use hansard_router_base::config::name_of;
 use hansard_router_base::http_util::response;
 use hansard_router_base::reason;
 use http::StatusCode;

@@ -33,7 +33,7 @@ const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAA
 
 /// See the module.
 #[derive(Debug)]
-pub struct Passwords {
+pub(crate) struct Passwords {
     threads: Arc<Semaphore>,
     waiting: Semaphore,
 }
@@ -46,7 +46,7 @@ impl Default for Passwords {
 
 impl Passwords {
     /// The text to keep of a new password.
-    pub async fn hash(&self, password: String, entropy: &dyn Entropy) -> Result<String, Status> {
+    pub(crate) async fn hash(&self, password: String, entropy: &dyn Entropy) -> Result<String, Status> {
         let mut salt = [0; 16];
         entropy.fill(&mut salt);
         let hashed = self.run(move || {

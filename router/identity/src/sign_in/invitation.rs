@@ -7,7 +7,7 @@ use axum::response::Response;
 use hansard_domain::RequestId;
 use hansard_domain::meta::accounts::{Attribute, CredentialKind, password_id};
 use hansard_proto::rpc::Status;
-use hansard_router::admission::bearer;
+use hansard_router_base::http_util::bearer;
 use hansard_router_base::http_util::response;
 use hansard_router_base::requests::visible;
 use hansard_router_base::{convert, reason, refuse};

@@ -6,7 +6,7 @@ use percent_encoding::percent_decode_str;
 const MAX_BYTES: usize = 512;
 
 /// The place, or the root if it is none of ours. Browsers read `//host`, `/\host` and `/<tab>/host` as other sites.
-pub fn place(asked: Option<&str>) -> &str {
+pub(crate) fn place(asked: Option<&str>) -> &str {
     let asked = asked.unwrap_or_default();
     let plain = asked.len() <= MAX_BYTES && asked.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
     let inside = asked.starts_with('/') && !asked.starts_with("//") && !asked.starts_with("/v1/");

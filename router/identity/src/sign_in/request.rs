@@ -21,7 +21,7 @@ use super::{GUESTS, SignIn};
 
 /// A refusal, as programs read it.
 #[derive(Debug)]
-pub struct Refused(pub(super) Status);
+pub(crate) struct Refused(pub(super) Status);
 
 impl From<Status> for Refused {
     fn from(status: Status) -> Self {
@@ -36,7 +36,7 @@ impl IntoResponse for Refused {
 }
 
 /// See the module. Its address has a place for it, as anybody may ask.
-pub struct OwnPageRequest {
+pub(crate) struct OwnPageRequest {
     pub(super) site: Site,
     pub(super) headers: HeaderMap,
     pub(super) peer: PeerInfo,

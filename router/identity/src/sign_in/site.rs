@@ -10,7 +10,7 @@ use tonic::Code;
 
 /// An origin: scheme, host and port.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Site {
+pub(crate) struct Site {
     secure: bool,
     /// With its port, unless that is the scheme's own.
     authority: String,
@@ -18,7 +18,7 @@ pub struct Site {
 
 impl Site {
     /// What the settings say, or else what the browser asked for.
-    pub fn of(public_url: Option<&str>, headers: &HeaderMap, peer: &PeerInfo) -> Result<Self, Status> {
+    pub(crate) fn of(public_url: Option<&str>, headers: &HeaderMap, peer: &PeerInfo) -> Result<Self, Status> {
         if let Some((scheme, authority)) = public_url.and_then(|url| url.split_once("://")) {
             return Ok(Self::new(scheme == "https", authority));
         }
@@ -34,12 +34,12 @@ impl Site {
     }
 
     /// As browsers write it.
-    pub fn origin(&self) -> String {
+    pub(crate) fn origin(&self) -> String {
         format!("http{}://{}", if self.secure { "s" } else { "" }, self.authority)
     }
 
     /// The host without its port.
-    pub fn host(&self) -> &str {
+    pub(crate) fn host(&self) -> &str {
         self.split().0
     }
 

@@ -26,7 +26,7 @@ const ID_LENGTH: usize = 53;
 
 /// Why a passkey is not taken.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub enum PasskeyError {
+pub(crate) enum PasskeyError {
     /// It is no answer of an authenticator.
     #[error("the browser's answer cannot be read")]
     Malformed,
@@ -49,7 +49,7 @@ pub enum PasskeyError {
 
 /// What is kept of a passkey.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Passkey {
+pub(crate) struct Passkey {
     /// How often it was used, if the authenticator counts.
     pub counter: u32,
     algorithm: i32,
@@ -58,7 +58,7 @@ pub struct Passkey {
 }
 
 /// What was asked for.
-pub struct ExpectedClientData<'a> {
+pub(crate) struct ExpectedClientData<'a> {
     pub(crate) challenge: &'a str,
     pub origin: &'a str,
     pub host: &'a str,
@@ -76,7 +76,7 @@ struct ClientData {
 /// What the browser says of a new passkey: `PublicKeyCredential.toJSON()`.
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "struct Made")] // Clients get this text in errors.
-pub struct MadePasskey {
+pub(crate) struct MadePasskey {
     response: MadeResponse,
 }
 
@@ -92,7 +92,7 @@ struct MadeResponse {
 
 /// What it says of one that was used.
 #[derive(Debug, Deserialize)]
-pub struct Used {
+pub(crate) struct Used {
     id: String,
     response: UsedResponse,
 }
@@ -121,7 +121,7 @@ impl ExpectedClientData<'_> {
 
 impl MadePasskey {
     /// The new passkey, and the id that its authenticator gave it.
-    pub fn check(&self, wanted: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
+    pub(crate) fn check(&self, wanted: &ExpectedClientData<'_>) -> Result<(Vec<u8>, Passkey), PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.create", &client_data, &authenticator)?;
@@ -140,12 +140,12 @@ impl MadePasskey {
 
 impl Used {
     /// Which passkey it is.
-    pub fn id(&self) -> Result<Vec<u8>, PasskeyError> {
+    pub(crate) fn id(&self) -> Result<Vec<u8>, PasskeyError> {
         decode(&self.id)
     }
 
     /// The passkey as it is to be kept from now on.
-    pub fn check(&self, kept: &Passkey, wanted: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
+    pub(crate) fn check(&self, kept: &Passkey, wanted: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
         wanted.check("webauthn.get", &client_data, &authenticator)?;
@@ -169,7 +169,7 @@ impl Passkey {
     }
 
     /// Reads what [`Passkey::to_bytes`] wrote.
-    pub fn read(bytes: &[u8]) -> Option<Self> {
+    pub(crate) fn read(bytes: &[u8]) -> Option<Self> {
         let (counter, rest) = bytes.split_first_chunk()?;
         let (algorithm, key) = rest.split_first_chunk()?;
         let (counter, algorithm) = (u32::from_be_bytes(*counter), i32::from_be_bytes(*algorithm));

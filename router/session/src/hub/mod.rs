@@ -18,7 +18,7 @@ use hansard_proto::cluster::v1::RoomFeed;
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::inbox::{Inbox, SoftEvent};
 use hansard_router_base::limits::PRESENCE_ROOMS;
-use hansard_router_base::upstream::{Feeds, Start};
+use hansard_router_base::upstream::Feeds;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -107,7 +107,7 @@ impl Hubs {
     }
 
     /// How many rooms are followed.
-    pub fn len(&self) -> usize {
+    pub fn count(&self) -> usize {
         lock(&self.rooms).len()
     }
 

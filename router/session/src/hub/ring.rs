@@ -26,7 +26,7 @@ pub enum Read {
 
 /// What became of an entry that was offered.
 #[derive(Debug, PartialEq, Eq)]
-pub enum Pushed {
+pub(crate) enum Pushed {
     /// It is the newest now.
     Added,
     /// It was there already.
@@ -37,7 +37,7 @@ pub enum Pushed {
 
 /// Entries after some seq, contiguous, the oldest dropped beyond a bound.
 #[derive(Debug, Default)]
-pub struct Ring {
+pub(crate) struct Ring {
     after: Option<u64>,
     entries: VecDeque<Arc<SharedEvent>>,
     bytes: usize,
@@ -53,7 +53,7 @@ impl Ring {
     }
 
     /// The newest seq that it speaks of, once it stands.
-    pub fn head(&self) -> Option<u64> {
+    pub(crate) fn head(&self) -> Option<u64> {
         self.after.map(|after| after + self.entries.len() as u64)
     }
 
@@ -67,7 +67,7 @@ impl Ring {
     }
 
     /// Offers the next entry.
-    pub fn push(&mut self, mut entry: SharedEvent) -> Pushed {
+    pub(crate) fn push(&mut self, mut entry: SharedEvent) -> Pushed {
         let Some(head) = self.head() else { return Pushed::Hole };
         if entry.seq <= head {
             return Pushed::Known;
@@ -85,7 +85,7 @@ impl Ring {
     }
 
     /// At most `max` entries after `cursor`.
-    pub fn read(&self, cursor: u64, max: usize) -> Read {
+    pub(crate) fn read(&self, cursor: u64, max: usize) -> Read {
         let (Some(after), Some(head)) = (self.after, self.head()) else { return Read::NotReady };
         if cursor < after {
             return Read::Behind;

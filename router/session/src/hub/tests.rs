@@ -6,6 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{Content, Kind};
 use hansard_proto::cluster::v1::{Entry, SubscribedAt};
 use hansard_proto::convert::bytes;
+use hansard_router_base::upstream::Start;
 
 use super::*;
 use crate::codec::Codec;

@@ -2,9 +2,8 @@
 
 use hansard_proto::FrameIds;
 use hansard_proto::v1::Send;
-use hansard_proto::v1::connect_request::Frame as Asked;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
-use hansard_router::connection;
 
 use super::tests::{REQUEST, ROOM, opened, refused, say, sent};
 use super::*;
@@ -34,7 +33,12 @@ fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
     let uuid = "08080808-0808-0808-0808-080808080808";
     let (request_id, room) = (uuid.to_owned(), ROOM.to_string());
     let send = |text: &str| {
-        Asked::Send(Send { request_id: request_id.clone(), room: room.clone(), text: text.into(), ..Send::default() })
+        RequestFrame::Send(Send {
+            request_id: request_id.clone(),
+            room: room.clone(),
+            text: text.into(),
+            ..Send::default()
+        })
     };
     let out = say(&mut session, now, send("x"));
     let [Effect::Propose(_, spelling)] = out[..] else { panic!("{out:?}") };
@@ -64,7 +68,7 @@ fn a_client_that_answers_probes_alone_stays() {
     for answer in 0..3 {
         let now = start + Duration::from_secs(answer * 30);
         let mut out = Vec::new();
-        session.on_frame(now, Ok(codec::ClientFrame::Nothing), &mut out);
+        session.on_frame(now, Ok(crate::codec::ClientFrame::Nothing), &mut out);
         assert!(out.is_empty());
         assert_eq!(session.next_tick(), Some(now + PING_INTERVAL));
         session.on_tick(now + PING_INTERVAL, &mut out);

@@ -16,6 +16,7 @@ use hansard_router_base::requests::proposal::{Committed, Proposal};
 use tonic::Code;
 
 use crate::codec::Tag;
+use crate::codec::spelling::Spelling;
 use crate::hub::{People, Read, SharedEvent};
 
 /// Something to do for a session.
@@ -127,6 +128,6 @@ pub trait Rings {
 }
 
 /// Whether an entry ends the membership of `person`.
-pub fn ends(entry: &SharedEvent, person: PersonId) -> bool {
+pub(crate) fn ends(entry: &SharedEvent, person: PersonId) -> bool {
     entry.ends == Some(person) && !bug::is(Bug::RemovedStillServed)
 }

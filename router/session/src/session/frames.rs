@@ -4,7 +4,7 @@ use hansard_domain::limits::{MAX_FOLLOWS, MAX_HELLO_CURSORS};
 use hansard_proto::FrameIds;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
-use hansard_proto::v1::connect_request::Frame as Asked;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{
     Availability, Call, Follow, Hello, Pong, Presence, ReadMark, Refusal, Reply, Send, SetPresence, SetReadMark,
@@ -40,25 +40,25 @@ pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {
 }
 
 impl Open {
-    pub(super) fn on_frame(&mut self, frame: Asked, out: &mut Vec<Effect>) {
+    pub(super) fn on_frame(&mut self, frame: RequestFrame, out: &mut Vec<Effect>) {
         match frame {
-            Asked::Send(send) => self.send(&send, out),
-            Asked::ReadMark(mark) => self.read_mark(&mark, out),
-            Asked::Follow(follow) => self.follow(follow, out),
-            Asked::Unfollow(unfollow) => match fields::room(&unfollow.room) {
+            RequestFrame::Send(send) => self.send(&send, out),
+            RequestFrame::ReadMark(mark) => self.read_mark(&mark, out),
+            RequestFrame::Follow(follow) => self.follow(follow, out),
+            RequestFrame::Unfollow(unfollow) => match fields::room(&unfollow.room) {
                 Ok(room) => self.follows.stop(room, out),
                 Err(fault) => refused("", &unfollow.room, fault, out),
             },
-            Asked::Typing(typing) => match fields::room(&typing.room) {
+            RequestFrame::Typing(typing) => match fields::room(&typing.room) {
                 // Only those who may read a room may type there; a follow that is live shows it.
                 Ok(room) if self.follows.is_live(room) => out.push(Effect::Typing(room)),
                 Ok(_) => {}
                 Err(fault) => refused("", &typing.room, fault, out),
             },
-            Asked::Presence(presence) => set_presence(&presence, out),
-            Asked::Ping(ping) => out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce })))),
-            Asked::Call(call) => self.call(call, out),
-            Asked::Hello(_) => unreachable!("the session takes hellos itself"),
+            RequestFrame::Presence(presence) => set_presence(&presence, out),
+            RequestFrame::Ping(ping) => out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce })))),
+            RequestFrame::Call(call) => self.call(call, out),
+            RequestFrame::Hello(_) => unreachable!("the session takes hellos itself"),
         }
     }
 
@@ -146,14 +146,16 @@ fn set_presence(presence: &SetPresence, out: &mut Vec<Effect>) {
 }
 
 /// Refuses a frame with a status of this router.
-pub(super) fn refuse(frame: &Asked, status: Status, out: &mut Vec<Effect>) {
+pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>) {
     let (request_id, room) = match frame {
-        Asked::Call(call) => return refuse_call(call.id, status, out),
-        Asked::Send(send) => (send.request_id.as_str(), send.room.as_str()),
-        Asked::ReadMark(mark) => (mark.request_id.as_str(), mark.room.as_str()),
-        Asked::Follow(follow) => ("", follow.room.as_str()),
-        Asked::Unfollow(unfollow) => ("", unfollow.room.as_str()),
-        Asked::Typing(_) | Asked::Presence(_) | Asked::Ping(_) | Asked::Hello(_) => ("", ""),
+        RequestFrame::Call(call) => return refuse_call(call.id, status, out),
+        RequestFrame::Send(send) => (send.request_id.as_str(), send.room.as_str()),
+        RequestFrame::ReadMark(mark) => (mark.request_id.as_str(), mark.room.as_str()),
+        RequestFrame::Follow(follow) => ("", follow.room.as_str()),
+        RequestFrame::Unfollow(unfollow) => ("", unfollow.room.as_str()),
+        RequestFrame::Typing(_) | RequestFrame::Presence(_) | RequestFrame::Ping(_) | RequestFrame::Hello(_) => {
+            ("", "")
+        }
     };
     refused(request_id, room, Fault::Here(status), out);
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 use hansard_domain::limits::MAX_FOLLOWS;
 use hansard_domain::{RoomId, Sight};
 use hansard_proto::status::retry_after;
-use hansard_proto::v1::connect_request::Frame as Asked;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Cursor, Follow, Hello, Ping, Unfollow};
 use tokio::time::Instant;
@@ -20,7 +20,7 @@ fn those_who_are_too_fast_are_told_when_to_come_back() {
     say(&mut session, now, hello());
     session.on_admitted(now, Ok(admission(now)), &mut Vec::new());
     for _ in 0..2 {
-        assert!(matches!(sent(&say(&mut session, now, Asked::Ping(Ping::default())))[..], [Frame::Pong(_)]));
+        assert!(matches!(sent(&say(&mut session, now, RequestFrame::Ping(Ping::default())))[..], [Frame::Pong(_)]));
     }
     let out = say(&mut session, now, send_frame(&ROOM.to_string(), "x"));
     assert_eq!(refused(&out), "RATE_LIMITED");
@@ -29,7 +29,7 @@ fn those_who_are_too_fast_are_told_when_to_come_back() {
 
 #[test]
 fn follows_count_as_several_frames_and_a_burst_has_room_for_all_that_one_may_have() {
-    let follow = || Asked::Follow(Follow { room: ROOM.to_string(), ..Follow::default() });
+    let follow = || RequestFrame::Follow(Follow { room: ROOM.to_string(), ..Follow::default() });
     let (mut session, now, _) = opened(vec![]);
     let rates = Rates::default();
     let at_once = (rates.session_burst / FOLLOW_COST) as usize;
@@ -48,7 +48,7 @@ fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
     let room = |number: u8| RoomId::from_bytes([number; 16]);
     let cursor = |number: u8| Cursor { room: room(number).to_string(), after_seq: number.into() };
     let cursors = (1..=20).map(cursor).collect();
-    say(&mut session, now, Asked::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
+    say(&mut session, now, RequestFrame::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
     let mut out = Vec::new();
     session.on_admitted(now, Ok(admission(now)), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Welcome(_)]), "nothing is refused: {out:?}");
@@ -57,10 +57,10 @@ fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
     assert_eq!(refused(&say(&mut session, now, send_frame(&ROOM.to_string(), "x"))), "RATE_LIMITED");
 
     // What the client says itself holds, whenever the cursor's turn would have come.
-    let unfollow = Asked::Unfollow(Unfollow { room: room(20).to_string() });
+    let unfollow = RequestFrame::Unfollow(Unfollow { room: room(20).to_string() });
     let said = say(&mut session, now + Duration::from_millis(20), unfollow);
     assert!(matches!(sent(&said)[..], [Frame::Unfollowed(_)]), "{said:?}");
-    let follow = Asked::Follow(Follow { room: room(19).to_string(), after_seq: 7, from_now: false });
+    let follow = RequestFrame::Follow(Follow { room: room(19).to_string(), after_seq: 7, from_now: false });
     assert!(say(&mut session, now + Duration::from_millis(200), follow).is_empty());
 
     let mut at = now + Duration::from_millis(200);

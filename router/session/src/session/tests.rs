@@ -4,7 +4,7 @@ use std::time::Duration;
 use hansard_domain::limits::{MAX_FOLLOWS, MAX_TEXT_BYTES};
 use hansard_domain::{Interval, PersonId, RequestId, RoomId, Sight};
 use hansard_proto::status::{code_of, has_reason, reason_of, retry_after};
-use hansard_proto::v1::connect_request::Frame as Asked;
+use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{
     Call, ConnectRequest, Cursor, Event, Follow, GapReason, Hello, Ping, Send, SetPresence, SetReadMark, SetTyping,
@@ -31,8 +31,8 @@ impl Rings for NoRings {
     }
 }
 
-pub(super) fn hello() -> Asked {
-    Asked::Hello(Hello { token: "t".into(), ..Hello::default() })
+pub(super) fn hello() -> RequestFrame {
+    RequestFrame::Hello(Hello { token: "t".into(), ..Hello::default() })
 }
 
 pub(super) fn admission(now: Instant) -> Admission {
@@ -57,7 +57,7 @@ pub(super) fn admission(now: Instant) -> Admission {
     }
 }
 
-pub(super) fn say(session: &mut Session, now: Instant, frame: Asked) -> Vec<Effect> {
+pub(super) fn say(session: &mut Session, now: Instant, frame: RequestFrame) -> Vec<Effect> {
     let mut out = Vec::new();
     session.on_frame(now, Ok(ConnectRequest { frame: Some(frame) }.into()), &mut out);
     out
@@ -66,7 +66,7 @@ pub(super) fn say(session: &mut Session, now: Instant, frame: Asked) -> Vec<Effe
 pub(super) fn opened(cursors: Vec<Cursor>) -> (Session, Instant, Vec<Effect>) {
     let now = Instant::now();
     let mut session = Session::new(now, &Rates::default());
-    say(&mut session, now, Asked::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
+    say(&mut session, now, RequestFrame::Hello(Hello { token: "t".into(), cursors, ..Hello::default() }));
     let mut out = Vec::new();
     session.on_admitted(now, Ok(admission(now)), &mut out);
     (session, now, out)
@@ -94,14 +94,19 @@ pub(super) fn refused(out: &[Effect]) -> String {
     }
 }
 
-pub(super) fn send_frame(room: &str, text: &str) -> Asked {
-    Asked::Send(Send { request_id: REQUEST.to_string(), room: room.into(), text: text.into(), ..Send::default() })
+pub(super) fn send_frame(room: &str, text: &str) -> RequestFrame {
+    RequestFrame::Send(Send {
+        request_id: REQUEST.to_string(),
+        room: room.into(),
+        text: text.into(),
+        ..Send::default()
+    })
 }
 
 #[test]
 fn hello_comes_first() {
     let now = Instant::now();
-    for first in [Asked::Ping(Ping { nonce: 1 }), send_frame("x", "y")] {
+    for first in [RequestFrame::Ping(Ping { nonce: 1 }), send_frame("x", "y")] {
         let mut session = Session::new(now, &Rates::default());
         let out = say(&mut session, now, first);
         assert_eq!(ended(&out), ("HELLO_EXPECTED", Code::InvalidArgument, false));
@@ -122,7 +127,7 @@ fn hello_must_come_in_time_and_once() {
     assert_eq!(ended(&say(&mut session, now, hello())), ("FRAME_OUT_OF_ORDER", Code::InvalidArgument, true));
     let mut session = Session::new(now, &Rates::default());
     say(&mut session, now, hello());
-    assert_eq!(ended(&say(&mut session, now, Asked::Ping(Ping::default()))).0, "FRAME_OUT_OF_ORDER");
+    assert_eq!(ended(&say(&mut session, now, RequestFrame::Ping(Ping::default()))).0, "FRAME_OUT_OF_ORDER");
 }
 
 #[test]
@@ -136,7 +141,7 @@ fn a_hello_is_bounded() {
     ];
     for (hello, reason) in cases {
         let mut session = Session::new(now, &Rates::default());
-        assert_eq!(ended(&say(&mut session, now, Asked::Hello(hello))).0, reason);
+        assert_eq!(ended(&say(&mut session, now, RequestFrame::Hello(hello))).0, reason);
     }
 }
 
@@ -167,7 +172,7 @@ fn who_is_not_admitted_is_told_why() {
 #[test]
 fn silence_ends_a_session() {
     let (mut session, now, _) = opened(vec![]);
-    say(&mut session, now + Duration::from_secs(30), Asked::Ping(Ping { nonce: 4 }));
+    say(&mut session, now + Duration::from_secs(30), RequestFrame::Ping(Ping { nonce: 4 }));
     let mut out = Vec::new();
     session.on_tick(now + Duration::from_secs(89), &mut out);
     assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
@@ -187,7 +192,7 @@ fn sends_are_checked_bounded_and_answered() {
     assert_eq!(refused(&say(&mut session, now, send_frame(&room, ""))), "TEXT_EMPTY");
     let long = "x".repeat(MAX_TEXT_BYTES + 1);
     assert_eq!(refused(&say(&mut session, now, send_frame(&room, &long))), "TEXT_TOO_LONG");
-    let anonymous = Asked::Send(Send { room: room.clone(), text: "x".into(), ..Send::default() });
+    let anonymous = RequestFrame::Send(Send { room: room.clone(), text: "x".into(), ..Send::default() });
     assert_eq!(refused(&say(&mut session, now, anonymous)), "BAD_REQUEST_ID");
     for _ in 0..MAX_SENDS {
         assert!(matches!(say(&mut session, now, send_frame(&room, "x"))[..], [Effect::Propose(..)]));
@@ -196,7 +201,7 @@ fn sends_are_checked_bounded_and_answered() {
     let Effect::Refused(status) = &full[0] else { panic!() };
     assert!(retry_after(status).is_some() && has_reason(status, "OVERLOADED"));
     let mark = SetReadMark { request_id: REQUEST.to_string(), room: room.clone(), seq: 0 };
-    assert_eq!(refused(&say(&mut session, now, Asked::ReadMark(mark))), "BAD_SEQ");
+    assert_eq!(refused(&say(&mut session, now, RequestFrame::ReadMark(mark))), "BAD_SEQ");
     let mut out = Vec::new();
     let tag = Tag { request: REQUEST, room: ROOM, spelling: Spelling::default() };
     session.on_committed(tag, Ok(Committed { seq: 9, time_us: 1 }), &mut out);
@@ -212,9 +217,9 @@ fn sends_are_checked_bounded_and_answered() {
 fn calls_are_bounded_and_answered_by_id() {
     let (mut session, now, _) = opened(vec![]);
     for id in 0..MAX_CALLS as u64 {
-        say(&mut session, now, Asked::Call(Call { id, ..Call::default() }));
+        say(&mut session, now, RequestFrame::Call(Call { id, ..Call::default() }));
     }
-    assert_eq!(refused(&say(&mut session, now, Asked::Call(Call::default()))), "OVERLOADED");
+    assert_eq!(refused(&say(&mut session, now, RequestFrame::Call(Call::default()))), "OVERLOADED");
     let mut out = Vec::new();
     session.on_reply(3, Ok(prost_types::Any::default()), &mut out);
     assert!(matches!(sent(&out)[..], [Frame::Reply(reply)] if reply.id == 3));
@@ -226,7 +231,7 @@ fn too_many_follows_are_refused_one_by_one() {
     let follow = |number: usize| {
         let mut id = [0; 16];
         id[..8].copy_from_slice(&(number as u64).to_be_bytes());
-        Asked::Follow(Follow { room: RoomId::from_bytes(id).to_string(), ..Follow::default() })
+        RequestFrame::Follow(Follow { room: RoomId::from_bytes(id).to_string(), ..Follow::default() })
     };
     for number in 0..MAX_FOLLOWS + 100 {
         let out = say(&mut session, now, follow(number));
@@ -239,7 +244,7 @@ fn too_many_follows_are_refused_one_by_one() {
     session.pump(1_000, &NoRings, &mut out);
     assert_eq!(out.len(), MAX_PAGES, "so many pages at once");
     assert!(!session.is_over());
-    say(&mut session, now, Asked::Unfollow(Unfollow { room: RoomId::default().to_string() }));
+    say(&mut session, now, RequestFrame::Unfollow(Unfollow { room: RoomId::default().to_string() }));
     assert!(say(&mut session, now, follow(10_001)).is_empty());
 }
 
@@ -267,8 +272,8 @@ fn malformed_frames_are_refused_until_there_are_too_many() {
 #[test]
 fn a_room_that_is_followed_over_and_over_has_one_page_under_way() {
     let (mut session, now, _) = opened(vec![]);
-    let follow = |after_seq| Asked::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false });
-    let unfollow = || Asked::Unfollow(Unfollow { room: ROOM.to_string() });
+    let follow = |after_seq| RequestFrame::Follow(Follow { room: ROOM.to_string(), after_seq, from_now: false });
+    let unfollow = || RequestFrame::Unfollow(Unfollow { room: ROOM.to_string() });
     let mut asked = Vec::new();
     for after_seq in 0..100 {
         assert!(say(&mut session, now, follow(after_seq)).is_empty());
@@ -433,7 +438,7 @@ fn who_left_or_was_removed_on_a_page_is_no_member_whatever_they_wrote_before() {
 /// A node gives them pages up to their removal, and says only on the last one that they are out.
 #[test]
 fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
-    let typing = || Asked::Typing(SetTyping { room: ROOM.to_string() });
+    let typing = || RequestFrame::Typing(SetTyping { room: ROOM.to_string() });
     let heard = |session: &mut Session| {
         let mut out = Vec::new();
         session.on_soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([2; 16]) }, &mut out);
@@ -465,16 +470,16 @@ fn members_are_attached_once_a_page_reaches_the_head() {
     };
     assert_eq!(people.member_at(PersonId::from_bytes([5; 16])), Some(3));
     assert!(matches!(
-        say(&mut session, now, Asked::Typing(SetTyping { room: ROOM.to_string() }))[..],
+        say(&mut session, now, RequestFrame::Typing(SetTyping { room: ROOM.to_string() }))[..],
         [Effect::Typing(ROOM)]
     ));
-    assert!(say(&mut session, now, Asked::Unfollow(Unfollow { room: ROOM.to_string() })).iter().any(is_of_hub));
+    assert!(say(&mut session, now, RequestFrame::Unfollow(Unfollow { room: ROOM.to_string() })).iter().any(is_of_hub));
 }
 
 #[test]
 fn soft_state_is_for_those_who_follow() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);
-    let typing = || Asked::Typing(SetTyping { room: ROOM.to_string() });
+    let typing = || RequestFrame::Typing(SetTyping { room: ROOM.to_string() });
     assert!(say(&mut session, now, typing()).is_empty(), "not before the follow is live");
     let mut out = Vec::new();
     session.pump(10, &NoRings, &mut out);
@@ -486,7 +491,7 @@ fn soft_state_is_for_those_who_follow() {
         session.on_soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([person; 16]) }, &mut out);
     }
     assert!(matches!(sent(&out)[..], [Frame::Typing(_)]), "one's own typing is no news");
-    let presence = |availability| Asked::Presence(SetPresence { availability, answer_at: None });
+    let presence = |availability| RequestFrame::Presence(SetPresence { availability, answer_at: None });
     assert_eq!(refused(&say(&mut session, now, presence(0))), "INVALID_ARGUMENT");
     assert!(matches!(say(&mut session, now, presence(2))[..], [Effect::Presence { availability: 2, .. }]));
 }

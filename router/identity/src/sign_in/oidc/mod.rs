@@ -7,6 +7,5 @@ mod pages;
 mod profile;
 mod provider;
 
-pub use pages::go;
-pub(crate) use pages::{CALLBACK, come_back, logout};
-pub use provider::Provider;
+pub(crate) use pages::{CALLBACK, come_back, go, logout};
+pub(crate) use provider::Provider;

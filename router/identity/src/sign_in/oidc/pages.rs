@@ -46,7 +46,7 @@ fn provider(sign_in: &SignIn) -> Result<&Provider, Status> {
 }
 
 /// `GET /v1/sign-in/oidc?return=/rooms/…`: leads to the provider.
-pub async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
+pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
     let _place = sign_in.place(&peer).await?;
     let site = sign_in.site(request.headers(), &peer)?;

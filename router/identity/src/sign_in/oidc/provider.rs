@@ -57,7 +57,7 @@ pub(super) enum OidcError {
 }
 
 /// See the module.
-pub struct Provider {
+pub(crate) struct Provider {
     issuer: Issuer,
     client_id: String,
     secret: Hidden,
@@ -110,7 +110,7 @@ fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
 
 impl Provider {
     /// The one of the settings, if people sign in there.
-    pub fn new(config: &RouterConfig, operators: OperatorRule, transport: Arc<dyn Transport>) -> Option<Self> {
+    pub(crate) fn new(config: &RouterConfig, operators: OperatorRule, transport: Arc<dyn Transport>) -> Option<Self> {
         let sign_in = &config.sign_in;
         let client_id = sign_in.oidc_client_id.clone()?;
         let pairs = sign_in.oidc_require.iter().filter_map(|item| item.split_once('='));
