@@ -1,5 +1,5 @@
-//! What every unary call passes before it is answered, by whatever way it comes: a good token, a place, who calls, how fast, and a
-//! place among the person's.
+//! Admits a unary call, whichever way it comes. In this order: a valid token, a free slot of the router, the caller's
+//! identity, their rate limit, and a free slot of theirs.
 
 use std::sync::{Arc, PoisonError};
 
@@ -17,7 +17,7 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Span;
 
-/// How many unary calls may be under way. Too much at once is refused at once.
+/// Bounds the unary calls in flight. A call beyond the bound is refused at once.
 #[derive(Debug)]
 pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
@@ -39,7 +39,7 @@ impl CallSlots {
         self.all.available_permits() == UNARY_CALLS
     }
 
-    /// The place of an archive.
+    /// Takes the slot of an archive.
     pub(crate) fn take_archive(&self) -> Result<Share, Status> {
         let full = |_| refuse::overloaded("archives of collections at this router", ARCHIVES);
         self.archives.clone().try_acquire_owned().map_err(full)
@@ -56,8 +56,8 @@ impl CallSlots {
     }
 }
 
-/// Who calls, and the call's places. There is none for a token that nobody has signed, nor while its key is looked for. Operators who ask for
-/// the cluster's status are let in also while nobody else is: that is when it is wanted most.
+/// Returns the caller and the call's slots. No slot is taken for a forged token, nor while a token's key is fetched.
+/// Operators may ask for the cluster's status even while the directory is stale, since that is when they need it most.
 pub(crate) async fn admit(
     identity: &Identity,
     slots: &CallSlots,

@@ -26,7 +26,7 @@ use crate::admission::CallSlots;
 use crate::file_store::{self, Store};
 use crate::presence::PresenceRelay;
 
-/// Everything that connections and calls share.
+/// The router's parts, as connections and request handlers use them.
 pub(crate) struct Edge {
     /// The URL that clients reach this router by over gRPC.
     pub(crate) advertise: String,
@@ -34,7 +34,7 @@ pub(crate) struct Edge {
     pub(crate) advertise_ws: String,
     /// Where rooms are.
     pub(crate) directory: Arc<Directory>,
-    /// The way to the nodes.
+    /// Calls to the nodes.
     pub(crate) upstream: Arc<Upstream>,
     /// Followed rooms.
     pub(crate) hubs: Arc<Hubs>,
@@ -66,7 +66,7 @@ impl Edge {
         file_store::required(self.store.as_ref())
     }
 
-    /// Somebody writes something. Says how long they wait for it, if it is more than they may.
+    /// Counts a written message against the person's rate. Returns how long to delay it, if it is beyond that.
     pub(crate) fn paced(&self, who: &Principal, pace: &Mutex<Pace>, action: &Action) -> Option<Duration> {
         if !pace::is_typed(action) {
             return None;
@@ -86,15 +86,15 @@ impl Edge {
         }
     }
 
-    /// A person of this router has read a room so far: told to the person's sessions everywhere, but for the one that knows.
+    /// Tells a new read mark to the person's sessions on all routers, but for the session that set it.
     pub(crate) fn read(&self, session: u64, person: PersonId, room: RoomId, seq: u64) {
         self.sessions.tell(person, Some(session), &SoftEvent::ReadMark { room, seq });
         let signal = Signal { person: bytes(person), room: bytes(room), read_seq: seq, ..Signal::default() };
         self.upstream.signal(Target::Room(room), signal);
     }
 
-    /// Somebody has put a person into a room, or writes to them for the first time: the person's sessions everywhere learn of the room by a read
-    /// mark at its creation.
+    /// A person was added to a room, or is written to for the first time. Their sessions on all routers learn of the
+    /// room by a read mark at its creation.
     pub(crate) fn added(&self, person: PersonId, room: RoomId) {
         self.read(0, person, room, 1);
     }
@@ -107,7 +107,7 @@ impl Edge {
         self.upstream.signal(Target::Room(room), signal);
     }
 
-    /// Returns whether it was passed on.
+    /// Tells a room's local followers that a person types. Returns whether it was passed on.
     pub(crate) fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
         self.hubs.typing(room, person, Instant::now())
     }

@@ -1,11 +1,14 @@
-//! The stateless edge: authenticates people, carries their sessions over gRPC and WebSocket, finds the node that leads a
-//! room's shard, and fans out what happens in followed rooms.
+//! The stateless edge: authenticates people, carries their sessions over gRPC and WebSocket, finds the node that leads
+//! a room's shard, and fans out what happens in followed rooms.
 //!
 //! ```text
 //! grpc, websocket ─▶ connection ─▶ session (sans-IO) ─▶ upstream ─▶ nodes
 //!                        ▲                                 │
 //!                        └────────── hub ◀─────────────────┘
 //! ```
+//!
+//! This crate has the IO and the request handlers. The session and the hub are in `hansard-session`, authentication and
+//! provisioning in `hansard-identity`, and what all of them use, such as `upstream`, in `hansard-router-base`.
 //!
 //! A router keeps nothing: killed, it loses connections, and clients go on elsewhere from their cursors.
 

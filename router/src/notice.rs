@@ -1,4 +1,4 @@
-//! The notice that talks are recorded: once one is published, only those are let in who have accepted it.
+//! The notice that conversations are recorded: once one is published, only people who have accepted it are admitted.
 
 use hansard_domain::Refusal;
 use hansard_proto::cluster::v1::node_call::Call;

@@ -1,4 +1,4 @@
-//! Between the cluster's wire types and the clients'.
+//! Converts the cluster's internal wire types into those that clients see.
 
 use std::ops::RangeInclusive;
 

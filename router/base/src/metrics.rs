@@ -1,4 +1,4 @@
-//! What the router counts. No person, room or token is ever a label.
+//! The router's metrics. No person, room or token is ever a label.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
-//! How fast a person goes on this router, over all sessions and calls. Too many frames are refused; messages only wait, so that no program of before
-//! is refused what it was promised.
+//! A person's rate limits on this router, over all sessions and calls. Frames beyond the limit are refused. Messages
+//! beyond it are only delayed, so that existing programs are not refused what they were promised.
 
 use std::time::Duration;
 
@@ -55,7 +55,7 @@ pub struct Paced {
     pub wait: Duration,
 }
 
-/// See the module.
+/// One person's token buckets: for frames, and for messages from browsers and from programs.
 #[derive(Debug)]
 pub struct Pace {
     frames: Bucket,

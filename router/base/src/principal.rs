@@ -1,4 +1,4 @@
-//! Who is on the other side.
+//! The authenticated person behind a session or a call, and the scopes of their token.
 
 use std::sync::Arc;
 

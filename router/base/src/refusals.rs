@@ -1,5 +1,5 @@
-//! What this router refused to people whom it knows, on its way to the record: counted by person and reason, reported
-//! in rounds to the person's home shard. Bounded: a flood becomes one number.
+//! Reports to the record what this router refused to authenticated people. Refusals are counted by person and reason,
+//! and sent in rounds to the person's home shard, so that a flood becomes one number.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};

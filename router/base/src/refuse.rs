@@ -1,4 +1,4 @@
-//! How the router says no.
+//! Builds the statuses with which the router refuses requests.
 
 use std::time::Duration;
 

@@ -1,4 +1,4 @@
-//! Who is here: every open session, by person and by token, so that a revocation finds them at once.
+//! The registry of open sessions, indexed by person and by token so that a revocation finds them at once.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -1,5 +1,6 @@
-//! People whom the company's directory locks out, whether it speaks SCIM or LDAP. So many at once that it is held to be a mistake stay in until an
-//! operator says that it is right; the leader of meta counts for all routers.
+//! Guards against a mass lockout by the company's directory, be it by SCIM or LDAP. If too many people would be locked
+//! out at once, that is taken for a mistake, and they stay in until an operator confirms it. The leader of meta counts
+//! for all routers.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, OWN_ISSUER};
 use hansard_domain::{PersonId, RequestId};

@@ -1,4 +1,5 @@
-//! Where pages of a long list begin: directories ask for them by number, one after the other, and people are kept by id.
+//! Remembers where the pages of SCIM's list of people begin: directories ask for pages by index, one after the other,
+//! but people are stored by id.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};

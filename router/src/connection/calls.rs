@@ -1,4 +1,4 @@
-//! A session's calls that have not started: they wait until what they are answered with has room.
+//! A session's calls that have not started: they wait until there is room for their answers.
 
 use std::collections::VecDeque;
 
@@ -7,7 +7,7 @@ use hansard_router_base::limits::{CALL_RESERVE, OUTBOUND_HARD_BYTES};
 
 use crate::unary;
 
-/// See the module. Bounded by what a session may have under way.
+/// The calls that wait, bounded by what a session may have in flight.
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     waiting: VecDeque<Call>,

@@ -1,4 +1,4 @@
-//! A session's proposals on their first way to a node: found by a number, without a search.
+//! A session's proposals whose first try is in flight, indexed by number.
 
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::upstream::Ticket;
@@ -18,7 +18,7 @@ pub(super) struct Flight {
     pub(super) span: Span,
 }
 
-/// See the module. Bounded by what a session may have under way.
+/// The proposals in flight, bounded by what a session may have in flight.
 #[derive(Debug, Default)]
 pub(super) struct Flights {
     places: Vec<Option<Flight>>,

@@ -1,4 +1,4 @@
-//! What carries frames: gRPC or WebSocket, behind two traits.
+//! The two traits that a transport (gRPC or WebSocket) implements, and the queue of frames for the client.
 
 use std::collections::VecDeque;
 use std::future::Future;

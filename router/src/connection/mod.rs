@@ -1,9 +1,9 @@
-//! A connection: one task that drives a session over whatever carries its frames.
+//! A connection: one task that drives a session over its transport.
 //!
-//! The task never waits for the client alone. Frames for it wait in a bounded queue; while that is full, follows stay at
-//! their cursors and no pages are read, and beyond it no call starts and nothing more is taken from the client. A client
-//! that takes nothing for 30 s is cut, or one that has much to take and takes too little. So a slow client costs a bounded
-//! queue, and holds nobody up. Nor is anything taken for a while from whoever writes more messages than they may.
+//! The task never waits for the client alone. Frames for the client wait in a bounded queue. While that is full,
+//! follows stay at their cursors and no pages are read; beyond it no call starts and no more frames are read. A client
+//! is cut if it reads nothing for 30 s, or too little of a large backlog. So a slow client costs one bounded queue, and
+//! delays no other. Reading also pauses for a client that writes more messages than it may.
 
 mod calls;
 mod flights;

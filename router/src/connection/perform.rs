@@ -1,4 +1,4 @@
-//! Does what a session wants done.
+//! Performs a session's effects.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub(super) enum Done {
     Page(PageRequest, Result<Page, Status>),
 }
 
-/// See the module.
+/// Performs the effects of one session, and keeps the work that they have started.
 pub(super) struct Performer {
     pub(super) edge: Arc<Edge>,
     pub(super) inbox: Arc<Inbox>,

@@ -1,4 +1,4 @@
-//! Files on their way into a message: uploaded by whoever sends it, and for this message alone.
+//! Attaches uploads to a message. Each must have been uploaded by the sender, and can be used in one message only.
 
 use hansard_domain::file::{files_text, is_media_type};
 use hansard_domain::limits::MAX_FILES;

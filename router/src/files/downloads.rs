@@ -1,5 +1,5 @@
-//! Files of messages, for who may see these. Browsers are told to store what comes, whatever it says of itself; what they show are previews
-//! alone, which were made here.
+//! Serves the files of a message to those who may see it. Browsers are told to save a file, whatever type it claims;
+//! they display only previews, which routers have made.
 
 use std::io::Write;
 use std::pin::pin;

@@ -1,5 +1,5 @@
-//! Files over HTTP: uploads by tus 1.0, and downloads by range. The store keeps all that there is to keep, so that any router goes on with
-//! what another one began.
+//! Files over HTTP: uploads by tus 1.0, and downloads by range. All state is in the store, so that any router can
+//! continue what another one began.
 //!
 //! | request | does |
 //! |---|---|

@@ -1,4 +1,4 @@
-//! Which part of a file is wanted.
+//! Parses the `Range` header.
 
 use std::ops::Range;
 

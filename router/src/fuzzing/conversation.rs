@@ -1,4 +1,4 @@
-//! A session without anything around it.
+//! A session without a connection, hubs or nodes.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};

@@ -1,5 +1,5 @@
-//! For `tests/fuzz`, not part of the library's interface: what reads bytes from clients, key servers and nodes, and is
-//! private to the crate.
+//! For `tests/fuzz`, not part of the library's interface: entry points to the code that reads bytes from clients, key
+//! servers and nodes.
 
 mod calls;
 mod conversation;

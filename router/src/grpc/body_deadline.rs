@@ -1,4 +1,4 @@
-//! A request's body that must be there in time: a client that dribbles must not keep a call's place meanwhile.
+//! A request body with a deadline, so that a client that sends slowly cannot keep a call's slot.
 
 use std::pin::Pin;
 use std::task::{Context, Poll};
@@ -10,7 +10,7 @@ use hyper::body::{Body, Frame, SizeHint};
 use tokio::time::{Sleep, sleep};
 use tonic::codegen::StdError;
 
-/// See the module.
+/// A body that fails once its deadline has passed.
 pub(super) struct DeadlineBody<B> {
     body: Pin<Box<B>>,
     within: Duration,

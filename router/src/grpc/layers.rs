@@ -1,4 +1,4 @@
-//! Everything that a gRPC request passes before it is dispatched, on one screen.
+//! The middleware that a gRPC request passes before it is dispatched.
 
 use std::convert::Infallible;
 use std::pin::Pin;

@@ -1,4 +1,5 @@
-//! Frames on their way from a session to HTTP/2: whatever waits is taken at once, and one side wakes the other once for many.
+//! The queue of frames from a session to HTTP/2. The reader takes all that waits at once, so that one wake-up serves
+//! many frames.
 
 use std::collections::VecDeque;
 use std::pin::Pin;

@@ -1,4 +1,4 @@
-//! gRPC reflection: tools learn services and messages from the router itself. Of what clients may call, not of the cluster's inside.
+//! gRPC reflection, from which tools learn the public services and messages. The cluster's internal ones are left out.
 
 use hansard_proto::pool;
 use tonic::service::Routes;

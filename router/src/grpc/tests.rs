@@ -1,4 +1,4 @@
-//! Connections without a purpose.
+//! Tests of connections that are opened and not used.
 
 use futures_util::FutureExt;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};

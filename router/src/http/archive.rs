@@ -1,5 +1,6 @@
-//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It is made by the same
-//! code and the same calls, each in the name of whoever asks, and in memory: no text touches a router's disk.
+//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It
+//! is made by the same code and the same calls, each in the caller's name, and in memory: no text touches a router's
+//! disk.
 
 use std::cell::Cell;
 use std::sync::Arc;

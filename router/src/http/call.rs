@@ -1,4 +1,4 @@
-//! `POST /v1/call/{service}/{method}`: every unary call as ProtoJSON, for whoever has HTTP and no gRPC.
+//! `POST /v1/call/{service}/{method}`: every unary call as ProtoJSON, for clients that have no gRPC.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -1,4 +1,5 @@
-//! A request's head has to come soon once it has begun; between two requests a connection may be idle for far longer, as load balancers keep theirs.
+//! A deadline for a request's head, from its first byte on. Between two requests a connection may be idle for far
+//! longer, since load balancers keep theirs open.
 
 use std::io;
 use std::pin::Pin;
@@ -34,7 +35,7 @@ impl Answering {
     }
 }
 
-/// See the module.
+/// A connection whose request heads must arrive in time.
 pub(super) struct Heads<T> {
     io: T,
     answering: Answering,

@@ -1,4 +1,4 @@
-//! The HTTP front: pages, calls and WebSocket sessions on one listener. [`routes`] says which path does what.
+//! The HTTP server: pages, calls and WebSocket sessions on one listener. [`routes`] maps paths to handlers.
 
 mod archive;
 mod call;

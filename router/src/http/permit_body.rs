@@ -1,4 +1,5 @@
-//! An answer that keeps its call's places until its client has taken it: whoever reads slowly has fewer calls, and nobody else has.
+//! A response body that holds its call's slots until the client has read it, so that a slow reader uses up only its own
+//! share.
 
 use std::convert::Infallible;
 use std::pin::Pin;
@@ -11,7 +12,7 @@ use hyper::body::{Body, Frame, SizeHint};
 /// Bytes that are given to the connection at a time.
 const PART: usize = 32 << 10;
 
-/// See the module.
+/// The unsent rest of a response, and the slots that it holds.
 #[derive(Debug)]
 pub(super) struct PermitBody {
     rest: Bytes,

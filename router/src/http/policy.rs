@@ -1,4 +1,5 @@
-//! What browsers are told of every answer: nothing of other hosts is loaded, no text becomes code, and no other page frames this one.
+//! The security headers of every response: nothing is loaded from other hosts, no text becomes code, and no other page
+//! may frame this one.
 
 use ::http::header::{CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS};
 use ::http::{HeaderMap, HeaderName, HeaderValue};

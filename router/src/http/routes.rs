@@ -1,4 +1,4 @@
-//! Which path does what.
+//! The table of HTTP routes.
 
 use std::sync::Arc;
 

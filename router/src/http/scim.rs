@@ -1,4 +1,4 @@
-//! `/scim/v2/…`: what the company's directory says of people and groups.
+//! `/scim/v2/…`: admits a request of the company's directory, and passes it to SCIM.
 
 use std::sync::Arc;
 

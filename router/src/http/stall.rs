@@ -1,4 +1,4 @@
-//! A connection whose client takes nothing for long is cut.
+//! Cuts a connection whose client has stopped reading.
 
 use std::io;
 use std::pin::Pin;
@@ -8,7 +8,7 @@ use hansard_router_base::limits::ANSWER_STALLED;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// See the module.
+/// A connection whose writes must make progress.
 pub(super) struct Stall<T> {
     io: T,
     /// Set while something waits for the client.

@@ -1,7 +1,7 @@
-//! Presence as this router knows it, and how often changes of it are passed on. Sans-IO.
+//! The presence that this router knows of, and how often changes are passed on. Sans-IO, but for [`relay`].
 //!
-//! It is soft state: what a person says holds as long as the router where the person is says it again ([`Repeats`]), and ends where
-//! nobody does any more. The newest that a person said holds, whichever way it comes.
+//! Presence is soft state: it lasts as long as the person's router repeats it ([`repeats`]), and expires otherwise. The
+//! person's newest statement wins, whichever way it arrives.
 
 mod relay;
 mod repeats;
@@ -63,7 +63,7 @@ struct Passed {
     held: Option<Change>,
 }
 
-/// See the module.
+/// The presence of each person that this router knows of.
 #[derive(Debug, Default)]
 pub(crate) struct Presences {
     known: HashMap<PersonId, PresenceEntry>,

@@ -1,4 +1,4 @@
-//! Presence on its way: to those here who share a room with the person, and to the other routers for theirs.
+//! Passes a person's presence on: to local sessions that share a room with them, and to the other routers for theirs.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;

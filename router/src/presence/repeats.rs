@@ -1,5 +1,5 @@
-//! Whose presence is to be told to the other routers again, and when: in turn, and in bytes a second that do not grow with the number of
-//! people. The more there are, the longer each turn takes, and the longer holds what is told.
+//! Schedules the repetition of local people's presence to the other routers, round robin, at a byte rate that does not
+//! grow with the number of people. With more people a round takes longer, and each announcement is valid for longer.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
@@ -20,7 +20,7 @@ struct Turn {
     bytes: usize,
 }
 
-/// See the module.
+/// The schedule of repetitions.
 #[derive(Debug)]
 pub(crate) struct Repeats {
     /// Those who are here and have said something, next first.

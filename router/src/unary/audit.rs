@@ -1,4 +1,4 @@
-//! `AuditService`: what those do who answer for the record, and the notice.
+//! `AuditService`: the calls of those who are responsible for the record, and the notice.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;

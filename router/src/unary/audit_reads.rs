@@ -1,4 +1,4 @@
-//! What auditors look at. The node that answers has the look committed first.
+//! Reads by auditors. The node commits an entry about the read before it answers.
 
 use bytes::Bytes;
 use data_encoding::HEXLOWER;

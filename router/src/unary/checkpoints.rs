@@ -1,4 +1,4 @@
-//! `ClusterService.GetCheckpoints`: how all records stand.
+//! `ClusterService.GetCheckpoints`: the checkpoints of all shards' records.
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::ShardId;

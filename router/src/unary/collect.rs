@@ -1,4 +1,5 @@
-//! Collections of messages in a case, and their export. What is shown of them is looked at room by room, as talks are.
+//! Collections of messages in a case, and their export. Their messages are read room by room, like an auditor's other
+//! reads.
 
 use std::collections::BTreeMap;
 

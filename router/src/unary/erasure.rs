@@ -1,4 +1,4 @@
-//! `AuditService.ErasePerson`: all that somebody has said is erased, room by room and shard by shard.
+//! `AuditService.ErasePerson`: erases all that a person has said, room by room and shard by shard.
 
 use hansard_domain::{PersonId, RequestId, RoomId};
 use hansard_proto::cluster::v1::FindNextRoom;

@@ -1,4 +1,5 @@
-//! Pages over several shards: shard by shard, each ascending by id. A page token is the shard's ordinal and the last id.
+//! Pages over several shards: shard by shard, each ascending by id. A page token is the shard's ordinal and the last
+//! id.
 
 use std::future::Future;
 

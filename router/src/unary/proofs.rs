@@ -1,4 +1,4 @@
-//! What exports and proofs of single entries are made of besides these, for whoever has no worker's certificate.
+//! What exports and proofs of single entries need besides the entries, for clients without a worker's certificate.
 
 use hansard_domain::ShardId;
 use hansard_domain::limits::MAX_PAGE;

@@ -1,4 +1,4 @@
-//! Files that nobody can open, for records officers.
+//! Quarantined files, for records officers.
 
 use data_encoding::HEXLOWER;
 use hansard_proto::cluster::v1 as wire;

@@ -1,4 +1,4 @@
-//! `PolicyService.RehearsePolicy`: a rule book is tried on what was said lately, shard by shard.
+//! `PolicyService.RehearsePolicy`: tries a rule book on recent messages, shard by shard.
 
 use std::ops::RangeInclusive;
 

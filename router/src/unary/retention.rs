@@ -1,4 +1,4 @@
-//! `AuditService`: for how long contents are kept, and must be.
+//! `AuditService`: for how long contents may and must be kept.
 
 use hansard_domain::GroupId;
 use hansard_domain::limits::MAX_PAGE;

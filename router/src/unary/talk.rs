@@ -1,4 +1,4 @@
-//! What `MessageService` shows of rooms beside their one order: threads, pins, and what was said to the caller.
+//! The parts of `MessageService` that list threads, pins, and the messages that mention the caller.
 
 use std::cmp::Reverse;
 

@@ -1,4 +1,4 @@
-//! People, credentials, groups and acts as clients see them.
+//! Converts people, credentials, groups and acts into what clients see.
 
 use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::audit::Kept;

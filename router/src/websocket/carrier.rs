@@ -1,4 +1,4 @@
-//! Frames in WebSocket messages.
+//! Carries frames in WebSocket messages.
 
 use std::future::poll_fn;
 use std::pin::Pin;

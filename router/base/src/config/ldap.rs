@@ -1,4 +1,4 @@
-//! What a router is told of the company's directory.
+//! Settings for the company's LDAP directory.
 
 use std::path::PathBuf;
 
@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::config::Hidden;
 
-/// See the module. Without addresses there is no such directory.
+/// The settings of an LDAP directory. Without `urls` there is none.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct LdapConfig {

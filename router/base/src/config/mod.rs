@@ -1,4 +1,4 @@
-//! What a router must be told.
+//! A router's settings, and their validation.
 
 mod ldap;
 mod sign_in;

@@ -1,4 +1,4 @@
-//! What a router is told of how people come in by a browser.
+//! Settings for signing in by a browser.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ const MAX_SESSION_HOURS: u64 = 400 * 24;
 /// Google's, where everybody in the world has an account.
 const GOOGLE: &str = "accounts.google.com";
 
-/// A text that is shown to nobody.
+/// A secret text, which `Debug` does not print.
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Hidden(pub String);
@@ -23,7 +23,7 @@ impl fmt::Debug for Hidden {
     }
 }
 
-/// See the module.
+/// The settings for signing in by a browser.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct SignInConfig {

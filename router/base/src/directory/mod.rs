@@ -1,4 +1,5 @@
-//! Where rooms are, who leads what, who is revoked, and how fresh that is.
+//! The router's view of the cluster: which shard has a room, which node leads it, which tokens are revoked, and how
+//! fresh all that is.
 
 mod reports;
 mod revoked;

@@ -1,8 +1,9 @@
-//! What each linked node said last of where shards are and who leads them.
+//! Each linked node's latest report of the placement and of the shards' leaders.
 //!
-//! What the directory holds only grows newer, so that no news of before undoes it: who led in an earlier term is no leader. But a
-//! cluster that was restored from a copy goes on from an earlier time, and what was known of it comes to pass no more. That is so when
-//! no node that is linked says it any more, for longer than any election takes.
+//! The directory only moves forward, so that a late update cannot bring back the leader of an earlier term. A cluster
+//! that was restored from a backup, however, goes on from an earlier state, and may never reach what the directory
+//! holds. These reports show that case: no linked node has confirmed the directory's state for longer than any election
+//! takes.
 
 use std::collections::HashMap;
 
@@ -11,11 +12,11 @@ use hansard_proto::cluster::v1 as edge;
 
 use crate::conn_id::ConnId;
 
-/// See the module.
+/// The latest report from each link.
 #[derive(Debug, Default)]
 pub(super) struct NodeReports(HashMap<ConnId, NodeReport>);
 
-/// One node's.
+/// What one node has reported.
 #[derive(Debug, Default)]
 struct NodeReport {
     revision: u64,

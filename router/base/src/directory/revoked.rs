@@ -1,4 +1,4 @@
-//! Up to when a person's tokens are revoked.
+//! The time up to which a person's tokens are revoked.
 
 use hansard_runtime::{Clock, Moment};
 

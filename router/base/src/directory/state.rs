@@ -1,4 +1,4 @@
-//! What the nodes have told, merged. Sans-IO.
+//! The directory's state, merged from the updates of all nodes. Sans-IO.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -58,7 +58,7 @@ pub struct Changes {
     pub notice: bool,
 }
 
-/// What the notice that is in force says of somebody.
+/// Whether the current notice lets a person in.
 #[derive(Debug, PartialEq)]
 pub enum NoticeStanding {
     /// The person has accepted it, or there is none.

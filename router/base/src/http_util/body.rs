@@ -1,4 +1,4 @@
-//! A request's body: all of it, in time, and no more than may be.
+//! Reads a whole request body, within a deadline and a size limit.
 
 use axum::body::Body;
 use futures_util::StreamExt;

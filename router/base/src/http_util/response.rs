@@ -1,4 +1,4 @@
-//! Answers as programs read them: JSON, refusals as `google.rpc.Status`.
+//! JSON responses, with refusals as `google.rpc.Status`.
 
 use ::http::header::{CACHE_CONTROL, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
 use ::http::{HeaderValue, StatusCode};

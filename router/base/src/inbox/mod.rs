@@ -1,4 +1,5 @@
-//! What others leave for a connection: answers of nodes, rooms with news, soft state, and orders from the router itself.
+//! A connection's inbox, filled by other tasks: outcomes of proposals, rooms with new entries, soft state, and the
+//! router's order to close.
 
 mod outcome;
 
@@ -13,7 +14,7 @@ pub use outcome::{CallResult, Lost, ProposalOutcome};
 
 use crate::limits::INBOX_SIGNALS;
 
-/// Something that is not kept: it is dropped when the client is slow.
+/// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
     /// Somebody types.
@@ -68,7 +69,7 @@ impl SoftEvent {
     }
 }
 
-/// An order to leave.
+/// The router's order to close a session.
 #[derive(Debug, Clone, PartialEq)]
 pub struct CloseOrder {
     /// Why.
@@ -77,7 +78,7 @@ pub struct CloseOrder {
     pub after: Option<std::time::Duration>,
 }
 
-/// What was left since the last look.
+/// What has arrived since the connection last emptied its inbox.
 #[derive(Debug, Default)]
 pub struct InboxContents {
     /// What became of proposals, by their numbers.

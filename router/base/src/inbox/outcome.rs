@@ -17,7 +17,7 @@ pub enum Lost {
     Late,
 }
 
-/// What a try of a call came to.
+/// The result of one try of a call.
 pub type CallResult = Result<Outcome, Lost>;
 
 /// What became of a session's proposal.

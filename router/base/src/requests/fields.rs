@@ -1,4 +1,4 @@
-//! Fields of requests, checked. Each error names the field and says what is wanted.
+//! Validates the fields of requests. Each error names the field and says what is expected.
 
 use hansard_domain::limits::{
     DEFAULT_PAGE, MAX_NAME_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_STALENESS_MS,

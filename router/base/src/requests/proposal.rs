@@ -1,4 +1,4 @@
-//! A change that a person wants in a room.
+//! A validated change to a room, ready to be proposed to its shard.
 
 use bytes::Bytes;
 use hansard_domain::{Action, RequestId, RoomId};

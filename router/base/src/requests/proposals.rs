@@ -1,4 +1,4 @@
-//! Requests for changes in rooms, checked and made into proposals.
+//! Validates requests for changes in rooms, and turns them into proposals.
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_MENTION_GROUPS, MAX_MENTIONS};

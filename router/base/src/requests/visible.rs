@@ -1,5 +1,5 @@
-//! Texts that look like what they are. Two names that differ in characters which nobody sees are one to people, and two to everything
-//! else.
+//! Detects invisible characters. Two names that differ only in such characters look the same to people, but are
+//! different to programs.
 
 use std::ops::RangeInclusive;
 

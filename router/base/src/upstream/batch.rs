@@ -1,4 +1,4 @@
-//! What waits for a link: encoded as it comes, and drained in batches.
+//! A link's send queue: items are encoded as they come, and drained in batches.
 
 use std::collections::VecDeque;
 use std::task::Waker;
@@ -47,7 +47,7 @@ impl Item<'_> {
     }
 }
 
-/// See the module. A batch is the bytes of a `LinkRequest`, whose items can be put one after the other.
+/// The queued batches. A batch is the bytes of a `LinkRequest`, whose items can be concatenated.
 #[derive(Debug, Default)]
 pub(super) struct Batches {
     /// Full, or to come before what did not fit into them.

@@ -1,5 +1,5 @@
-//! A call, tried until it is answered or its time is over. Every call may be tried again: reads change nothing, and
-//! whatever changes something carries a request id.
+//! Retries a call until it is answered or its deadline has passed. Every call is safe to retry: reads change nothing,
+//! and changes carry a request id.
 
 use std::sync::Arc;
 use std::time::Duration;

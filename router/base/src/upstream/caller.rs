@@ -1,4 +1,4 @@
-//! Who waits for an answer, and is told.
+//! Delivers a node's answer to the future or session that made the call.
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use tokio::sync::oneshot;
 use crate::inbox::{CallResult, Inbox, ProposalOutcome};
 use crate::requests::proposal::Committed;
 
-/// See the module.
+/// Where the answer to a call goes.
 #[derive(Debug)]
 pub enum Caller {
     /// A future of its own.
@@ -18,7 +18,7 @@ pub enum Caller {
     Session(Arc<Inbox>, u32),
 }
 
-/// Answers on their way: each session is woken once, when all of its answers are there.
+/// Delivers a batch of answers, and wakes each session once, when all of its answers are there.
 #[derive(Debug, Default)]
 pub(super) struct Answers {
     wake: Vec<Arc<Inbox>>,

@@ -1,4 +1,4 @@
-//! A live link to a node: what may be sent over it, and who waits for an answer.
+//! The sending half of an open link to a node, and the calls that wait for answers on it.
 
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -24,7 +24,7 @@ use crate::conn_id::ConnId;
 use crate::inbox::{CallResult, Lost};
 use crate::requests::proposal::Committed;
 
-/// See the module.
+/// An open link to one node.
 #[derive(Debug)]
 pub struct Conn {
     pub id: ConnId,

@@ -1,4 +1,4 @@
-//! To the nodes: one link each, batched both ways, and calls that find the leader.
+//! Calls to the nodes: one link to each, batched in both directions, with retries that find the shard's leader.
 
 mod batch;
 mod call;
@@ -35,7 +35,7 @@ use crate::metrics::Metrics;
 use crate::seams::Seams;
 use batch::Item;
 
-/// All links.
+/// The open links to all nodes, and the calls over them.
 pub struct Upstream {
     directory: Arc<Directory>,
     seams: Seams,
@@ -45,7 +45,7 @@ pub struct Upstream {
     conns: RwLock<HashMap<NodeId, Arc<Conn>>>,
     generation: AtomicU64,
     review: Notify,
-    /// Wakes those who keep other addresses of a node: it may be linked no more.
+    /// Wakes the tasks that wait with another address of a node, whose link may have ended.
     unlinked: Notify,
     /// Wakes calls that wait for a leader: some shard has another one.
     led: Notify,

@@ -1,4 +1,4 @@
-//! What one person may have under way of what nodes bound most tightly: pages, whose answers are far larger than their questions.
+//! Bounds the paged reads that one person has in flight, since their answers are far larger than their requests.
 
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::cluster::v1::node_call::Call;
@@ -17,7 +17,7 @@ impl Upstream {
     /// Acquires a permit for a paged read; waits while this person has too many under way. `None` for other calls.
     ///
     /// # Errors
-    /// There was no leave in the time of a call; nothing was done.
+    /// No permit came free within the time of a call; nothing was done.
     pub(super) async fn page_permit(
         &self,
         who: Option<&Principal>,
@@ -29,7 +29,7 @@ impl Upstream {
         share.map(Some).ok_or_else(|| refuse::overloaded("pages of a person at a shard", PAGES_PER_PERSON))
     }
 
-    /// Leave for a page, if it can be had at once.
+    /// A permit for a paged read, if one is free now.
     pub(super) fn try_page_permit(&self, who: &Principal, target: Target) -> Option<Share> {
         self.pages.take(self.holder(who, target))
     }

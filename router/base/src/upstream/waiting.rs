@@ -20,7 +20,7 @@ pub(super) struct Waiting {
     pub(super) lane: Option<usize>,
 }
 
-/// See the module. At most [`LINK_CALLS`]; found by their place, without a search.
+/// The calls that wait on one link, at most [`LINK_CALLS`]. They are found by their slot, without a search.
 #[derive(Debug, Default)]
 pub(super) struct WaitingCalls {
     places: Vec<Slot>,

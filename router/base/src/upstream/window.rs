@@ -1,5 +1,5 @@
-//! How many calls a node is given at a time. What is beyond that waits here, where it can be shared fairly: a node
-//! refuses whoever comes when it has enough, and a stream that it holds back holds up everybody.
+//! Bounds the calls that a node has in flight from this router. Further calls wait here, where they can be scheduled
+//! fairly: a full node refuses any caller, and back pressure on the stream would stall all of them.
 
 use bytes::BytesMut;
 use hansard_domain::{PersonId, ShardId};
@@ -7,7 +7,7 @@ use hansard_runtime::FairQueue;
 
 use crate::limits::{HELD_BYTES, HELD_LEAST_BYTES, WINDOW_CALLS, WINDOW_CALLS_PER_SHARD};
 
-/// See the module.
+/// Counts a link's calls in flight, and queues those beyond the bound.
 #[derive(Debug, Default)]
 pub(super) struct Window {
     lanes: Vec<Lane>,

@@ -1,20 +1,10 @@
-//! Accounts, for whoever signs people in and for calls about them. [`Edge::accounts`] has all of it.
+//! Reads and changes people's accounts and credentials, which the cluster's `meta` group keeps.
 //!
-//! **Who somebody is.** [`Accounts::person`] finds the person for an issuer's subject, as the company's sign-in says it, and makes one
-//! known who never came; [`Accounts::by_user_name`] finds who has an account. What comes back is a
-//! [`Holder`]: [`Holder::check_active`] refuses whoever has left the company.
+//! A browser's session is a [`Secret`] in a cookie, of which the cluster keeps only the hash. The page never sees it:
+//! it gets a token that is derived from it, is good for an hour, and needs no write. Ending a credential cuts its live
+//! sessions within a second.
 //!
-//! **Signing in.** [`Accounts::begin_session`] makes a browser's session: its [`Secret`] goes into the cookie, and the server keeps the
-//! hash. [`Accounts::by_secret`] finds who holds a secret, be it of a browser or an invitation. [`Accounts::page_token`] derives what a page
-//! shows instead, for an hour, without a write. [`Accounts::end`] ends one credential and [`Accounts::end_all`] all of a person's; live
-//! sessions are cut within a second.
-//!
-//! **Passwords and passkeys** are kept as texts and bytes that this module does not look into: [`Accounts::password`],
-//! [`Accounts::set_password`], [`Accounts::passkey`], [`Accounts::add_passkey`].
-//!
-//! **Invitations.** [`Accounts::by_secret`] says who is invited, and [`Accounts::accept`] gives them an account.
-//!
-//! Every change has a request id, which whoever repeats it gives again.
+//! Passwords and passkeys are opaque to this module. Every change has a request id, which a retry must repeat.
 
 mod secret;
 
@@ -45,7 +35,7 @@ pub use secret::{PageToken, Secret, sha256};
 /// Longest name of a session or a passkey that is kept, bytes: providers stay below 50, and authenticators below 100.
 const MAX_NAME_BYTES: usize = 256;
 
-/// See the module.
+/// Calls to `meta` about accounts and credentials.
 #[derive(Clone, Copy)]
 pub struct Accounts<'a> {
     upstream: &'a Upstream,
@@ -53,7 +43,7 @@ pub struct Accounts<'a> {
     entropy: &'a dyn Entropy,
 }
 
-/// Somebody, as meta knows them.
+/// A person with their account, as `meta` has them.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Holder {
     /// The person.
@@ -66,7 +56,7 @@ pub struct Holder {
     pub notice: u64,
 }
 
-/// A credential and whom it lets in; for an invitation, who invited.
+/// A credential with its holder; for an invitation, the holder is the person who invited.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct HeldCredential {
     /// Its id.

@@ -1,4 +1,4 @@
-//! Secrets that let somebody in, as text: `hansard_` and base64url. The server keeps their hashes alone.
+//! Bearer secrets, written as `hansard_` and base64url. The cluster keeps only their hashes.
 
 use aws_lc_rs::digest::{Context, SHA256};
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair, UnparsedPublicKey};

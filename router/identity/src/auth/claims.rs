@@ -1,4 +1,4 @@
-//! What a token says, and whether that is good enough.
+//! A token's claims, and the rules by which they are accepted.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -155,7 +155,7 @@ pub struct Checked {
     pub operator: bool,
 }
 
-/// Whom tokens must be of and for, and what they say of operators.
+/// The issuer and audience that tokens must have, and the claims that name people and operators.
 pub struct TokenRules {
     pub issuer: String,
     pub audience: String,

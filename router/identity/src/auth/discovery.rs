@@ -1,4 +1,4 @@
-//! What an identity provider says of itself (OpenID Connect Discovery).
+//! Reads an identity provider's metadata (OpenID Connect Discovery).
 
 use std::path::PathBuf;
 use std::sync::Arc;

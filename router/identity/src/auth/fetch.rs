@@ -1,4 +1,4 @@
-//! Asks an identity provider over HTTP or HTTPS, through the transport seam.
+//! A small HTTP and HTTPS client for identity providers, over the transport seam.
 
 use std::io;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! A bounded memory: two generations of half as many; what is asked for moves to the younger one.
+//! A bounded cache of two generations, each half of its size. An entry that is read moves to the younger one.
 
 use std::collections::HashMap;
 use std::hash::Hash;

@@ -21,7 +21,7 @@ struct Key {
     key: DecodingKey,
 }
 
-/// See the module.
+/// The keys of one JSON Web Key Set.
 #[derive(Default)]
 pub struct KeySet(Vec<Key>);
 

@@ -1,4 +1,4 @@
-//! The keys that tokens may be signed with, read again and again from where they are kept.
+//! The keys that tokens may be signed with, reloaded periodically from their file or URL.
 
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -82,7 +82,7 @@ pub(super) struct Keys {
     clock: Arc<dyn Clock>,
 }
 
-/// The keys as last told.
+/// The keys as they were last loaded.
 #[derive(Default)]
 struct CachedKeys {
     set: Arc<KeySet>,

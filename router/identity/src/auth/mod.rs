@@ -1,4 +1,4 @@
-//! Who holds a token. No token and no claim of one is ever logged.
+//! Authentication: verifies a token, and finds the person who holds it. No token and no claim of one is ever logged.
 
 mod claims;
 mod discovery;

@@ -1,4 +1,4 @@
-//! Tokens that the cluster itself knows: of people, of bots, and of pages whose browser is signed in.
+//! Tokens that the cluster itself has issued: to people, to bots, and to the pages of signed-in browsers.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -29,7 +29,7 @@ enum What {
 /// A credential, and when a node said so, seconds since 1970.
 type CachedCredential = (Arc<HeldCredential>, i64);
 
-/// See the module.
+/// Checks the cluster's own tokens, with a cache of their credentials.
 #[derive(Debug)]
 pub(super) struct OwnTokens {
     known: Mutex<Generations<CredentialId, CachedCredential>>,

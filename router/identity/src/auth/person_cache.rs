@@ -1,4 +1,4 @@
-//! Who was resolved lately, so that a reconnect storm does not fall on the meta group.
+//! A cache of recently resolved people, so that a reconnect storm does not reach the meta group.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -7,7 +7,7 @@ use hansard_router_base::limits::PEOPLE_CACHE;
 
 use super::generations::Generations;
 
-/// A person as last told by meta.
+/// A person as `meta` last reported them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct CachedPerson {
     pub(super) person: PersonId,

@@ -1,4 +1,4 @@
-//! Who is an operator, by a claim that every provider writes in its own way.
+//! Decides whether a token is an operator's, by a claim that every provider writes in its own way.
 
 use serde_json::{Map, Value};
 

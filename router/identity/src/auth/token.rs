@@ -1,4 +1,4 @@
-//! A token as text: what it says of itself, and whether a key has signed it.
+//! Parses a JSON Web Token, and verifies its signature.
 
 use data_encoding::BASE64URL_NOPAD;
 use jsonwebtoken::{Algorithm, DecodingKey, crypto};

@@ -1,4 +1,4 @@
-//! Somebody of the directory, as they are here.
+//! Creates or updates the account of a person from their LDAP entry.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal, RequestId};

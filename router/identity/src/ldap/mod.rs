@@ -1,6 +1,8 @@
-//! The company's directory over LDAP: people sign in by the password that they have there, and whom it has, Hansard has.
+//! The company's directory over LDAP: people sign in by the password that they have there, and their accounts follow
+//! its entries.
 //!
-//! Every router has passwords checked. One of them, whose turn it is, looks again and again who has come, changed or left.
+//! Every router has the directory check passwords. One router at a time holds a lease, and polls for people who have
+//! come, changed or left.
 
 mod accounts;
 mod sync;
@@ -28,7 +30,7 @@ const CHECKS: usize = 32;
 /// How long a check may wait for that.
 const PATIENCE: Duration = Duration::from_secs(10);
 
-/// See the module.
+/// The client for the company's directory, with its settings.
 pub struct Ldap {
     directory: Directory,
     every: Duration,

@@ -1,4 +1,4 @@
-//! The look, again and again, who is in the directory: by the one router whose turn it is.
+//! Polls the directory for people and groups, on the one router that holds the lease.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::time::Duration;
@@ -38,7 +38,7 @@ const LAG_S: i64 = 4 * 3_600;
 /// Servers whose marks are remembered.
 const SERVERS: usize = 16;
 
-/// Why a look came to nothing.
+/// Why a round of the sync failed.
 #[derive(Debug, thiserror::Error)]
 enum SyncError {
     #[error(transparent)]
@@ -55,7 +55,7 @@ impl From<Status> for SyncError {
     }
 }
 
-/// What was known after the look before.
+/// What one round of the sync remembers for the next.
 #[derive(Default)]
 struct SyncState {
     /// Of each entry that was taken over its mark: whom a server has shown is among those of that server.

@@ -1,4 +1,5 @@
-//! What a directory's token may not do alone. It is asked of a second operator, and the directory is told to try again.
+//! Changes that a directory's token may not make alone. They are put to a second operator, and the directory is told to
+//! try again.
 
 use hansard_domain::meta::accounts::{AccountAction, Attributes, Deed};
 use hansard_domain::{PersonId, Refusal};

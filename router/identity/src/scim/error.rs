@@ -1,4 +1,4 @@
-//! What a provider is told when something is refused: RFC 7644, 3.12.
+//! Error responses: RFC 7644, 3.12.
 
 use hansard_domain::Refusal;
 use hansard_proto::rpc::Status;

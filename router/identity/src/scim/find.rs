@@ -1,4 +1,4 @@
-//! People, looked up by what a company's directory knows them by, or listed.
+//! Finds people by the attributes that a directory filters on, or lists them.
 
 use hansard_domain::PersonId;
 use hansard_proto::cluster::v1 as wire;

@@ -1,4 +1,4 @@
-//! Groups, as the company's directory keeps them. Members are changed one by one, however many there are.
+//! The resource `Groups`. Members are changed one by one, however many there are.
 
 use std::collections::{BTreeMap, BTreeSet};
 

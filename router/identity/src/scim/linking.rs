@@ -1,4 +1,4 @@
-//! Who a person of the company's directory is at the company's sign-in, and whether they may be locked out.
+//! Links a SCIM user to their identity at the company's sign-in, and decides whether they may be locked out.
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
 use hansard_domain::{PersonId, Refusal};

@@ -1,7 +1,8 @@
-//! SCIM 2.0 (RFC 7643 and 7644): the company's directory says who is there, by a token with the scope `provision`.
+//! SCIM 2.0 (RFC 7643 and 7644): the company's directory provisions people and groups, by a token with the scope
+//! `provision`.
 //!
-//! A person is who has an account with a user name; who leaves the directory is locked out, never deleted. [`answer`] takes a request to
-//! `/scim/v2`, and is all that the HTTP front needs to know.
+//! A SCIM user is a person whose account has a user name. People who leave the directory are locked out, never deleted.
+//! The HTTP server needs only [`answer`].
 
 mod approval;
 mod error;
@@ -42,7 +43,7 @@ const MAX_COUNT: u32 = 1_000;
 /// Resources in a page when the provider does not say.
 const DEFAULT_COUNT: usize = 100;
 
-/// Whoever asks, and where.
+/// The context of one request: its caller, and the URL that it came by.
 pub struct Scim<'a> {
     identity: &'a Identity,
     who: Principal,
@@ -50,7 +51,7 @@ pub struct Scim<'a> {
     base: String,
 }
 
-/// What is answered.
+/// A response before it is encoded.
 #[derive(Default)]
 struct ScimResponse {
     status: u16,

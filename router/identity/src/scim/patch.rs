@@ -1,4 +1,4 @@
-//! Changes of a part of a resource: RFC 7644, 3.5.2, and what Entra ID and Okta make of it.
+//! `PATCH` operations: RFC 7644, 3.5.2, and the dialects of Entra ID and Okta.
 
 use serde_json::{Map, Value, json};
 

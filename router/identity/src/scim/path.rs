@@ -1,4 +1,4 @@
-//! Where an attribute is, and by what resources are searched: RFC 7644, 3.4.2.2 and 3.5.2, as far as providers use them.
+//! Attribute paths and filters: RFC 7644, 3.4.2.2 and 3.5.2, as far as providers use them.
 
 use serde_json::{Deserializer, Map, Value};
 

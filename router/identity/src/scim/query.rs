@@ -1,4 +1,4 @@
-//! What is asked of a list, and which attributes are shown.
+//! The parameters of a list request, and the choice of attributes in responses.
 
 use hansard_domain::limits::MAX_PAGE;
 use serde_json::{Map, Value, json};

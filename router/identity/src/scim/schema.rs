@@ -1,4 +1,4 @@
-//! What there is, for providers that ask: RFC 7643, 5 to 7.
+//! The discovery endpoints: RFC 7643, 5 to 7.
 
 use serde_json::{Value, json};
 

@@ -1,4 +1,5 @@
-//! People, as the company's directory keeps them. What it says is kept whole, and given back; what everybody sees is taken from it.
+//! The resource `Users`. What the directory sends is stored whole and given back; the person's visible profile is taken
+//! from it.
 
 use hansard_domain::meta::accounts::{Account, AccountAction, Attribute, Attributes, NotesKind, OWN_ISSUER};
 use hansard_domain::{PersonId, Refusal};

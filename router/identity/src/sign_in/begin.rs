@@ -1,4 +1,4 @@
-//! Beginning a browser's session.
+//! Starts a browser session.
 
 use std::time::Duration;
 

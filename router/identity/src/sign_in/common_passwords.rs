@@ -1,4 +1,4 @@
-//! Passwords that everybody tries first, and which verifiers must not take (NIST SP 800-63B, 3.1.1.2).
+//! Common passwords, which verifiers must refuse (NIST SP 800-63B, 3.1.1.2).
 
 use std::collections::HashSet;
 use std::sync::LazyLock;

@@ -1,4 +1,5 @@
-//! Who asks by a browser's cookie alone, as for a picture or a download: the page gives no token where it only says what to load.
+//! Authenticates a request by the browser's cookie alone, as for a picture or a download, to which the page cannot add
+//! a token.
 
 use std::sync::PoisonError;
 

@@ -1,4 +1,4 @@
-//! What the sign-in page offers, and the people of a demonstration.
+//! Lists the ways to sign in that this router offers, and signs in demo users.
 
 use std::sync::Arc;
 

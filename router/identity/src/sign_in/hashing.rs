@@ -1,4 +1,5 @@
-//! Passwords: argon2id, on few threads of their own, so that a crowd that signs in takes no time from those who talk.
+//! Hashes passwords with argon2id, on a few threads of their own, so that many sign-ins at once do not slow messages
+//! down.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +32,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The hash of a password that nobody knows: who has none takes as long as who has one.
 const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
-/// See the module.
+/// Hashes and verifies passwords, a bounded number at a time.
 #[derive(Debug)]
 pub(crate) struct Passwords {
     threads: Arc<Semaphore>,

@@ -1,4 +1,4 @@
-//! Coming by an invitation. Its link is `/join#SECRET`: browsers send nothing of what follows the `#`, so the page does.
+//! Joining by an invitation. Its link is `/join#SECRET`: browsers do not send what follows the `#`, so the page does.
 
 use std::sync::Arc;
 

@@ -1,7 +1,9 @@
-//! How people come in by a browser: at the company's identity provider, by a password or passkey of their own, by an invitation, or as one of a
-//! demonstration's people. All of it ends in a browser's session, which a cookie holds that no script sees; the page gets tokens for an hour.
+//! Signing in by a browser: at the company's identity provider, by a password or passkey, by an invitation, or as a
+//! demo user. Each way ends in a browser session, held by a cookie that scripts cannot read; the page gets tokens that
+//! last an hour.
 //!
-//! Whatever a cookie authorises is asked for by [`OwnPageRequest`] requests, which only the page itself can make.
+//! What the cookie authorises must come as an [`OwnPageRequest`](request::OwnPageRequest), which other sites cannot
+//! make.
 
 mod begin;
 mod common_passwords;
@@ -38,7 +40,7 @@ use oidc::Provider;
 /// Requests of people who are not signed in, from one address, that are looked at together; further ones wait.
 const GUESTS: usize = 64;
 
-/// What signing in needs on this router.
+/// The state of the sign-in handlers.
 pub struct SignIn {
     identity: Arc<Identity>,
     ldap: Option<Ldap>,

@@ -1,5 +1,5 @@
-//! Passkeys: adding one, and signing in by one. A challenge is kept by the browser; it says when it was drawn, and the authenticator signs it. The
-//! cluster knows which ones were answered: an answer is good once.
+//! Adding a passkey, and signing in by one. The browser keeps the challenge, which says when it was drawn, and the
+//! authenticator signs it. The cluster remembers answered challenges, so that an answer cannot be replayed.
 
 use std::sync::Arc;
 

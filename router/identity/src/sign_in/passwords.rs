@@ -1,4 +1,4 @@
-//! Signing in by a password of one's own.
+//! Signing in by a password, and changing it.
 
 use std::sync::Arc;
 

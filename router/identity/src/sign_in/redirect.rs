@@ -1,4 +1,4 @@
-//! Where somebody goes after signing in: a place within this site, whatever a link says.
+//! Where the browser is sent after signing in: always a path of this site, whatever a link says.
 
 use percent_encoding::percent_decode_str;
 

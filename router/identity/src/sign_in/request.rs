@@ -1,4 +1,4 @@
-//! A request that only the page itself can have made.
+//! Extracts a request that only the web client's own page can have made.
 
 use std::sync::Arc;
 
@@ -35,7 +35,7 @@ impl IntoResponse for Refused {
     }
 }
 
-/// See the module. Its address has a place for it, as anybody may ask.
+/// A request from the web client's own page. It may be unauthenticated, so it holds one of its address's slots.
 pub(crate) struct OwnPageRequest {
     pub(super) site: Site,
     pub(super) headers: HeaderMap,

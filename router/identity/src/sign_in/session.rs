@@ -1,4 +1,4 @@
-//! What a signed-in browser asks for: a token for the page, and the end.
+//! The endpoints of a signed-in browser: getting a token for the page, and signing out.
 
 use std::sync::{Arc, PoisonError};
 

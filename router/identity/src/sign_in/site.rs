@@ -1,4 +1,4 @@
-//! Where the browser believes to be, and whether a request comes from there.
+//! The origin that the browser sees, and whether a request comes from it.
 
 use hansard_proto::rpc::Status;
 use hansard_proto::status;

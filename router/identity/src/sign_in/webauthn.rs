@@ -1,5 +1,5 @@
-//! Passkeys: what an authenticator has signed, and whether it is what it was asked for (WebAuthn, level 3, sections 7.1 and 7.2). The
-//! browser hands over a new key as a SubjectPublicKeyInfo, so that no CBOR need be read; its maker's word on it is not asked for.
+//! Verifies what an authenticator has signed (WebAuthn, level 3, sections 7.1 and 7.2). The browser hands over a new
+//! key as a SubjectPublicKeyInfo, so that no CBOR need be read; attestation is not asked for.
 
 use aws_lc_rs::digest::{SHA256, digest};
 use aws_lc_rs::signature::{
@@ -57,7 +57,7 @@ pub(crate) struct Passkey {
     key: Vec<u8>,
 }
 
-/// What was asked for.
+/// The challenge, origin and host that an authenticator's answer must be for.
 pub(crate) struct ExpectedClientData<'a> {
     pub(crate) challenge: &'a str,
     pub origin: &'a str,

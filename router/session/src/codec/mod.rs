@@ -15,7 +15,7 @@ use prost::Message;
 
 use spelling::Spelling;
 
-/// Why bytes are no frame.
+/// Why bytes could not be decoded as a frame.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum FrameFault {
     /// Larger than a frame may be; the rest of the stream cannot be trusted to be read.
@@ -37,7 +37,7 @@ pub struct Tag {
     pub spelling: Spelling,
 }
 
-/// What a client asks.
+/// A decoded frame from a client.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientFrame {
     /// Nothing: a sign of life of the carrier's own.

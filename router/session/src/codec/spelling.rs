@@ -1,4 +1,4 @@
-//! How a client wrote a request id, so that the answer can give it back the same way.
+//! How a client wrote a request id, so that the answer can give it back in the same form.
 
 use hansard_domain::RequestId;
 

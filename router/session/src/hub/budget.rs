@@ -1,5 +1,5 @@
-//! What the rings of all rooms may keep together. Beyond it the rooms that were quiet longest lose their oldest entries, which
-//! their followers read from storage, should they still need them.
+//! The memory budget of all rooms' rings together. Beyond it the rooms that were quiet longest lose their oldest
+//! entries; followers that still need those read them from storage.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -23,7 +23,7 @@ impl RingBytes {
     }
 }
 
-/// See the module.
+/// Keeps all rings together within a number of bytes.
 #[derive(Debug)]
 pub(super) struct Budget {
     most: usize,

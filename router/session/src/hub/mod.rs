@@ -1,5 +1,5 @@
-//! Followed rooms. Each room that any session of this router follows has one hub, fed by the node that leads the room's
-//! shard. Sessions are told of news and read it when they can: nobody ever waits for a session.
+//! Fan-out for followed rooms. Each room that a session of this router follows has one hub, fed by the node that leads
+//! the room's shard. Sessions are notified of new entries and read them when they can: a hub never waits for a session.
 
 mod budget;
 mod people;

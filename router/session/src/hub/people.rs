@@ -1,7 +1,7 @@
-//! Who is a member of a room, as far as it has shown: those tell the room of their presence, and nobody else does.
+//! The members of a room, as far as this router has observed them. Only their presence is shown in the room.
 //!
-//! Whoever acts in a room is a member at that seq, and so is who follows it live, there or at another router; one entry ends it. Such
-//! news comes by several ways, so in any order: the newest seq holds.
+//! A person who acts in a room, or follows it live at any router, is a member at that seq; one entry ends the
+//! membership. These observations arrive by several ways and in any order, so the highest seq wins.
 
 use std::collections::HashMap;
 
@@ -14,7 +14,7 @@ struct Standing {
     member: bool,
 }
 
-/// See the module.
+/// A room's observed members, each with the seq of the observation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct People {
     known: HashMap<PersonId, Standing>,

@@ -1,4 +1,4 @@
-//! Feeds that move, and all rings together, within their budget.
+//! Tests of feeds that move between nodes, and of the rings' common budget.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

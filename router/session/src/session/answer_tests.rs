@@ -1,4 +1,4 @@
-//! Whoever sent something finds the answer to it, and whoever answers stays.
+//! Tests that clients can match answers to their requests, and that a client that answers stays connected.
 
 use hansard_proto::FrameIds;
 use hansard_proto::v1::Send;

@@ -1,4 +1,4 @@
-//! What a session wants done.
+//! The effects that a session asks its connection to perform.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;

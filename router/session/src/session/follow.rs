@@ -9,8 +9,8 @@
 //! is a gap. Only then is the session attached to the room's hub, and hears and tells of typing and presence there:
 //! former members get pages too, up to their removal.
 //!
-//! A room has at most one page under way. A follow that is started anew meanwhile waits for it to come back, and asks then:
-//! following the same room over and over reads no more pages than following it once.
+//! A room has at most one page under way. A follow that is started anew meanwhile waits for it to come back, and asks
+//! then: following the same room over and over reads no more pages than following it once.
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 

@@ -1,4 +1,4 @@
-//! What each frame of an open session does.
+//! Handles each kind of frame that an open session receives.
 
 use hansard_domain::limits::{MAX_FOLLOWS, MAX_HELLO_CURSORS};
 use hansard_proto::FrameIds;

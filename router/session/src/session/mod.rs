@@ -1,4 +1,5 @@
-//! A person's conversation, whatever carries it. Sans-IO: frames, answers, news and time go in, [`Effect`]s come out.
+//! The state machine of one client's session, independent of its transport. Sans-IO: frames, answers, news and time go
+//! in, [`Effect`]s come out.
 //!
 //! ```text
 //! new ──hello──▶ admitting ──on_admitted──▶ open ──end──▶ over

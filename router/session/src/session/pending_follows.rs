@@ -1,5 +1,5 @@
-//! Cursors of a hello whose follows have not started yet. Each costs what a follow costs; those that cannot be paid at once
-//! start as the buckets fill, so that nobody is turned away for coming back with many rooms.
+//! Cursors of a hello whose follows have not started yet. Each counts against the rate limit as a follow does. Those
+//! beyond the limit start as the buckets refill, so that a client with many rooms is not refused when it reconnects.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -12,7 +12,7 @@ use tokio::time::Instant;
 /// Least time between two tries to pay, so that many small steps do not cost more than what they start.
 const STEP: Duration = Duration::from_millis(10);
 
-/// See the module.
+/// The follows that wait for the rate limit.
 #[derive(Debug, Default)]
 pub(super) struct PendingFollows {
     cursors: VecDeque<(RoomId, u64)>,

@@ -1,4 +1,4 @@
-//! How fast a client may go.
+//! Tests of a session's rate limits.
 
 use std::time::Duration;
 

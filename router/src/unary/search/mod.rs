@@ -1,4 +1,4 @@
-//! `SearchService`: reads what people type, and has any node find a worker that answers it.
+//! `SearchService`: parses a query, and has any node pass it to a search worker.
 
 mod text;
 

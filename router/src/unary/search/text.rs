@@ -1,4 +1,5 @@
-//! What people type to search: words, "phrases", and a few fields such as `from:ann`. Whatever else has a colon, such as a link, is a word.
+//! Parses search queries: words, "phrases", and a few fields such as `from:ann`. Anything else with a colon, such as a
+//! link, is a word.
 
 use std::ops::Range;
 

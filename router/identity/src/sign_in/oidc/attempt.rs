@@ -1,4 +1,4 @@
-//! One try to sign in at the provider, from the way there to the way back: kept by the browser alone.
+//! The state of one sign-in between the redirect to the provider and the callback. Only the browser keeps it.
 
 use aws_lc_rs::digest::{Context, SHA256, digest};
 use data_encoding::BASE64URL_NOPAD;

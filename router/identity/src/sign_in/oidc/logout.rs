@@ -1,4 +1,4 @@
-//! The provider's word that somebody has signed out there (OpenID Connect Back-Channel Logout 1.0), and what ends by it.
+//! Ends sessions when the provider reports a sign-out (OpenID Connect Back-Channel Logout 1.0).
 
 use hansard_domain::meta::accounts::{Attribute, Credential, CredentialKind};
 use hansard_domain::{CredentialId, RequestId};

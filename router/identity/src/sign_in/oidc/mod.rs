@@ -1,5 +1,5 @@
-//! Signing in at the company's identity provider: OpenID Connect, by authorization code with PKCE. The code is exchanged here, so that no page
-//! ever sees a token of the provider's.
+//! Signing in at the company's identity provider: OpenID Connect, by authorization code with PKCE. The code is
+//! exchanged here, so that no page ever sees a token of the provider's.
 
 mod attempt;
 mod logout;

@@ -1,4 +1,4 @@
-//! The way to the provider and back, and its word that somebody has signed out.
+//! The HTTP handlers: the redirect to the provider, the callback, and back-channel logout.
 
 use std::sync::Arc;
 

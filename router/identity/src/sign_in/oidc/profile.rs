@@ -1,13 +1,13 @@
-//! What the provider says of somebody: by the ID token first, and as far as that is silent by the access token and at UserInfo. Which of them
-//! has what depends on the provider. By the standard ID tokens have no profile where a code is exchanged (OpenID Connect Core, 5.4), which Okta,
-//! GitLab and Zitadel keep to; Keycloak puts roles into access tokens alone.
+//! A person's claims, taken from the ID token first, then from the access token and UserInfo. Which of them has what
+//! depends on the provider. By the standard, ID tokens have no profile where a code is exchanged (OpenID Connect Core,
+//! 5.4), which Okta, GitLab and Zitadel keep to; Keycloak puts roles into access tokens alone.
 
 use serde_json::Value;
 
 use super::provider::{OidcError, ProviderSignIn};
 use crate::auth::{Checked, Claims, OperatorRule};
 
-/// See the module. The ID token comes first.
+/// The claims from each source, those of the ID token first.
 pub(super) struct ProfileClaims(Vec<Claims>);
 
 impl ProfileClaims {

@@ -1,4 +1,4 @@
-//! The company's identity provider, as far as signing in needs it.
+//! The client for the company's identity provider.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -56,7 +56,7 @@ pub(super) enum OidcError {
     Logout(&'static str),
 }
 
-/// See the module.
+/// The company's identity provider, with this application's settings there.
 pub(crate) struct Provider {
     issuer: Issuer,
     client_id: String,
