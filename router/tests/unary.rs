@@ -62,6 +62,7 @@ async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
     let mut slow_ones = JoinSet::new();
     for _ in 0..UNARY_CALLS_PER_PERSON + 8 {
         let (slow, token, too_slow) = (slow.clone(), token.clone(), too_slow.clone());
+        #[expect(clippy::disallowed_methods, reason = "a test")]
         slow_ones.spawn(async move {
             loop {
                 let refused = list(&slow, &token, stream::pending()).await.unwrap_err();

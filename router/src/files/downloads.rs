@@ -37,8 +37,8 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prometheus_client::metrics::counter::Counter;
 use tonic::Code;
 
-use super::fault;
 use super::range::{self, RequestedRange};
+use super::{export_fault, fault};
 use crate::edge::Edge;
 use crate::file_store::Store;
 
@@ -144,7 +144,7 @@ pub(crate) async fn copy_in_scope(
     let info = store.files.info(&ticket).await.map_err(fault)?;
     let mut pieces = pin!(store.files.opened(&ticket, &info).read(0..file.bytes));
     while let Some(piece) = pieces.next().await {
-        into.write_all(&piece.map_err(fault)?).map_err(ExportError::from)?;
+        into.write_all(&piece.map_err(fault)?).map_err(ExportError::from).map_err(export_fault)?;
     }
     Ok(())
 }

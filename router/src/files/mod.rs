@@ -21,6 +21,7 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use axum::routing::any;
 use hansard_domain::Refusal;
+use hansard_export::ExportError;
 use hansard_files::{FilesError, Size};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
@@ -121,7 +122,19 @@ pub(crate) async fn measure(store: &Store, since_s: i64) -> Result<Size, Fault> 
     size.map_err(|error| fault(FilesError::Store(error)))
 }
 
-/// What clients are told of an error.
+/// What clients are told of an export's error.
+pub(crate) fn export_fault(error: ExportError) -> Fault {
+    let text = error.to_string();
+    Fault::Here(match error {
+        ExportError::Refused(_) | ExportError::NotFound(_) => {
+            status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
+        }
+        ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
+        _ => status::new(Code::Internal, reason::INTERNAL, text),
+    })
+}
+
+/// What clients are told of the store's error.
 fn fault(error: FilesError) -> Fault {
     let text = error.to_string();
     Fault::Here(match error {

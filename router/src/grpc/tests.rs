@@ -36,6 +36,7 @@ async fn a_connection_without_streams_ends_in_time_and_one_with_streams_goes_on(
     let address = listener.local_addr().unwrap().to_string();
     let (_reporter, health) = tonic_health::server::health_reporter();
     let serves = server(Duration::from_millis(300)).add_service(health);
+    #[expect(clippy::disallowed_methods, reason = "a test")]
     tokio::spawn(serves.serve_with_incoming(TcpListenerStream::new(listener)));
     let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
     let watched = HealthClient::new(channel).watch(HealthCheckRequest::default()).await.unwrap();

@@ -147,7 +147,7 @@ async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> 
         return Err(too_large());
     }
     let written = written.map_err(|ArchiveFault(fault)| fault)?;
-    Ok((memory.into_archive(folder).map_err(|error| ArchiveFault::from(error).0)?, written))
+    Ok((memory.into_archive(folder).map_err(files::export_fault)?, written))
 }
 
 /// A collection's name, as far as that is the name of a folder on any computer.
@@ -174,14 +174,7 @@ impl From<Fault> for ArchiveFault {
 
 impl From<ExportError> for ArchiveFault {
     fn from(error: ExportError) -> Self {
-        let text = error.to_string();
-        Self(Fault::Here(match error {
-            ExportError::Refused(_) | ExportError::NotFound(_) => {
-                status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
-            }
-            ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
-            _ => status::new(Code::Internal, reason::INTERNAL, text),
-        }))
+        Self(files::export_fault(error))
     }
 }
 
