@@ -101,7 +101,7 @@ fn label(headers: &HeaderMap) -> String {
         |names: &[(&str, &'static str)]| names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name);
     // Each names those before it, too.
     let browser = first(&[
-        ("Edg/", "SignIn"),
+        ("Edg/", "Edge"),
         ("OPR/", "Opera"),
         ("Firefox/", "Firefox"),
         ("Chrome/", "Chrome"),
@@ -132,7 +132,7 @@ mod tests {
         for (agent, wanted) in [
             (
                 "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/156.0 Safari/537.36 Edg/156.0",
-                "SignIn, Windows",
+                "Edge, Windows",
             ),
             ("Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0", "Firefox, Linux"),
             (
