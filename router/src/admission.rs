@@ -1,45 +1,45 @@
-//! What every unary call passes before it is answered, by whatever way it comes: a good token, a place, who calls, how fast, and a
-//! place among the person's.
+//! Admits a unary call, whichever way it comes. In this order: a valid token, a free slot of the router, the caller's
+//! identity, their rate limit, and a free slot of theirs.
 
 use std::sync::{Arc, PoisonError};
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::bearer;
+use hansard_router_base::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::{reason, refuse};
+use hansard_router_identity::context::Identity;
 use hansard_runtime::net::PeerInfo;
-use http::{HeaderMap, header};
+use hansard_runtime::shares::{Share, Shares};
+use http::HeaderMap;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tracing::Span;
 
-use crate::edge::Edge;
-use crate::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
-use crate::principal::Principal;
-use crate::shares::{Share, Shares};
-use crate::{reason, refuse};
-
-/// How many unary calls may be under way. Too much at once is refused at once.
+/// Bounds the unary calls in flight. A call beyond the bound is refused at once.
 #[derive(Debug)]
-pub(crate) struct Places {
+pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
     of_people: Shares<PersonId>,
     /// Collections that are made into archives, or sent as such.
     archives: Arc<Semaphore>,
 }
 
-impl Default for Places {
+impl Default for CallSlots {
     fn default() -> Self {
         let [all, archives] = [UNARY_CALLS, ARCHIVES].map(|most| Arc::new(Semaphore::new(most)));
         Self { all, of_people: Shares::new(UNARY_CALLS_PER_PERSON), archives }
     }
 }
 
-impl Places {
+impl CallSlots {
     /// Whether no call is under way.
     pub(crate) fn are_free(&self) -> bool {
         self.all.available_permits() == UNARY_CALLS
     }
 
-    /// The place of an archive.
+    /// Takes the slot of an archive.
     pub(crate) fn take_archive(&self) -> Result<Share, Status> {
         let full = |_| refuse::overloaded("archives of collections at this router", ARCHIVES);
         self.archives.clone().try_acquire_owned().map_err(full)
@@ -56,37 +56,32 @@ impl Places {
     }
 }
 
-/// Who calls, and the call's places. There is none for a token that nobody has signed, nor while its key is looked for. Operators who ask for
-/// the cluster's status are let in also while nobody else is: that is when it is wanted most.
+/// Returns the caller and the call's slots. No slot is taken for a forged token, nor while a token's key is fetched.
+/// Operators may ask for the cluster's status even while the directory is stale, since that is when they need it most.
 pub(crate) async fn admit(
-    edge: &Edge,
+    identity: &Identity,
+    slots: &CallSlots,
     headers: &HeaderMap,
     peer: Option<&PeerInfo>,
     wants_status: bool,
 ) -> Result<(Principal, [Share; 2]), Status> {
     let missing = || refuse::unauthenticated(reason::TOKEN_MISSING, "give a token: `authorization: Bearer TOKEN`");
     let (token, host) = (bearer(headers).ok_or_else(missing)?, peer.map(PeerInfo::host).unwrap_or_default());
-    let (place, who) = if wants_status && edge.directory.check_fresh().is_err() {
-        let who = edge.auth.onlooker(token, &host).await?;
-        (edge.places.take()?, who)
+    let (place, who) = if wants_status && identity.directory.check_fresh().is_err() {
+        let who = identity.auth.onlooker(token, &host).await?;
+        (slots.take()?, who)
     } else {
-        let checked = edge.auth.check(token, &host).await?;
-        (edge.places.take()?, edge.auth.identify(checked, &edge.upstream).await?)
+        let checked = identity.auth.check(token, &host).await?;
+        (slots.take()?, identity.auth.identify(checked, &identity.upstream).await?)
     };
     if let Some(peer) = peer {
         peer.admittance.admit();
     }
-    let rate = edge.sessions.rate(who.person);
+    let rate = identity.sessions.rate(who.person);
     let taken = rate.lock().unwrap_or_else(PoisonError::into_inner).take(1, Instant::now());
-    let taken = taken.map_err(refuse::rate_limited).and_then(|()| edge.places.take_of(who.person));
-    let of_person = taken.inspect_err(|status| edge.refusals.add(&who, status))?;
+    let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_of(who.person));
+    let of_person = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
     Ok((who, [place, of_person]))
-}
-
-/// The token in a request's head.
-pub(crate) fn bearer(headers: &HeaderMap) -> Option<&str> {
-    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
-    value.strip_prefix("Bearer ").or_else(|| value.strip_prefix("bearer "))
 }
 
 /// Makes a call's span part of the trace that its caller names.

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use hansard_proto::status;
+use hansard_router_base::inbox::CloseOrder;
+use hansard_router_base::reason;
 use tokio::time::Instant;
 use tonic::Code;
 
-use crate::connection::Order;
 use crate::edge::Edge;
-use crate::reason;
 
 /// Time between two bursts of orders.
 const PACE: Duration = Duration::from_millis(50);
@@ -35,11 +35,11 @@ pub(crate) async fn drain(edge: &Edge, time: Duration) {
             let after = Duration::from_millis(edge.entropy.below(jitter_ms));
             let status =
                 status::retryable(Code::Unavailable, reason::DRAINING, "this router stops; go to another", after);
-            inbox.order(Order { status, after: Some(after) });
+            inbox.order(CloseOrder { status, after: Some(after) });
         }
     }
     let until = Instant::now() + FAREWELL.min(time);
-    while !(edge.sessions.is_empty() && edge.places.are_free()) && Instant::now() < until {
+    while !(edge.sessions.is_empty() && edge.call_slots.are_free()) && Instant::now() < until {
         tokio::time::sleep(PACE).await;
     }
 }

@@ -1,5 +1,5 @@
-//! The stateless edge: authenticates people, carries their sessions over gRPC and WebSocket, finds the node that leads a
-//! room's shard, and fans out what happens in followed rooms.
+//! The stateless edge: authenticates people, carries their sessions over gRPC and WebSocket, finds the node that leads
+//! a room's shard, and fans out what happens in followed rooms.
 //!
 //! ```text
 //! grpc, websocket ─▶ connection ─▶ session (sans-IO) ─▶ upstream ─▶ nodes
@@ -7,57 +7,37 @@
 //!                        └────────── hub ◀─────────────────┘
 //! ```
 //!
+//! This crate has the IO and the request handlers. The session and the hub are in `hansard-session`, authentication and
+//! provisioning in `hansard-identity`, and what all of them use, such as `upstream`, in `hansard-router-base`.
+//!
 //! A router keeps nothing: killed, it loses connections, and clients go on elsewhere from their cursors.
 
-mod accounts;
 mod admission;
-mod auth;
-pub mod config;
 mod connection;
-mod convert;
-mod directory;
 mod draining;
 mod edge;
-mod fields;
+mod file_store;
 mod files;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grpc;
 mod http;
-mod hub;
-mod layers;
-mod ldap;
-mod leavers;
-pub mod limits;
-mod metrics;
+mod jobs;
+mod links;
 mod notice;
-mod pace;
 mod presence;
-mod principal;
-mod proposal;
-mod proposals;
-mod reason;
-mod refusals;
-mod refuse;
 mod run;
-mod scim;
-mod session;
-mod sign_in;
-mod spelling;
 mod unary;
-mod upstream;
-mod visible;
 mod websocket;
 
-pub(crate) use hansard_runtime::{bucket, shares};
+pub use hansard_router_base::config::{self, ConfigError, Hidden, LdapConfig, RouterConfig, SignInConfig, SignInError};
+pub use hansard_router_base::limits::{self, Rates};
+pub use hansard_router_base::pace::MessageRates;
+pub use hansard_router_base::requests::visible::is_visible;
+pub use hansard_router_base::seams::Seams;
+pub use hansard_router_identity::auth::{FetchError, KeysError, check_keys};
 
-pub use auth::{FetchError, KeysError, check_keys};
-pub use config::{ConfigError, RouterConfig};
-pub use files::check_files;
-pub use ldap::LdapConfig;
-pub use limits::Rates;
-pub use pace::MessageRates;
-pub use run::{RouterError, RouterHandle, Seams, run};
-pub use sign_in::{Hidden, SignInConfig, SignInError};
+pub use file_store::check_files;
+pub use jobs::{JOBS, Job};
+pub use run::{RouterError, RouterHandle, run};
 pub use unary::shown_status;
-pub use visible::is_visible;

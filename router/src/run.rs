@@ -1,45 +1,33 @@
 //! Starts a router, and stops it.
 
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hansard_proto::cluster::v1::LinkHello;
+use hansard_router_base::config::{ConfigError, RouterConfig};
+use hansard_router_base::directory::Directory;
+use hansard_router_base::metrics::Metrics;
+use hansard_router_base::refusals::Refusals;
+use hansard_router_base::seams::Seams;
+use hansard_router_base::sessions::Sessions;
+use hansard_router_base::upstream::Upstream;
+use hansard_router_identity::auth::{Auth, KeysError};
+use hansard_router_identity::context::Identity;
+use hansard_router_identity::ldap::Ldap;
+use hansard_router_identity::sign_in::SignIn;
+use hansard_router_session::hub::Hubs;
 use hansard_runtime::drain::drain;
 use hansard_runtime::health::HealthListener;
-use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError, Transport};
-use hansard_runtime::{Clock, DrainTrigger, Entropy, Health, Metrics as Registry, serve_health};
-use tokio::task::JoinSet;
-use tokio::time::Instant;
+use hansard_runtime::net::{self, Http, Incoming, Tls, TlsError};
+use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 
-use crate::admission::Places;
-use crate::auth::{Auth, KeysError};
-use crate::config::{ConfigError, RouterConfig};
-use crate::connection::Sessions;
-use crate::directory::Directory;
-use crate::edge::{Edge, FromNodes};
-use crate::hub::Hubs;
-use crate::ldap::Ldap;
-use crate::metrics::Metrics;
-use crate::presence::Repeats;
-use crate::refusals::Refusals;
-use crate::sign_in::SignIn;
-use crate::upstream::Upstream;
-use crate::{draining, files, grpc, http as front, websocket};
-
-/// How often the router looks at its own state.
-const WATCH_INTERVAL: Duration = Duration::from_millis(250);
-
-/// What a simulation puts in the place of the real world.
-#[derive(Clone)]
-pub struct Seams {
-    /// The network.
-    pub transport: Arc<dyn Transport>,
-    /// The wall clock.
-    pub clock: Arc<dyn Clock>,
-    /// Randomness.
-    pub entropy: Arc<dyn Entropy>,
-}
+use crate::admission::CallSlots;
+use crate::edge::Edge;
+use crate::file_store::Store;
+use crate::jobs::{JobInputs, RunningJobs};
+use crate::presence::PresenceRelay;
+use crate::{draining, websocket};
 
 /// Why a router does not start.
 #[derive(Debug, thiserror::Error)]
@@ -77,7 +65,7 @@ pub struct RouterHandle {
     /// Closes the health listener, last.
     stop_health: DrainTrigger,
     health_listener: HealthListener,
-    tasks: JoinSet<()>,
+    jobs: RunningJobs,
 }
 
 /// Starts a router. It serves at once, and admits people as soon as it has reached the cluster.
@@ -119,15 +107,15 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
 
     let edge = Arc::new(build(&config, &seams, tls, (&grpc_addr, &ws_addr), metrics).await?);
     let (stop, accept) = drain();
-    let mut tasks = JoinSet::new();
-    let (serving, drained, reflection) = (edge.clone(), accept.clone(), config.grpc_reflection);
-    tasks.spawn(async move {
-        if let Err(error) = grpc::serve(serving, grpc_listener, drained, reflection).await {
-            tracing::error!(%error, "the gRPC server failed");
-        }
+    let jobs = RunningJobs::start(JobInputs {
+        edge: edge.clone(),
+        health: health.clone(),
+        seeds: config.nodes.clone(),
+        grpc_reflection: config.grpc_reflection,
+        grpc_listener: Some(grpc_listener),
+        http_listener: Some(ws_listener),
+        drain: accept,
     });
-    tasks.spawn(front::serve(edge.clone(), ws_listener, accept));
-    keep(&edge, &health, config.nodes.clone(), &mut tasks);
     health.set_started();
     Ok(RouterHandle {
         grpc_addr,
@@ -139,7 +127,7 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
         stop,
         stop_health,
         health_listener,
-        tasks,
+        jobs,
     })
 }
 
@@ -150,7 +138,7 @@ impl RouterHandle {
         self.stop.start();
         draining::drain(&self.edge, self.drain_time).await;
         self.edge.refusals.report(&self.edge.upstream).await;
-        self.tasks.shutdown().await;
+        self.jobs.shutdown().await;
         self.stop_health.start();
         self.health_listener.closed().await;
     }
@@ -183,27 +171,44 @@ pub(crate) async fn build(
         ..LinkHello::default()
     };
     let Seams { transport, clock, entropy } = seams.clone();
-    let sign_in = SignIn::new(config, transport.clone());
-    let auth = Auth::new(config, directory.clone(), transport, clock.clone(), metrics.clone()).await?;
+    let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
+    let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
+    let hubs = Arc::new(Hubs::new(config.rings_bytes));
+    let ldap = Ldap::new(&config.sign_in.ldap);
+    let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
+    let call_slots = CallSlots::default();
+    let sessions = Arc::new(Sessions::new(config.rates, config.message_rates));
+    let refusals = Arc::new(Refusals::new(clock.clone(), entropy.clone(), metrics.clone()));
+    let identity = Arc::new(Identity {
+        auth,
+        directory: directory.clone(),
+        upstream: upstream.clone(),
+        sessions: sessions.clone(),
+        refusals: refusals.clone(),
+        page_starts: Default::default(),
+        public_url: config.sign_in.public_url.clone(),
+        advertise_ws: advertise_ws.clone(),
+        most_leavers: config.sign_in.ldap.most_leavers,
+        metrics: metrics.clone(),
+        clock: clock.clone(),
+        entropy: entropy.clone(),
+    });
     Ok(Edge {
-        upstream: Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone())),
+        presence: PresenceRelay::new(hubs.clone(), sessions.clone(), upstream.clone(), clock.clone()),
+        sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         advertise,
         advertise_ws,
         directory,
-        hubs: Hubs::new(config.rings_bytes),
-        auth,
-        sign_in,
-        scim_places: Default::default(),
-        ldap: Ldap::new(&config.sign_in.ldap),
-        store: files::Store::open(config.files.as_deref(), config.files_max_bytes)?,
-        places: Places::default(),
-        sessions: Sessions::new(config.rates, config.message_rates),
-        refusals: Refusals::new(clock.clone(), entropy.clone(), metrics.clone()),
+        upstream,
+        hubs,
+        identity,
+        store,
+        call_slots,
+        sessions,
+        refusals,
         metrics,
         clock,
         entropy,
-        presences: Mutex::default(),
-        repeats: Mutex::new(Repeats::new(Instant::now())),
     })
 }
 
@@ -212,47 +217,6 @@ pub(crate) async fn build(
 fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String) -> String {
     let for_all = listens.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
     said.clone().unwrap_or_else(|| if for_all { String::new() } else { url() })
-}
-
-/// Starts what goes on beside the serving.
-fn keep(edge: &Arc<Edge>, health: &Health, nodes: Vec<String>, tasks: &mut JoinSet<()>) {
-    tasks.spawn(edge.upstream.clone().keep(nodes, Arc::new(FromNodes(edge.clone()))));
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.hubs.keep(kept.upstream.as_ref()).await });
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.auth.keep(&kept.upstream).await });
-    let kept = edge.clone();
-    tasks.spawn(async move { kept.refusals.keep(&kept.upstream).await });
-    let kept = edge.clone();
-    tasks.spawn(async move {
-        if let Some(ldap) = &kept.ldap {
-            ldap.keep(&kept).await;
-        }
-    });
-    tasks.spawn(watch(edge.clone(), health.clone()));
-}
-
-/// Looks at the router's own state, for ever: readiness, gauges, a directory that is too old, tokens that have expired, and
-/// presence that is to be passed on.
-async fn watch(edge: Arc<Edge>, health: Health) {
-    loop {
-        let keys = edge.auth.check_settled();
-        health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
-        edge.check_dead();
-        edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
-        edge.keep_presences();
-        let (links, calls) = edge.upstream.load();
-        edge.metrics.links.set(links as i64);
-        edge.metrics.link_calls.set(calls as i64);
-        edge.metrics.hubs.set(edge.hubs.len() as i64);
-        edge.metrics.rings_bytes.set(edge.hubs.kept() as i64);
-        edge.metrics.directory_age.set(edge.directory.age_s());
-        if let Some(store) = &edge.store {
-            let counted = &edge.metrics.file_store_troubles;
-            counted.inc_by(store.troubles() - counted.get());
-        }
-        tokio::time::sleep(WATCH_INTERVAL).await;
-    }
 }
 
 #[cfg(test)]

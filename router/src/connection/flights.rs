@@ -1,11 +1,10 @@
-//! A session's proposals on their first way to a node: found by a number, without a search.
+//! A session's proposals whose first try is in flight, indexed by number.
 
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::upstream::Ticket;
+use hansard_router_session::codec::Tag;
 use tokio::time::Instant;
 use tracing::Span;
-
-use crate::proposal::Proposal;
-use crate::session::Tag;
-use crate::upstream::Ticket;
 
 /// A proposal under way.
 #[derive(Debug)]
@@ -19,7 +18,7 @@ pub(super) struct Flight {
     pub(super) span: Span,
 }
 
-/// See the module. Bounded by what a session may have under way.
+/// The proposals in flight, bounded by what a session may have in flight.
 #[derive(Debug, Default)]
 pub(super) struct Flights {
     places: Vec<Option<Flight>>,

@@ -1,39 +1,39 @@
-//! A connection: one task that drives a session over whatever carries its frames.
+//! A connection: one task that drives a session over its transport.
 //!
-//! The task never waits for the client alone. Frames for it wait in a bounded queue; while that is full, follows stay at
-//! their cursors and no pages are read, and beyond it no call starts and nothing more is taken from the client. A client
-//! that takes nothing for 30 s is cut, or one that has much to take and takes too little. So a slow client costs a bounded
-//! queue, and holds nobody up. Nor is anything taken for a while from whoever writes more messages than they may.
+//! The task never waits for the client alone. Frames for the client wait in a bounded queue. While that is full,
+//! follows stay at their cursors and no pages are read; beyond it no call starts and no more frames are read. A client
+//! is cut if it reads nothing for 30 s, or too little of a large backlog. So a slow client costs one bounded queue, and
+//! delays no other. Reading also pauses for a client that writes more messages than it may.
 
 mod calls;
 mod flights;
-mod inbox;
 mod io;
-mod patience;
 mod perform;
-mod sessions;
+mod read_deadline;
 
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, StreamExt};
+use hansard_router_base::inbox::{CloseOrder, InboxContents};
+use hansard_router_base::limits::{
+    OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT,
+};
+use hansard_router_base::metrics::{Carrier, Metrics};
+use hansard_router_base::reason;
+use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
+use hansard_router_session::session::{Effect, End, Session};
 use hansard_runtime::net::PeerInfo;
 use tokio::time::Instant;
 use tonic::Code;
 
-pub(crate) use inbox::{Inbox, Left, Order, Soft};
-pub(crate) use io::{Asked, Codec, FrameSink, FrameSource, Gone, Outbound};
-pub(crate) use sessions::Sessions;
+pub(crate) use io::{Disconnected, FrameSink, FrameSource, Outbound};
 
 use crate::edge::Edge;
-use crate::limits::{OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES, STALLED_TIMEOUT};
-use crate::metrics::{Carrier, Metrics};
-use crate::reason;
-use crate::session::{Effect, End, FrameFault, Session};
 use hansard_proto::status;
-use patience::Patience;
 use perform::Performer;
+use read_deadline::ReadDeadline;
 
 /// Frames that are taken from a client before the session's effects are done: few, as each may have several.
 const FRAMES_AT_ONCE: usize = 32;
@@ -65,7 +65,7 @@ struct Connection {
     session: Session,
     performer: Performer,
     outbound: Outbound,
-    patience: Patience,
+    patience: ReadDeadline,
     pushed: bool,
     frames_in: prometheus_client::metrics::counter::Counter,
 }
@@ -79,7 +79,7 @@ impl Connection {
             session,
             performer,
             outbound: Outbound::default(),
-            patience: Patience::default(),
+            patience: ReadDeadline::default(),
             pushed: false,
             frames_in,
         }
@@ -158,8 +158,8 @@ impl Connection {
         }
     }
 
-    fn frame(&mut self, now: Instant, frame: Result<Asked, FrameFault>, effects: &mut Vec<Effect>) {
-        if !matches!(frame, Ok(Asked::Nothing)) {
+    fn frame(&mut self, now: Instant, frame: Result<ClientFrame, FrameFault>, effects: &mut Vec<Effect>) {
+        if !matches!(frame, Ok(ClientFrame::Nothing)) {
             self.frames_in.inc();
         }
         self.session.on_frame(now, frame, effects);
@@ -180,7 +180,7 @@ impl Connection {
     }
 
     /// Hands on what the carrier takes without waiting.
-    fn write(&mut self, sink: &mut impl FrameSink) -> Result<(), Gone> {
+    fn write(&mut self, sink: &mut impl FrameSink) -> Result<(), Disconnected> {
         while !self.outbound.is_empty() || self.outbound.probe {
             match sink.ready().now_or_never() {
                 Some(ready) => ready?,
@@ -220,11 +220,11 @@ impl Connection {
         }
     }
 
-    fn take(&mut self, left: Left, effects: &mut Vec<Effect>) {
+    fn take(&mut self, left: InboxContents, effects: &mut Vec<Effect>) {
         self.performer.answered(left.answers, &mut self.session, effects);
         left.news.into_iter().for_each(|room| self.session.on_news(room));
         left.soft.into_iter().for_each(|soft| self.session.on_soft(soft, effects));
-        if let Some(Order { status, after }) = left.order {
+        if let Some(CloseOrder { status, after }) = left.order {
             self.session.end(Some(status), after, effects);
         }
     }
@@ -261,7 +261,7 @@ impl Connection {
                 self.push_one(sink);
             }
             sink.close(end).await;
-            Ok::<(), Gone>(())
+            Ok::<(), Disconnected>(())
         };
         let _ = tokio::time::timeout(perform::LAST_WORDS, last_words).await;
     }

@@ -1,4 +1,4 @@
-//! Does what a session wants done.
+//! Performs a session's effects.
 
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -12,6 +12,19 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_router_base::directory::{NoticeStanding, Target};
+use hansard_router_base::inbox::{Inbox, ProposalOutcome};
+use hansard_router_base::limits::{PAGE_BYTES, PAGE_ENTRIES};
+use hansard_router_base::metrics::Carrier;
+use hansard_router_base::pace::Pace;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::requests::proposal::{Committed, Proposal};
+use hansard_router_base::upstream::{Caller, Conn, FailedTry};
+use hansard_router_base::{reason, refuse};
+use hansard_router_session::codec::spelling::Spelling;
+use hansard_router_session::codec::{Codec, Tag};
+use hansard_router_session::hub::Read;
+use hansard_router_session::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session};
 use hansard_runtime::net::PeerInfo;
 use hansard_runtime::telemetry;
 use prometheus_client::metrics::counter::Counter;
@@ -19,21 +32,11 @@ use tokio::time::Instant;
 use tonic::Code;
 use tracing::Instrument;
 
+use super::Outbound;
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
-use super::{Codec, Inbox, Outbound};
-use crate::directory::{Judged, Target};
 use crate::edge::Edge;
-use crate::hub::Read;
-use crate::limits::{PAGE_BYTES, PAGE_ENTRIES};
-use crate::metrics::Carrier;
-use crate::pace::Pace;
-use crate::principal::Principal;
-use crate::proposal::{Committed, Proposal};
-use crate::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session, Tag};
-use crate::spelling::Spelling;
-use crate::upstream::{Answered, Asker, Conn, First};
-use crate::{convert, reason, refuse, unary};
+use crate::{notice, unary};
 
 /// How long a connection tries to say why it ends.
 pub(super) const LAST_WORDS: Duration = Duration::from_secs(2);
@@ -50,7 +53,7 @@ pub(super) enum Done {
     Page(PageRequest, Result<Page, Status>),
 }
 
-/// See the module.
+/// Performs the effects of one session, and keeps the work that they have started.
 pub(super) struct Performer {
     pub(super) edge: Arc<Edge>,
     pub(super) inbox: Arc<Inbox>,
@@ -110,11 +113,11 @@ impl Performer {
     fn tell(&self, effect: Effect) {
         let (edge, Some(who)) = (&self.edge, &self.principal) else { return };
         match effect {
-            Effect::Attach(room) => edge.attach(room, who.person, &self.inbox),
-            Effect::Saw(room, seq, people) => edge.saw(room, who.person, seq, people),
+            Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
+            Effect::Saw(room, seq, people) => edge.presence.saw(room, who.person, seq, people),
             Effect::Detach(room) => edge.hubs.detach(room, self.inbox.session, edge.upstream.as_ref()),
             Effect::Typing(room) => edge.typing(room, who.person),
-            Effect::Presence { availability, answer_at_s } => edge.set_presence(who.person, availability, answer_at_s),
+            Effect::Presence { availability, answer_at_s } => edge.presence.set(who.person, availability, answer_at_s),
             Effect::Refused(status) => edge.refusals.add(who, &status),
             _ => {}
         }
@@ -140,7 +143,12 @@ impl Performer {
     }
 
     /// Tells the session what nodes answered its proposals, or tries those again that were not committed.
-    pub(super) fn answered(&mut self, answers: Vec<(u32, Answered)>, session: &mut Session, effects: &mut Vec<Effect>) {
+    pub(super) fn answered(
+        &mut self,
+        answers: Vec<(u32, ProposalOutcome)>,
+        session: &mut Session,
+        effects: &mut Vec<Effect>,
+    ) {
         if answers.is_empty() {
             return;
         }
@@ -148,11 +156,11 @@ impl Performer {
         for (number, answer) in answers {
             let Some(flight) = self.flights.take(number) else { continue };
             match answer {
-                Answered::Committed(committed) => {
+                ProposalOutcome::Committed(committed) => {
                     self.edge.upstream.submitted(now - flight.started);
                     self.committed(flight.tag, (is_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
-                Answered::Otherwise(answer) => {
+                ProposalOutcome::Otherwise(answer) => {
                     let Flight { tag, proposal, started, ticket, span } = flight;
                     self.go_on(tag, proposal, started, ticket.first(*answer), span);
                 }
@@ -179,7 +187,7 @@ impl Performer {
             self.edge.hubs.detach(room, self.inbox.session, self.edge.upstream.as_ref());
         }
         if let Some(person) = self.edge.sessions.leave(self.inbox.session) {
-            self.edge.gone(person);
+            self.edge.presence.gone(person);
         }
     }
 
@@ -199,8 +207,8 @@ impl Performer {
         let span = tracing::debug_span!("propose");
         let traceparent = telemetry::traceparent(&span);
         let number = self.flights.number();
-        let asker = Asker::Session(self.inbox.clone(), number);
-        match self.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, asker) {
+        let caller = Caller::Session(self.inbox.clone(), number);
+        match self.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, caller) {
             Ok(ticket) => {
                 if !self.queued.iter().any(|conn| Arc::ptr_eq(conn, &ticket.conn)) {
                     self.queued.push(ticket.conn.clone());
@@ -215,7 +223,7 @@ impl Performer {
     }
 
     /// Tries a proposal again, or tells why not.
-    fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: First, span: tracing::Span) {
+    fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
         let (edge, mark) = (self.edge.clone(), is_mark(&proposal));
         let work =
@@ -261,20 +269,20 @@ async fn admit(
     token: &str,
     websocket: bool,
 ) -> Result<Admission, Status> {
-    let checked = edge.auth.check(token, &peer.host()).await?;
-    let mut principal = edge.auth.identify(checked, &edge.upstream).await?;
+    let checked = edge.identity.auth.check(token, &peer.host()).await?;
+    let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
         let text = "this token may not be used for sessions: make one with the scope \"chat\"";
         return Err(status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text));
     }
-    edge.check_notice(&principal).await?;
-    if let Judged::Until(until_s) = edge.directory.judge(&principal) {
+    notice::check(&edge.directory, &edge.upstream, &principal).await?;
+    if let NoticeStanding::Until(until_s) = edge.directory.judge(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
     let session = inbox.session;
     edge.sessions.enter(principal.clone(), inbox)?;
     // Once more: a revocation that came meanwhile did not find the session.
-    if let Err(error) = edge.auth.check_revoked(&principal, 0) {
+    if let Err(error) = edge.identity.auth.check_revoked(&principal, 0) {
         edge.sessions.leave(session);
         return Err(error.into_status());
     }
@@ -306,7 +314,7 @@ async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page
         ..ReadHistory::default()
     });
     match edge.upstream.call(Some(who), Target::Room(room), call).await? {
-        Outcome::History(page) => Ok(convert::page(room, &page)),
+        Outcome::History(page) => Ok(Page::from_wire(room, &page)),
         _ => Err(refuse::wrong_answer().into_status()),
     }
 }

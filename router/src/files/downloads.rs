@@ -1,5 +1,5 @@
-//! Files of messages, for who may see these. Browsers are told to store what comes, whatever it says of itself; what they show are previews
-//! alone, which were made here.
+//! Serves the files of a message to those who may see it. Browsers are told to save a file, whatever type it claims;
+//! they display only previews, which routers have made.
 
 use std::io::Write;
 use std::pin::pin;
@@ -20,6 +20,13 @@ use hansard_proto::cluster::v1::{LookAtShard, ReadFile};
 use hansard_proto::convert::bytes;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_identity::sign_in::field;
+use hansard_runtime::shares::Share;
 use http::header::{
     ACCEPT_RANGES, CACHE_CONTROL, CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_SECURITY_POLICY,
     CONTENT_TYPE, ETAG, IF_NONE_MATCH, IF_RANGE, RANGE, X_CONTENT_TYPE_OPTIONS,
@@ -30,15 +37,10 @@ use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prometheus_client::metrics::counter::Counter;
 use tonic::Code;
 
-use super::range::{self, Wanted};
-use super::{Store, fault};
-use crate::directory::Target;
+use super::range::{self, RequestedRange};
+use super::{export_fault, fault};
 use crate::edge::Edge;
-use crate::principal::Principal;
-use crate::refuse::{Fault, wrong_answer};
-use crate::shares::Share;
-use crate::sign_in::field;
-use crate::{fields, reason};
+use crate::file_store::Store;
 
 /// So that nothing in a file acts for the site that it comes from.
 const GUARDED: [(HeaderName, &str); 4] = [
@@ -50,12 +52,12 @@ const GUARDED: [(HeaderName, &str); 4] = [
 ];
 
 /// What a download holds while it is under way.
-struct Held {
+struct DownloadGuard {
     _places: [Share; 2],
     sent: Counter,
 }
 
-impl Held {
+impl DownloadGuard {
     fn count(&self, piece: &Result<Bytes, FilesError>) {
         match piece {
             Ok(piece) => {
@@ -97,17 +99,17 @@ pub(super) async fn read(
     }
     let wanted = match has(IF_RANGE).is_none_or(|known| known == tag) {
         true => range::read(has(RANGE), file.bytes),
-        false => Wanted::All,
+        false => RequestedRange::All,
     };
     let (code, part) = match wanted {
-        Wanted::All => (StatusCode::OK, 0..file.bytes),
-        Wanted::Part(part) => (StatusCode::PARTIAL_CONTENT, part),
-        Wanted::Nothing => {
+        RequestedRange::All => (StatusCode::OK, 0..file.bytes),
+        RequestedRange::Part(part) => (StatusCode::PARTIAL_CONTENT, part),
+        RequestedRange::Nothing => {
             let whole = [(CONTENT_RANGE, format!("bytes */{}", file.bytes))];
             return Ok((StatusCode::RANGE_NOT_SATISFIABLE, GUARDED, whole).into_response());
         }
     };
-    let held = Held { _places: places, sent: edge.metrics.file_bytes_out.clone() };
+    let held = DownloadGuard { _places: places, sent: edge.metrics.file_bytes_out.clone() };
     let pieces = store.files.opened(&ticket, &info).read(part.clone()).map(move |piece| {
         held.count(&piece);
         piece
@@ -142,7 +144,7 @@ pub(crate) async fn copy_in_scope(
     let info = store.files.info(&ticket).await.map_err(fault)?;
     let mut pieces = pin!(store.files.opened(&ticket, &info).read(0..file.bytes));
     while let Some(piece) = pieces.next().await {
-        into.write_all(&piece.map_err(fault)?).map_err(ExportError::from)?;
+        into.write_all(&piece.map_err(fault)?).map_err(ExportError::from).map_err(export_fault)?;
     }
     Ok(())
 }

@@ -12,18 +12,19 @@ use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FILE_NAME_BYTES;
 use hansard_files::{Abandoned, About, FilesError, Ticket, Upload};
 use hansard_proto::status;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault, field, too_long, wrong_answer};
+use hansard_router_identity::accounts::truncate;
 use http::header::{CACHE_CONTROL, CONTENT_TYPE, LOCATION};
 use http::request::Parts;
 use http::{HeaderName, StatusCode};
 use tokio::time::{Instant, timeout};
 use tonic::Code;
 
-use super::{PATH, Store, TUS, WAIT, fault};
-use crate::accounts::cut;
+use super::{PATH, TUS, fault};
 use crate::edge::Edge;
-use crate::principal::Principal;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{reason, refuse};
+use crate::file_store::{Store, WAIT};
 
 /// Seconds after which an upload can be sent no more, and is deleted soon.
 pub(super) const LIFE_S: i64 = 24 * 3_600;
@@ -93,6 +94,7 @@ pub(super) async fn go_on(
     }
     let offset = number(head, &OFFSET)?;
     let (edge, who, upload) = (edge.clone(), who.clone(), upload.to_owned());
+    #[expect(clippy::disallowed_methods, reason = "serves one request")]
     let stored = tokio::spawn(async move {
         let store = edge.store()?;
         let _places = store.uploads.wait(who.person).await?;
@@ -205,7 +207,7 @@ fn name(metadata: &str) -> String {
     let last = named.rsplit(['/', '\\']).next().unwrap_or_default();
     let turns = |letter: &char| TURNING.iter().any(|marks| marks.contains(letter));
     let line: String = last.chars().filter(|letter| !letter.is_control() && !turns(letter)).collect();
-    match cut(line.trim(), MAX_FILE_NAME_BYTES).trim() {
+    match truncate(line.trim(), MAX_FILE_NAME_BYTES).trim() {
         "" => "file".to_owned(),
         name => name.to_owned(),
     }

@@ -1,4 +1,4 @@
-//! A session without anything around it.
+//! A session without a connection, hubs or nodes.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
@@ -6,15 +6,14 @@ use std::sync::{Arc, Mutex};
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1::HistoryPage;
 use hansard_proto::v1::{Call, ConnectResponse};
+use hansard_router_base::inbox::SoftEvent;
+use hansard_router_base::limits::Rates;
+use hansard_router_base::pace::{MessageRates, Pace};
+use hansard_router_base::principal::Principal;
+use hansard_router_session::codec::Codec;
+use hansard_router_session::hub::Read;
+use hansard_router_session::session::{Admission, Effect, Page, PageRequest, Rings, Session};
 use tokio::time::Instant;
-
-use crate::connection::{Codec, Soft};
-use crate::convert;
-use crate::hub::Read;
-use crate::limits::Rates;
-use crate::pace::{MessageRates, Pace};
-use crate::principal::Principal;
-use crate::session::{Admission, Effect, PageRequest, Rings, Session};
 
 /// A client's conversation with a router that has no nodes: frames go in, what the router does comes out.
 pub struct Conversation {
@@ -72,7 +71,7 @@ impl Conversation {
     pub fn page(&mut self, page: &HistoryPage) -> Vec<Deed> {
         let Some(request) = self.pages.pop_front() else { return vec![] };
         let mut effects = Vec::new();
-        self.session.on_page(self.now, request, Ok(convert::page(request.room, page)), &mut effects);
+        self.session.on_page(self.now, request, Ok(Page::from_wire(request.room, page)), &mut effects);
         self.deeds(effects)
     }
 
@@ -95,7 +94,7 @@ impl Conversation {
             token_id: None,
             issued_s: 0,
             expires_s: 4_000_000_000,
-            scopes: crate::principal::Scopes::ALL,
+            scopes: hansard_router_base::principal::Scopes::ALL,
             notice: 0,
             program: false,
             owner: None,
@@ -120,7 +119,7 @@ impl Conversation {
             Effect::Typing(_) => Deed::Tell(None),
             Effect::Presence { availability, answer_at_s } => {
                 // As another session of somebody's hears of it: this one will do.
-                let soft = Soft::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
+                let soft = SoftEvent::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
                 let mut told = Vec::new();
                 self.session.on_soft(soft, &mut told);
                 let frame = told.into_iter().find_map(|effect| match effect {

@@ -1,11 +1,12 @@
 //! The gRPC adapter: sessions, unary calls and health on one port.
 
+mod body_deadline;
+mod layers;
 mod queue;
 mod reflection;
 mod session;
 #[cfg(test)]
 mod tests;
-mod timely;
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -17,6 +18,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use hansard_proto::hot::BytesCodec;
 use hansard_proto::status;
+use hansard_router_base::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
 use hansard_runtime::Drain;
 use hansard_runtime::net::Incoming;
 use tonic::body::Body;
@@ -27,10 +31,8 @@ use tonic::{Code, Request, Response, Status};
 use tower::{Service, service_fn};
 
 use crate::edge::Edge;
-use crate::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
-use crate::principal::Principal;
-use crate::{files, layers, reason, unary};
-use timely::Timely;
+use crate::{files, unary};
+use body_deadline::DeadlineBody;
 
 /// How often an idle connection is asked whether it lives.
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(20);
@@ -63,6 +65,7 @@ pub(crate) async fn serve(
             reporter.set_service_status("", tonic_health::ServingStatus::NotServing).await;
         }
     };
+    #[expect(clippy::disallowed_methods, reason = "waits once for the drain")]
     tokio::spawn(follow_drain);
     let files = files::routes().with_state(edge.clone());
     let calls = layers::stack(edge.clone(), Calls { edge });
@@ -99,7 +102,7 @@ struct Calls {
     edge: Arc<Edge>,
 }
 
-type Answer = Pin<Box<dyn Future<Output = Result<http::Response<Body>, Infallible>> + Send>>;
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<http::Response<Body>, Infallible>> + Send>>;
 
 impl<B> Service<http::Request<B>> for Calls
 where
@@ -109,13 +112,13 @@ where
 {
     type Response = http::Response<Body>;
     type Error = Infallible;
-    type Future = Answer;
+    type Future = ResponseFuture;
 
     fn poll_ready(&mut self, _cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
         Poll::Ready(Ok(()))
     }
 
-    fn call(&mut self, request: http::Request<B>) -> Answer {
+    fn call(&mut self, request: http::Request<B>) -> ResponseFuture {
         let edge = self.edge.clone();
         let most = unary::request_bytes(request.uri().path());
         let mut grpc = Grpc::new(BytesCodec).max_decoding_message_size(most);
@@ -137,7 +140,7 @@ where
                 answer.map(Response::new).map_err(|status| status::to_tonic(&status))
             }
         });
-        let request = request.map(|body| Timely::new(body, UNARY_BODY_TIMEOUT));
+        let request = request.map(|body| DeadlineBody::new(body, UNARY_BODY_TIMEOUT));
         Box::pin(async move { Ok(grpc.unary(call, request).await) })
     }
 }

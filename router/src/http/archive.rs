@@ -1,5 +1,6 @@
-//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It is made by the same
-//! code and the same calls, each in the name of whoever asks, and in memory: no text touches a router's disk.
+//! `POST /v1/collections/archive`: a collection as `hansard audit export` writes it, in a ZIP archive, for browsers. It
+//! is made by the same code and the same calls, each in the caller's name, and in memory: no text touches a router's
+//! disk.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -17,6 +18,12 @@ use hansard_export::{ExportError, Folder, Memory, Writer, attached};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
+use hansard_router_base::http_util::{body, response};
+use hansard_router_base::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
+use hansard_router_base::principal::Principal;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{self, Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
 use hansard_runtime::net::PeerInfo;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prost::{Message, Name};
@@ -26,13 +33,9 @@ use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 use tonic::Code;
 
-use super::held::Held;
-use super::{answer, body};
+use super::permit_body::PermitBody;
 use crate::edge::Edge;
-use crate::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT};
-use crate::principal::Principal;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{admission, fields, files, reason, refuse, unary};
+use crate::{admission, files, unary};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/v1/collections/archive";
@@ -53,7 +56,8 @@ const FOLDER: HeaderName = HeaderName::from_static("hansard-folder");
 /// The request's body. Its fields are the options of `hansard audit export`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
-struct Asked {
+#[serde(expecting = "struct Asked")] // Clients get this text in errors.
+struct ArchiveRequest {
     case: String,
     reason: String,
     collection: String,
@@ -79,18 +83,19 @@ pub(super) async fn answer(
     Extension(peer): Extension<PeerInfo>,
     request: Request<Body>,
 ) -> Response {
-    archive(edge, &peer, request).await.unwrap_or_else(|status| answer::refused(&status))
+    archive(edge, &peer, request).await.unwrap_or_else(|status| response::refused(&status))
 }
 
 async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Result<Response, Status> {
-    let (who, [place, _of_person]) = admission::admit(&edge, request.headers(), Some(peer), false).await?;
+    let (who, [place, _of_person]) =
+        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), false).await?;
     let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
     // Whoever has no such collection is refused before they can take the one place from those who have.
     let (look, collection) = (Some(options.look.clone()), options.collection.clone());
     let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
     let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
     timeout(UNARY_TIMEOUT, listed).await.map_err(|_| refuse::unanswered())??;
-    let (of_archive, folder) = (edge.places.take_archive()?, folder_of(&options.collection));
+    let (of_archive, folder) = (edge.call_slots.take_archive()?, folder_of(&options.collection));
     let (mut done, made) = oneshot::channel();
     let (runtime, inside) = (Handle::current(), folder.clone());
     // Hashing and encoding megabytes would hold up the sessions that share a thread with it.
@@ -116,11 +121,11 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
         (LEFT_OUT, left_out.len().to_string()),
         (ELSEWHERE, encoded(&elsewhere.unwrap_or_default())),
     ];
-    Ok((head, Body::new(Held::new(archive, [place, of_archive]))).into_response())
+    Ok((head, Body::new(PermitBody::new(archive, [place, of_archive]))).into_response())
 }
 
 fn options(body: &[u8]) -> Result<Options, Fault> {
-    let asked: Asked =
+    let asked: ArchiveRequest =
         serde_json::from_slice(body).map_err(|error| field(reason::INVALID_ARGUMENT, "body", error.to_string()))?;
     let prefix = (!asked.numbers.is_empty()).then(|| production::prefix(&asked.numbers)).transpose();
     let prefix = prefix.map_err(|why| field(reason::INVALID_ARGUMENT, "numbers", format!("`numbers`: {why}")))?;
@@ -141,8 +146,8 @@ async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> 
     if memory.is_full() {
         return Err(too_large());
     }
-    let written = written?;
-    Ok((memory.into_archive(folder)?, written))
+    let written = written.map_err(|ArchiveFault(fault)| fault)?;
+    Ok((memory.into_archive(folder).map_err(files::export_fault)?, written))
 }
 
 /// A collection's name, as far as that is the name of a folder on any computer.
@@ -158,27 +163,29 @@ fn too_large() -> Fault {
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::FILE_TOO_LARGE, text, limit))
 }
 
-impl From<ExportError> for Fault {
+/// A [`Fault`] that the exporter can make of its own errors.
+struct ArchiveFault(Fault);
+
+impl From<Fault> for ArchiveFault {
+    fn from(fault: Fault) -> Self {
+        Self(fault)
+    }
+}
+
+impl From<ExportError> for ArchiveFault {
     fn from(error: ExportError) -> Self {
-        let text = error.to_string();
-        Self::Here(match error {
-            ExportError::Refused(_) | ExportError::NotFound(_) => {
-                status::new(Code::InvalidArgument, reason::INVALID_ARGUMENT, text)
-            }
-            ExportError::Unsigned => refuse::unavailable(reason::DEADLINE_EXCEEDED, text),
-            _ => status::new(Code::Internal, reason::INTERNAL, text),
-        })
+        Self(files::export_fault(error))
     }
 }
 
 impl Cluster for Within<'_> {
-    type Error = Fault;
+    type Error = ArchiveFault;
 
     async fn call<Request: Message + Name, Response: Message + Name + Default>(
         &self,
         method: &str,
         request: &Request,
-    ) -> Result<Response, Fault> {
+    ) -> Result<Response, ArchiveFault> {
         let called = unary::call_bytes(self.edge, self.who, method, request.encode_to_vec().into());
         let answer = timeout(UNARY_TIMEOUT, called).await.unwrap_or_else(|_| Err(refuse::unanswered()));
         let answer = answer.map_err(Fault::There)?;
@@ -186,9 +193,9 @@ impl Cluster for Within<'_> {
             self.answered.set(self.answered.get() + answer.len());
         }
         if self.answered.get() > ARCHIVE_BYTES as usize {
-            return Err(too_large());
+            return Err(too_large().into());
         }
-        Response::decode(answer).map_err(|_| wrong_answer())
+        Response::decode(answer).map_err(|_| wrong_answer().into())
     }
 
     async fn download(
@@ -197,13 +204,13 @@ impl Cluster for Within<'_> {
         message: &attached::Message,
         place: usize,
         into: &mut Writer<'_>,
-    ) -> Result<Option<String>, Fault> {
+    ) -> Result<Option<String>, ArchiveFault> {
         let place = (fields::room(&message.room)?, message.seq, place as u32);
         let Err(fault) = files::copy_in_scope(self.edge, self.who, look, place, into).await else { return Ok(None) };
         let refused = fault.into_status();
         // A scanner's verdict, or none yet: nobody may open it.
         let is_closed = status::reason_of(&refused).is_some_and(|reason| reason.starts_with("FILE_"));
-        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused)) }
+        if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused).into()) }
     }
 }
 

@@ -1,4 +1,4 @@
-//! `POST /v1/call/{service}/{method}`: every unary call as ProtoJSON, for whoever has HTTP and no gRPC.
+//! `POST /v1/call/{service}/{method}`: every unary call as ProtoJSON, for clients that have no gRPC.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -9,15 +9,16 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::{body, response};
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::refuse;
 use hansard_runtime::net::PeerInfo;
 use tokio::time::timeout;
 use tracing::Instrument;
 
-use super::held::Held;
-use super::{answer, body};
+use super::permit_body::PermitBody;
 use crate::edge::Edge;
-use crate::limits::UNARY_TIMEOUT;
-use crate::{admission, refuse, unary};
+use crate::{admission, unary};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/v1/call/{service}/{method}";
@@ -38,16 +39,18 @@ pub(super) async fn answer(
     admission::link_trace(&span, request.headers());
     let called = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;
     match called.unwrap_or_else(|_| Err(refuse::unanswered())) {
-        Ok(held) => answer::json(StatusCode::OK, Body::new(held)),
-        Err(status) => answer::refused(&status),
+        Ok(held) => response::json(StatusCode::OK, Body::new(held)),
+        Err(status) => response::refused(&status),
     }
 }
 
-async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<Held, Status> {
-    let (who, places) = admission::admit(edge, request.headers(), Some(peer), method == unary::STATUS).await?;
+async fn called(edge: &Edge, peer: &PeerInfo, method: &str, request: Request<Body>) -> Result<PermitBody, Status> {
+    let (who, places) =
+        admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), method == unary::STATUS)
+            .await?;
     let body = body::read(request.into_body(), unary::request_bytes(method)).await?;
     let answer = unary::call_json(edge, &who, method, body).await?;
-    Ok(Held::new(answer, places))
+    Ok(PermitBody::new(answer, places))
 }
 
 /// The method's name, with its package.

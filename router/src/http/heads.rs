@@ -1,4 +1,5 @@
-//! A request's head has to come soon once it has begun; between two requests a connection may be idle for far longer, as load balancers keep theirs.
+//! A deadline for a request's head, from its first byte on. Between two requests a connection may be idle for far
+//! longer, since load balancers keep theirs open.
 
 use std::io;
 use std::pin::Pin;
@@ -6,10 +7,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::task::{Context, Poll};
 
+use hansard_router_base::limits::HEAD_TIMEOUT;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
-
-use crate::limits::HEAD_TIMEOUT;
 
 /// What the connection's reader and whoever answers its requests share.
 #[derive(Clone, Debug, Default)]
@@ -35,7 +35,7 @@ impl Answering {
     }
 }
 
-/// See the module.
+/// A connection whose request heads must arrive in time.
 pub(super) struct Heads<T> {
     io: T,
     answering: Answering,

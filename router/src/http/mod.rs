@@ -1,12 +1,10 @@
-//! The HTTP front: pages, calls and WebSocket sessions on one listener. [`routes`] says which path does what.
+//! The HTTP server: pages, calls and WebSocket sessions on one listener. [`routes`] maps paths to handlers.
 
-pub(crate) mod answer;
 mod archive;
-pub(crate) mod body;
 mod call;
 mod files;
 mod heads;
-mod held;
+mod permit_body;
 mod policy;
 mod routes;
 mod scim;
@@ -19,6 +17,7 @@ use std::sync::Arc;
 use axum::response::Response;
 use axum::{Extension, Router};
 use futures_util::StreamExt;
+use hansard_router_base::limits::{HEADER_BYTES, KEEP_ALIVE};
 use hansard_runtime::Drain;
 use hansard_runtime::net::{Incoming, PeerIo};
 use http::{Request, StatusCode};
@@ -28,7 +27,6 @@ use hyper_util::service::TowerToHyperService;
 use tower::{Layer, ServiceExt};
 
 use crate::edge::Edge;
-use crate::limits::{HEADER_BYTES, KEEP_ALIVE};
 use heads::{Answering, Heads};
 use stall::Stall;
 
@@ -44,6 +42,7 @@ pub(crate) async fn serve(edge: Arc<Edge>, mut incoming: Incoming, mut drain: Dr
             },
             () = drain.wait() => return,
         };
+        #[expect(clippy::disallowed_methods, reason = "serves one connection")]
         tokio::spawn(serve_one(io, routes.clone(), drain.clone()));
     }
 }

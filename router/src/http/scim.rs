@@ -1,4 +1,4 @@
-//! `/scim/v2/…`: what the company's directory says of people and groups.
+//! `/scim/v2/…`: admits a request of the company's directory, and passes it to SCIM.
 
 use std::sync::Arc;
 
@@ -8,15 +8,17 @@ use axum::body::Body;
 use axum::extract::State;
 use axum::response::Response;
 use hansard_proto::rpc::Status;
+use hansard_router_base::http_util::body;
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::principal::Principal;
+use hansard_router_base::refuse;
+use hansard_router_identity::scim;
 use hansard_runtime::net::PeerInfo;
+use hansard_runtime::shares::Share;
 use tokio::time::timeout;
 
-use super::body;
+use crate::admission;
 use crate::edge::Edge;
-use crate::limits::UNARY_TIMEOUT;
-use crate::principal::Principal;
-use crate::shares::Share;
-use crate::{admission, refuse, scim};
 
 /// As the table of routes has it.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";
@@ -29,7 +31,8 @@ pub(super) async fn answer(
 ) -> Response {
     let (head, body) = request.into_parts();
     let admitted = async {
-        let (who, places) = admission::admit(&edge, &head.headers, Some(&peer), false).await?;
+        let (who, places) =
+            admission::admit(&edge.identity, &edge.call_slots, &head.headers, Some(&peer), false).await?;
         Ok::<_, Status>((who, places, body::read(body, scim::BODY_BYTES).await?))
     };
     let (who, _places, body): (Result<Principal, Status>, Option<[Share; 2]>, _) = match admitted.await {
@@ -38,11 +41,11 @@ pub(super) async fn answer(
     };
     let (method, uri) = (head.method.clone(), head.uri.clone());
     let request = Request::from_parts(head, body.into());
-    let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge, who, request)).await {
+    let answer = match timeout(UNARY_TIMEOUT, scim::answer(&edge.identity, who, request)).await {
         Ok(answer) => answer,
         Err(_) => {
             let request = Request::builder().method(method).uri(uri).body(Vec::new().into()).expect("they are good");
-            scim::answer(&edge, Err(refuse::unanswered()), request).await
+            scim::answer(&edge.identity, Err(refuse::unanswered()), request).await
         }
     };
     answer.map(Body::from)

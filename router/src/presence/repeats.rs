@@ -1,14 +1,13 @@
-//! Whose presence is to be told to the other routers again, and when: in turn, and in bytes a second that do not grow with the number of
-//! people. The more there are, the longer each turn takes, and the longer holds what is told.
+//! Schedules the repetition of local people's presence to the other routers, round robin, at a byte rate that does not
+//! grow with the number of people. With more people a round takes longer, and each announcement is valid for longer.
 
 use std::collections::{HashSet, VecDeque};
 use std::time::Duration;
 
 use hansard_domain::PersonId;
+use hansard_router_base::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESENCE_REPEAT_BYTES};
+use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
-
-use crate::bucket::Bucket;
-use crate::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESENCE_REPEAT_BYTES};
 
 /// Turns that may be missed before what was told ends.
 const MISSED: u32 = 3;
@@ -21,7 +20,7 @@ struct Turn {
     bytes: usize,
 }
 
-/// See the module.
+/// The schedule of repetitions.
 #[derive(Debug)]
 pub(crate) struct Repeats {
     /// Those who are here and have said something, next first.

@@ -13,13 +13,15 @@ use hansard_proto::convert::bytes;
 use hansard_proto::v1;
 use hansard_proto::v1::revoke_token_request::Target as Revoke;
 use hansard_proto::{convert as wire, status as errors};
+use hansard_router_base::directory::Target;
+use hansard_router_base::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, unavailable, wrong_answer};
+use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::Cx;
-use crate::directory::Target;
-use crate::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
-use crate::refuse::{Fault, field, unavailable, wrong_answer};
-use crate::{fields, reason};
+use crate::files;
 
 /// Longest shard name or id, bytes.
 const MAX_SHARD_BYTES: usize = 64;
@@ -102,7 +104,7 @@ pub(super) async fn measure_files(
 ) -> Result<v1::MeasureFilesResponse, Fault> {
     cx.only_operators()?;
     let since_s = (cx.edge.clock.now_us() / 1_000_000).saturating_sub_unsigned(asked.recent_seconds);
-    let Size { bytes, recent_bytes } = cx.edge.measure_files(since_s).await?;
+    let Size { bytes, recent_bytes } = files::measure(cx.edge.store()?, since_s).await?;
     Ok(v1::MeasureFilesResponse { bytes, recent_bytes })
 }
 

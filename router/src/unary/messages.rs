@@ -9,12 +9,14 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{ReadHistory, ReadUnread, UnreadView};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::convert;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::requests::{fields, proposals};
 
 use super::Cx;
-use super::page::{self, Place};
-use crate::directory::Target;
-use crate::refuse::{Fault, wrong_answer};
-use crate::{convert, fields, proposals};
+use super::page::{self, PageCursor};
+use crate::files;
 
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;
@@ -36,7 +38,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
         v1::Send { request_id, room, text, thread_seq, mentions, mention_all, mention_groups, automatic, confirmed };
     let proposal = match files.is_empty() {
         true => proposals::send(&send)?,
-        false => cx.edge.with_files(cx.who, send, &files).await?,
+        false => files::with_files(cx.edge.store.as_ref(), &*cx.edge.clock, cx.who, send, &files).await?,
     };
     let (room, request) = (proposal.room, proposal.request);
     let commit = cx.commit(proposal).await;
@@ -46,7 +48,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
         // What is held still has them, as it may be released; and so has whatever was sent with this id before.
         && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
     {
-        cx.edge.release_files(room, request, &files).await;
+        files::release_files(cx.edge.store.as_ref(), room, request, &files).await;
     }
     Ok(v1::SendMessageResponse { commit: commit? })
 }
@@ -104,8 +106,8 @@ pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Re
         let unread = unread_of(cx, fields::rooms(&asked.rooms)?).await?;
         return Ok(v1::ListUnreadResponse { unread, next_page_token: String::new() });
     }
-    let start = Place::read(&asked.page_token)?;
-    let ask = |place: Place| async move {
+    let start = PageCursor::read(&asked.page_token)?;
+    let ask = |place: PageCursor| async move {
         let call = ReadUnread { after: place.after_bytes(), limit, rooms: vec![] };
         read_unread(cx, Target::Ordinal(place.shard), call).await
     };

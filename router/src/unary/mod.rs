@@ -2,13 +2,13 @@
 
 mod account;
 mod audit;
+mod audit_reads;
 mod backlog;
 mod changes;
 mod checkpoints;
 mod cluster;
 mod collect;
 mod erasure;
-mod look;
 mod messages;
 mod operators;
 pub(crate) mod page;
@@ -21,8 +21,8 @@ mod retention;
 mod reviews;
 mod rooms;
 mod search;
-mod shown;
 mod talk;
+mod views;
 
 use bytes::Bytes;
 pub use cluster::shown as shown_status;
@@ -32,16 +32,17 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::rpc::Status;
 use hansard_proto::{convert, json, status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::principal::{Principal, Scopes};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+use hansard_router_base::requests::proposal::Proposal;
 use prost::{Message, Name};
 use prost_types::Any;
 use tonic::Code;
 
-use crate::directory::Target;
 use crate::edge::Edge;
-use crate::principal::{Principal, Scopes};
-use crate::proposal::Proposal;
-use crate::refuse::{Fault, field};
-use crate::{notice, reason};
+use crate::notice;
 
 /// Bytes of a request with a rule book, as plain gRPC and HTTP take it: 10,000 groups by names of 100 letters.
 const BOOK_TEXT_BYTES: usize = 1 << 20;
@@ -68,7 +69,7 @@ enum Body {
 }
 
 /// A response's bytes, and its type's name.
-struct Answer {
+struct EncodedResponse {
     bytes: Vec<u8>,
     full_name: fn() -> String,
 }
@@ -135,12 +136,12 @@ pub(crate) fn answers_at_length(path: &str) -> bool {
     })
 }
 
-async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<Answer, Status> {
+async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<EncodedResponse, Status> {
     let called = match self::method(method) {
         Some(method) => match is_for(&cx.who.scopes, method) {
             true => match notice::OPEN.contains(&method) {
                 true => dispatch(&cx, method, body).await,
-                false => match cx.edge.check_notice(cx.who).await {
+                false => match notice::check(&cx.edge.directory, &cx.edge.upstream, cx.who).await {
                     Ok(()) => dispatch(&cx, method, body).await,
                     Err(unaccepted) => Err(Fault::Here(unaccepted)),
                 },
@@ -194,7 +195,7 @@ macro_rules! methods {
     ($($path:literal => $handler:path $(as $response:ident)?,)*) => {
         const METHODS: &[&str] = &[$($path,)*];
 
-        async fn dispatch(cx: &Cx<'_>, method: &str, body: Body) -> Result<Answer, Fault> {
+        async fn dispatch(cx: &Cx<'_>, method: &str, body: Body) -> Result<EncodedResponse, Fault> {
             match method {
                 $($path => Ok(answered!(cx, body, $handler $(, $response)?)),)*
                 _ => unreachable!("only methods of the list are dispatched"),
@@ -280,9 +281,9 @@ methods! {
     "hansard.v1.AuditService/AskScope" => audit::ask_scope,
     "hansard.v1.AuditService/EndScope" => audit::end_scope,
     "hansard.v1.AuditService/ListScopes" => audit::list_scopes,
-    "hansard.v1.AuditService/ListScopedRooms" => look::list_rooms,
-    "hansard.v1.AuditService/ListTalk" => look::list_talk,
-    "hansard.v1.AuditService/ListVersions" => look::list_versions,
+    "hansard.v1.AuditService/ListScopedRooms" => audit_reads::list_rooms,
+    "hansard.v1.AuditService/ListTalk" => audit_reads::list_talk,
+    "hansard.v1.AuditService/ListVersions" => audit_reads::list_versions,
     "hansard.v1.AuditService/ListDeeds" => audit::list_deeds,
     "hansard.v1.AuditService/PlaceHold" => audit::place_hold,
     "hansard.v1.AuditService/LiftHold" => audit::lift_hold,
@@ -298,7 +299,7 @@ methods! {
     "hansard.v1.AuditService/GetNotice" => audit::get_notice,
     "hansard.v1.AuditService/AcceptNotice" => audit::accept_notice,
     "hansard.v1.AuditService/ListAcceptances" => audit::list_acceptances,
-    "hansard.v1.AuditService/SearchRecord" => look::search,
+    "hansard.v1.AuditService/SearchRecord" => audit_reads::search,
     "hansard.v1.AuditService/SaveCollection" => collect::save,
     "hansard.v1.AuditService/ListCollections" => collect::list,
     "hansard.v1.AuditService/CollectMessages" => collect::collect,
@@ -362,8 +363,8 @@ fn read_json<M: Message + Name + Default>(bytes: &[u8]) -> Result<M, Fault> {
     json::decode(text).map_err(|error| wrong(error.to_string()))
 }
 
-fn answer<M: Message + Name>(message: &M) -> Answer {
-    Answer { bytes: message.encode_to_vec(), full_name: M::full_name }
+fn answer<M: Message + Name>(message: &M) -> EncodedResponse {
+    EncodedResponse { bytes: message.encode_to_vec(), full_name: M::full_name }
 }
 
 #[cfg(test)]

@@ -12,13 +12,14 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::v1;
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 
 use super::Cx;
 use super::audit::time_us;
-use super::page::Place;
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
+use super::page::PageCursor;
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;
@@ -80,7 +81,7 @@ fn look(person: &str, since: Option<prost_types::Timestamp>) -> Result<wire::Loo
 /// What was sent in some rooms, shard by shard, and where to go on.
 async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result<(Vec<v1::SentInRoom>, String), Fault> {
     cx.only_operators()?;
-    let place = Place::read(page_token)?;
+    let place = PageCursor::read(page_token)?;
     if place.shard >= cx.edge.directory.shards() {
         return Ok(Default::default());
     }
@@ -89,8 +90,8 @@ async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result
         return Err(wrong_answer());
     };
     let next = match RoomId::from_slice(&page.next) {
-        Ok(after) => Place { shard: place.shard, after: Some(after) },
-        Err(_) => Place { shard: place.shard + 1, after: None },
+        Ok(after) => PageCursor { shard: place.shard, after: Some(after) },
+        Err(_) => PageCursor { shard: place.shard + 1, after: None },
     };
     let rooms = page.rooms.into_iter().map(|it| v1::SentInRoom {
         room: convert::room_text(&it.room),
@@ -135,7 +136,8 @@ pub(super) async fn release(
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     cx.only_operators()?;
     let release = BrakeAction::Release { person };
-    let changed = cx.edge.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
+    let changed =
+        cx.edge.identity.accounts().change_meta(Some(cx.who), request, release.kind(), release.content()).await;
     changed.map(|_| v1::ReleaseSendingResponse {}).map_err(Fault::There)
 }
 

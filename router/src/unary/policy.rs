@@ -14,14 +14,15 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::read_policy::About;
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use super::account::{act_done, number};
-use super::page::Place;
+use super::page::PageCursor;
 use super::{Cx, people};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
@@ -129,7 +130,7 @@ async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault>
         let found = cx.ask(Target::Meta, Call::ReadPeople(wanted)).await?;
         return Ok(matches!(found, Outcome::People(page) if !page.people.is_empty()).then_some(id));
     }
-    let named = cx.edge.accounts().by_user_name(name).await.map_err(Fault::There)?;
+    let named = cx.edge.identity.accounts().by_user_name(name).await.map_err(Fault::There)?;
     if let Some(named) = named {
         return Ok(Some(named.person));
     }
@@ -153,7 +154,7 @@ pub(super) async fn propose(cx: &Cx<'_>, asked: v1::ProposePolicyRequest) -> Res
 
 pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<v1::CheckPolicyResponse, Fault> {
     cx.only_operators()?;
-    let place = Place::read(&asked.page_token)?;
+    let place = PageCursor::read(&asked.page_token)?;
     let book = match asked.text.is_empty() {
         true => read_book(&ask_policy(cx, About::Version(0)).await?.book)?,
         false => resolve(cx, &asked.text).await?,
@@ -176,8 +177,8 @@ pub(super) async fn check(cx: &Cx<'_>, asked: v1::CheckPolicyRequest) -> Result<
         wire::PolicyView::default()
     };
     let next = match page.more {
-        true => Place { shard: place.shard, after: convert::room(&page.last) },
-        false => Place { shard: place.shard + 1, after: None },
+        true => PageCursor { shard: place.shard, after: convert::room(&page.last) },
+        false => PageCursor { shard: place.shard + 1, after: None },
     };
     let last = next.shard >= cx.edge.directory.shards();
     let next_page_token = if last { String::new() } else { next.write() };

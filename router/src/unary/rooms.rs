@@ -8,14 +8,15 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{Claim, ReadPeople, ReadRoom, ScanMembers, ScanRooms};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::requests::proposal::Proposal;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::page::{self, Place};
+use super::page::{self, PageCursor};
 use super::{Cx, people};
-use crate::directory::Target;
-use crate::proposal::Proposal;
-use crate::refuse::{Fault, field, wrong_answer};
-use crate::{convert, fields, reason};
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
 const CLAIM_DIRECT: u32 = 1_001;
@@ -69,12 +70,12 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetRoomRequest) -> Result<v1::Ge
 
 pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListRoomsRequest) -> Result<v1::ListRoomsResponse, Fault> {
     let limit = fields::page_size(asked.page_size)?;
-    let start = Place::read(&asked.page_token)?;
+    let start = PageCursor::read(&asked.page_token)?;
     let (public, invited) = match v1::RoomFilter::try_from(asked.filter) {
         Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
         Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones")),
     };
-    let ask = |place: Place| async move {
+    let ask = |place: PageCursor| async move {
         let (mut after, mut limit) = (place.after_bytes(), limit);
         loop {
             let call = Call::ScanRooms(ScanRooms { public, invited, after, limit });

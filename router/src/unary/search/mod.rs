@@ -1,4 +1,4 @@
-//! `SearchService`: reads what people type, and has any node find a worker that answers it.
+//! `SearchService`: parses a query, and has any node pass it to a search worker.
 
 mod text;
 
@@ -10,13 +10,14 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ScanMemberships, Search};
 use hansard_proto::convert::bytes;
 use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
+use hansard_router_base::requests::fields;
+use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use self::text::{Now, Typed};
 use super::{Cx, people, rooms};
-use crate::directory::Target;
-use crate::refuse::{Fault, field, too_long, wrong_answer};
-use crate::{convert, fields, reason};
 
 /// People whom one name may mean.
 const NAMESAKES: u32 = 20;

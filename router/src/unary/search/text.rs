@@ -1,11 +1,11 @@
-//! What people type to search: words, "phrases", and a few fields such as `from:ann`. Whatever else has a colon, such as a link, is a word.
+//! Parses search queries: words, "phrases", and a few fields such as `from:ann`. Anything else with a colon, such as a
+//! link, is a word.
 
 use std::ops::Range;
 
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
 use prost_types::Timestamp;
-
-use crate::reason;
-use crate::refuse::{Fault, field};
 
 /// Microseconds of a minute, and of a day.
 const MINUTE_US: i64 = 60_000_000;

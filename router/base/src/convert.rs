@@ -1,0 +1,125 @@
+//! Converts the cluster's internal wire types into those that clients see.
+
+use std::ops::RangeInclusive;
+
+use bytes::Bytes;
+use hansard_domain::{PersonId, RoomId};
+use hansard_proto::cluster::v1 as edge;
+pub use hansard_proto::convert::duration;
+use hansard_proto::v1;
+use prost_types::{Duration, Timestamp};
+
+/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
+pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+
+/// A timestamp from microseconds UTC, as [`timestamp_s`] makes one from seconds.
+pub fn timestamp(us: i64) -> Timestamp {
+    hansard_proto::convert::timestamp(us.clamp(SECONDS.start() * 1_000_000, SECONDS.end() * 1_000_000))
+}
+
+/// A timestamp from seconds UTC; the first or last one for what is beyond them, as tokens and clients may say.
+pub fn timestamp_s(seconds: i64) -> Timestamp {
+    Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
+}
+
+/// A duration from milliseconds.
+pub fn milliseconds(milliseconds: u32) -> Duration {
+    Duration { seconds: i64::from(milliseconds / 1_000), nanos: (milliseconds % 1_000 * 1_000_000) as i32 }
+}
+
+/// A room's id from the wire.
+pub fn room(bytes: &Bytes) -> Option<RoomId> {
+    RoomId::from_slice(bytes).ok()
+}
+
+/// A person's id from the wire.
+pub fn person(bytes: &Bytes) -> Option<PersonId> {
+    PersonId::from_slice(bytes).ok()
+}
+
+/// A person's id as clients see it; empty for the system.
+pub fn person_text(bytes: &Bytes) -> String {
+    match person(bytes) {
+        Some(person) if person != PersonId::SYSTEM => person.to_string(),
+        _ => String::new(),
+    }
+}
+
+/// A room's id as clients see it.
+pub fn room_text(bytes: &Bytes) -> String {
+    room(bytes).map(|room| room.to_string()).unwrap_or_default()
+}
+
+/// An entry as clients see it. One that cannot be read (a fault of the node's) keeps its place and says nothing.
+pub fn event(room: RoomId, entry: &edge::Entry) -> v1::Event {
+    hansard_proto::convert::event_from_wire(room, entry).unwrap_or_else(|error| {
+        tracing::error!(%error, seq = entry.seq, "a node sent an entry that cannot be read");
+        v1::Event {
+            room: room.to_string(),
+            seq: entry.seq,
+            time: Some(timestamp(entry.time_us)),
+            ..v1::Event::default()
+        }
+    })
+}
+
+/// A gap as clients see it.
+pub fn gap(room: &str, gap: &edge::SeqGap) -> v1::Gap {
+    v1::Gap {
+        room: room.to_owned(),
+        from_seq: gap.from_seq,
+        to_seq: gap.to_seq,
+        reason: i32::try_from(gap.reason).unwrap_or(0),
+    }
+}
+
+/// The reactions to a message as clients see them.
+pub fn reactions(of: edge::MessageReactions) -> v1::MessageReactions {
+    let shown = |edge::ReactionCount { reaction, people, own }| v1::ReactionCount { reaction, people, own };
+    v1::MessageReactions { seq: of.seq, counts: of.counts.into_iter().map(shown).collect() }
+}
+
+/// A thread as clients see it.
+pub fn thread(of: edge::ThreadView) -> v1::Thread {
+    v1::Thread {
+        seq: of.seq,
+        replies: of.replies,
+        last_seq: of.last_seq,
+        last_time: (of.last_seq > 0).then(|| timestamp(of.last_us)),
+        people: of.people.iter().map(person_text).collect(),
+        unread: of.unread,
+    }
+}
+
+/// A room as clients see it.
+pub fn room_view(view: &edge::RoomView) -> v1::Room {
+    v1::Room {
+        id: room_text(&view.room),
+        name: view.name.clone(),
+        topic: view.topic.clone(),
+        visibility: i32::try_from(view.visibility).unwrap_or(0),
+        head_seq: view.head_seq,
+        created: Some(timestamp(view.created_us)),
+        members: view.members,
+        role: i32::try_from(view.role).unwrap_or(0),
+        peer: person_text(&view.peer),
+        hidden: view.hidden,
+        invited: i32::try_from(view.invited).unwrap_or(0),
+        closed: view.closed,
+        notify: i32::try_from(view.notify).unwrap_or(0),
+        outside: view.outside,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_time_has_a_json_form() {
+        for seconds in [i64::MIN, -1, 0, 1_900_000_000, i64::MAX] {
+            let presence = v1::Presence { answer_at: Some(timestamp_s(seconds)), ..v1::Presence::default() };
+            assert!(hansard_proto::json::encode(&presence).is_ok(), "{seconds}");
+        }
+    }
+}

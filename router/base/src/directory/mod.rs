@@ -1,0 +1,153 @@
+//! The router's view of the cluster: which shard has a room, which node leads it, which tokens are revoked, and how
+//! fresh all that is.
+
+mod reports;
+mod revoked;
+mod state;
+#[cfg(test)]
+mod tests;
+
+use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
+
+use hansard_domain::{ClusterId, NodeId, PersonId};
+use hansard_proto::cluster::v1 as edge;
+use hansard_proto::rpc::Status;
+use hansard_runtime::Clock;
+
+pub use state::{Changes, NoticeStanding, Route, State, Target};
+
+use crate::conn_id::ConnId;
+use crate::principal::Principal;
+use crate::{reason, refuse};
+
+/// The router's one directory.
+pub struct Directory {
+    state: RwLock<State>,
+    clock: Arc<dyn Clock>,
+}
+
+impl Directory {
+    /// Nothing is known yet.
+    pub fn new(clock: Arc<dyn Clock>) -> Self {
+        Self { state: RwLock::default(), clock }
+    }
+
+    /// See [`State::joined`].
+    pub fn joined(&self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
+        self.write(|state| state.joined(cluster, before))
+    }
+
+    /// See [`State::heard`].
+    pub fn heard(&self, link: ConnId, message: &edge::Directory) {
+        self.write(|state| state.heard(link, message));
+    }
+
+    /// See [`State::unlinked`].
+    pub fn unlinked(&self, link: ConnId) {
+        self.write(|state| state.unlinked(link));
+    }
+
+    /// See [`State::merge`].
+    pub fn merge(&self, message: edge::Directory) -> Changes {
+        self.write(|state| state.merge(message, &*self.clock))
+    }
+
+    /// See [`State::logged_in`].
+    pub(crate) fn logged_in(&self, said: &mut edge::PersonView) {
+        self.write(|state| state.logged_in(said, &*self.clock));
+    }
+
+    /// See [`State::route`].
+    pub fn route(&self, target: Target) -> Option<Route> {
+        self.read().route(target)
+    }
+
+    /// See [`State::judge`].
+    pub fn judge(&self, who: &Principal) -> NoticeStanding {
+        self.read().judge(who, &*self.clock)
+    }
+
+    /// See [`State::accepted`].
+    pub fn accepted(&self, person: PersonId, version: u64) {
+        self.write(|state| state.accepted(person, version));
+    }
+
+    /// See [`State::voters_at`].
+    pub(crate) fn voters_at(&self, target: Target, site: &str) -> Vec<NodeId> {
+        self.read().voters_at(target, site)
+    }
+
+    /// See [`State::nodes_at`].
+    pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {
+        self.read().nodes_at(site)
+    }
+
+    /// The cluster's id, and those that it had before it was restored.
+    ///
+    /// # Errors
+    /// When no node has been reached yet.
+    pub fn cluster(&self) -> Result<(ClusterId, Vec<ClusterId>), Status> {
+        let unknown = || refuse::unavailable(reason::DIRECTORY_STALE, "this router has not reached the cluster yet");
+        self.read().cluster().cloned().ok_or_else(unknown)
+    }
+
+    /// How many shards there are, without meta.
+    pub fn shards(&self) -> usize {
+        self.read().shards()
+    }
+
+    /// Addresses of the nodes.
+    pub fn addresses(&self) -> Vec<String> {
+        self.read().nodes().iter().map(|node| node.address.clone()).collect()
+    }
+
+    /// Where other routers than `own` serve gRPC.
+    pub fn alternates(&self, own: &str) -> Vec<String> {
+        self.read().routers().iter().filter(|router| *router != own).cloned().collect()
+    }
+
+    /// Where other routers than `own` serve WebSocket.
+    pub fn ws_alternates(&self, own: &str) -> Vec<String> {
+        self.read().ws_routers().iter().filter(|router| *router != own).cloned().collect()
+    }
+
+    /// Whether people may be admitted.
+    ///
+    /// # Errors
+    /// When news of revocations is too old.
+    pub fn check_fresh(&self) -> Result<(), Status> {
+        if self.read().admits(&*self.clock) {
+            return Ok(());
+        }
+        let text = "this router has had no sure news of revocations for 10 s, so it admits nobody; try another router";
+        Err(refuse::unavailable(reason::DIRECTORY_STALE, text))
+    }
+
+    /// Whether sessions must be closed.
+    pub fn is_dead(&self) -> bool {
+        self.read().is_dead(&*self.clock)
+    }
+
+    /// How old the newest sure news is, seconds; a day if there never was any.
+    pub fn age_s(&self) -> f64 {
+        self.read().age(&*self.clock).map_or(86_400.0, |age| age.as_secs_f64())
+    }
+
+    /// See [`State::token_revoked`].
+    pub fn token_revoked(&self, token_id: &str) -> bool {
+        self.read().token_revoked(token_id)
+    }
+
+    /// See [`State::person_revoked`].
+    pub fn person_revoked(&self, person: PersonId) -> (i64, u64) {
+        self.read().person_revoked(person, &*self.clock)
+    }
+
+    fn read(&self) -> RwLockReadGuard<'_, State> {
+        self.state.read().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn write<T>(&self, change: impl FnOnce(&mut State) -> T) -> T {
+        change(&mut self.state.write().unwrap_or_else(PoisonError::into_inner))
+    }
+}

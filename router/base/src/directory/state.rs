@@ -1,0 +1,389 @@
+//! The directory's state, merged from the updates of all nodes. Sans-IO.
+
+use std::collections::HashMap;
+use std::time::Duration;
+
+use hansard_domain::limits::{REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
+use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
+use hansard_proto::cluster::v1 as edge;
+use hansard_runtime::{Clock, Moment};
+
+use super::reports::NodeReports;
+use super::revoked::Revoked;
+use crate::conn_id::ConnId;
+use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
+use crate::principal::Principal;
+
+/// Revoked tokens that are worth no look for expired ones.
+const FORGET_FROM: usize = 1_024;
+
+/// Where a call goes.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Route {
+    /// The shard.
+    pub shard: ShardId,
+    /// Its placement's epoch as known here; 0 for meta.
+    pub epoch: u64,
+    /// Its leader, if one is known.
+    pub leader: Option<NodeId>,
+}
+
+/// What a call is about.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Target {
+    /// A room: the shard of its slot, unless it moved.
+    Room(RoomId),
+    /// A person's home shard.
+    Home(PersonId),
+    /// A shard by its ordinal.
+    Ordinal(usize),
+    /// The meta group.
+    Meta,
+}
+
+/// What a message changed.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Changes {
+    /// Shards that have another leader now.
+    pub leaders: Vec<(ShardId, NodeId)>,
+    /// Tokens that are revoked now.
+    pub tokens: Vec<String>,
+    /// People whose sessions of an older epoch than this are revoked now.
+    pub people: Vec<(PersonId, u64)>,
+    /// People whose roles have changed, though their tokens are good, with their epochs.
+    pub renewed: Vec<(PersonId, u64)>,
+    /// The placement is new.
+    pub placement: bool,
+    /// There is a newer notice.
+    pub notice: bool,
+}
+
+/// Whether the current notice lets a person in.
+#[derive(Debug, PartialEq)]
+pub enum NoticeStanding {
+    /// The person has accepted it, or there is none.
+    Free,
+    /// The person's token was issued before it was published, and is good without it until then, seconds since 1970.
+    Until(i64),
+    /// The person must accept it first.
+    Refused(edge::NoticeHead),
+}
+
+/// People who are remembered to have accepted the notice since they were looked up; beyond it all are forgotten, and asked for again.
+const ACCEPTED: usize = 100_000;
+
+/// A shard's leader.
+#[derive(Debug, Clone, Copy, Default)]
+struct Led {
+    term: u64,
+    /// 0 if nobody knows.
+    node: NodeId,
+    /// Since when no linked node bears it out, while others say something else.
+    doubted: Option<Moment>,
+}
+
+/// The merged state.
+#[derive(Debug, Default)]
+pub struct State {
+    /// Its id, and those that it had before it was restored.
+    cluster: Option<(ClusterId, Vec<ClusterId>)>,
+    revision: u64,
+    placement: Option<edge::Placement>,
+    moved: HashMap<RoomId, usize>,
+    leaders: HashMap<ShardId, Led>,
+    /// Revoked tokens, and when they expire, seconds since 1970.
+    pub(super) tokens: HashMap<String, i64>,
+    /// How many there were when those that have expired were last forgotten.
+    unexpired: usize,
+    people: HashMap<PersonId, Revoked>,
+    /// What meta said of people who logged in. It may be newer than what links have told, whose news end the sessions.
+    logins: HashMap<PersonId, Revoked>,
+    /// When a quorum of meta last stood behind what is known.
+    fresh: Option<Moment>,
+    words: NodeReports,
+    /// Since when one stands behind an earlier revision, and no linked node knows this one.
+    doubted: Option<Moment>,
+    routers: Vec<String>,
+    ws_routers: Vec<String>,
+    /// The notice that is in force, if one was published.
+    notice: Option<edge::NoticeHead>,
+    /// Who has accepted which one since they were looked up.
+    accepted: HashMap<PersonId, u64>,
+}
+
+impl State {
+    /// A node said which cluster it is of. False: another one than the others.
+    pub fn joined(&mut self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
+        self.cluster.get_or_insert((cluster, before)).0 == cluster
+    }
+
+    /// The cluster, once known: its id, and those that it had before it was restored.
+    pub fn cluster(&self) -> Option<&(ClusterId, Vec<ClusterId>)> {
+        self.cluster.as_ref()
+    }
+
+    /// A linked node says this, which is to be merged: see [`NodeReports`].
+    pub fn heard(&mut self, link: ConnId, message: &edge::Directory) {
+        self.words.heard(link, message);
+    }
+
+    /// A link is gone.
+    pub fn unlinked(&mut self, link: ConnId) {
+        self.words.forget(link);
+    }
+
+    /// Merges a message of a link.
+    pub fn merge(&mut self, message: edge::Directory, clock: &dyn Clock) -> Changes {
+        let mut changes = Changes::default();
+        if message.fresh {
+            self.doubt_revision(message.revision, clock, &mut changes);
+        }
+        let newest = message.revision >= self.revision;
+        if message.fresh && newest {
+            self.fresh = Some(Moment::now(clock));
+        }
+        for revocation in message.revoked {
+            self.revoke(revocation, clock, &mut changes);
+        }
+        self.forget_expired(seconds(clock));
+        for leader in message.leaders {
+            self.leads(&leader, &mut changes);
+        }
+        self.doubt_leaders(clock, &mut changes);
+        if let Some(placement) = message.placement.filter(|_| newest) {
+            self.place(placement, &mut changes);
+        }
+        if let Some(notice) = message.notice
+            && self.notice.as_ref().is_none_or(|known| known.version < notice.version)
+        {
+            // Who has accepted it may have heard of it before this router.
+            self.accepted.retain(|_, accepted| *accepted >= notice.version);
+            (self.notice, changes.notice) = (Some(notice), true);
+        }
+        if !message.routers.is_empty() {
+            (self.routers, self.ws_routers) = (message.routers, message.ws_routers);
+        }
+        self.revision = self.revision.max(message.revision);
+        changes
+    }
+
+    /// What the notice says of somebody: nothing but memory is asked.
+    pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> NoticeStanding {
+        let Some(notice) = &self.notice else { return NoticeStanding::Free };
+        let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
+        if accepted >= notice.version || *notice.published_by == *who.person.as_bytes() {
+            return NoticeStanding::Free;
+        }
+        let before = who.program && who.issued_s.saturating_mul(1_000_000) < notice.published_us;
+        match before && clock.now_us() < notice.programs_until_us {
+            true => NoticeStanding::Until(notice.programs_until_us.div_euclid(1_000_000)),
+            false => NoticeStanding::Refused(notice.clone()),
+        }
+    }
+
+    /// Somebody has accepted a notice.
+    pub fn accepted(&mut self, person: PersonId, version: u64) {
+        if self.accepted.len() >= ACCEPTED {
+            self.accepted.clear();
+        }
+        self.accepted.insert(person, version);
+    }
+
+    /// Where a call goes; `None` until a placement is known, or if there is no such shard.
+    pub fn route(&self, target: Target) -> Option<Route> {
+        let ordinal = match target {
+            Target::Meta => {
+                return Some(Route { shard: ShardId::META, epoch: 0, leader: self.leader(ShardId::META) });
+            }
+            Target::Room(room) => match self.moved.get(&room) {
+                Some(ordinal) => *ordinal,
+                None => self.slot(room.slot())?,
+            },
+            Target::Home(person) => self.slot(person.slot())?,
+            Target::Ordinal(ordinal) => ordinal,
+        };
+        let place = self.placement.as_ref()?.shards.get(ordinal)?;
+        let shard = ShardId::from_slice(&place.shard).ok()?;
+        Some(Route { shard, epoch: place.epoch, leader: self.leader(shard) })
+    }
+
+    /// Voters of a target's shard that are at a site; none until a placement is known, nor for meta.
+    pub(crate) fn voters_at(&self, target: Target, site: &str) -> Vec<NodeId> {
+        let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return vec![] };
+        let place = placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes());
+        let here = |id: &u64| placement.nodes.iter().any(|node| node.id == *id && node.site == site);
+        place.map_or_else(Vec::new, |place| place.voters.iter().copied().filter(here).collect())
+    }
+
+    /// The nodes of a site.
+    pub(crate) fn nodes_at(&self, site: &str) -> Vec<NodeId> {
+        self.nodes().iter().filter(|node| node.site == site).map(|node| node.id).collect()
+    }
+
+    /// How many shards there are, without meta.
+    pub fn shards(&self) -> usize {
+        self.placement.as_ref().map_or(0, |placement| placement.shards.len())
+    }
+
+    /// The nodes of the placement.
+    pub fn nodes(&self) -> &[edge::NodeInfo] {
+        self.placement.as_ref().map_or(&[], |placement| &placement.nodes)
+    }
+
+    /// Where the routers that are linked to the cluster serve gRPC.
+    pub fn routers(&self) -> &[String] {
+        &self.routers
+    }
+
+    /// Where they serve WebSocket.
+    pub(crate) fn ws_routers(&self) -> &[String] {
+        &self.ws_routers
+    }
+
+    /// How old the newest sure news of revocations is, time included in which the machine slept; `None` if there never was any.
+    pub fn age(&self, clock: &dyn Clock) -> Option<Duration> {
+        self.fresh.map(|fresh| fresh.elapsed(clock))
+    }
+
+    /// Whether people may be admitted.
+    pub(crate) fn admits(&self, clock: &dyn Clock) -> bool {
+        self.placement.is_some() && self.age(clock).is_some_and(|age| age < DIRECTORY_STALE)
+    }
+
+    /// Whether sessions must be closed. A clock that is set forward ends none: the next news come in a moment, or the time passes.
+    pub fn is_dead(&self, clock: &dyn Clock) -> bool {
+        self.fresh.is_some_and(|fresh| fresh.uptime_elapsed(clock) >= DIRECTORY_DEAD)
+    }
+
+    /// Whether a token is revoked by its id.
+    pub fn token_revoked(&self, token_id: &str) -> bool {
+        self.tokens.contains_key(token_id)
+    }
+
+    /// Tokens of this person issued before this second are revoked (0: none), and the person's epoch as far as told.
+    pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
+        let told = [self.people.get(&person), self.logins.get(&person)].into_iter().flatten();
+        told.fold((0, 0), |(not_before_s, epoch), told| {
+            (told.not_before_s(clock).max(not_before_s), told.epoch().max(epoch))
+        })
+    }
+
+    /// Takes over what meta says of a person's revocations at login: whoever asks later finds it here, as old as it is.
+    pub(crate) fn logged_in(&mut self, said: &mut edge::PersonView, clock: &dyn Clock) {
+        let Ok(person) = PersonId::from_slice(&said.person) else { return };
+        let not_before_s = std::mem::take(&mut said.not_before_s);
+        if not_before_s > 0 {
+            let told = Revoked::new(not_before_s, said.epoch, clock);
+            self.logins.entry(person).or_insert(told).merge(told);
+        }
+    }
+
+    fn leader(&self, shard: ShardId) -> Option<NodeId> {
+        self.leaders.get(&shard).map(|led| led.node).filter(|node| *node != 0)
+    }
+
+    fn slot(&self, slot: u16) -> Option<usize> {
+        let ordinal = *self.placement.as_ref()?.slots.get(usize::from(slot))?;
+        usize::try_from(ordinal).ok()
+    }
+
+    fn leads(&mut self, leader: &edge::Leader, changes: &mut Changes) {
+        let Ok(shard) = ShardId::from_slice(&leader.shard) else { return };
+        let known = self.leaders.entry(shard).or_default();
+        // Within a term there is one leader; who does not know it says 0.
+        if leader.term > known.term || (leader.term == known.term && known.node == 0) {
+            known.becomes(shard, (leader.term, leader.node), changes);
+        }
+    }
+
+    /// Believes what nodes say of leaders whom none of them has borne out for long.
+    fn doubt_leaders(&mut self, clock: &dyn Clock, changes: &mut Changes) {
+        for (shard, known) in &mut self.leaders {
+            let other = self.words.leader(*shard).filter(|_| !self.words.bear_out(*shard, (known.term, known.node)));
+            match (other, known.doubted) {
+                (None, _) => known.doubted = None,
+                (Some(_), None) => known.doubted = Some(Moment::now(clock)),
+                (Some(other), Some(since)) if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT => {
+                    tracing::warn!(%shard, term = known.term, now = other.0, "the shard is led in an earlier term than was known");
+                    known.becomes(*shard, other, changes);
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// A quorum of meta stands behind this revision. If it is an earlier one for long, and nobody knows the newer one, that is gone.
+    fn doubt_revision(&mut self, confirmed: u64, clock: &dyn Clock, changes: &mut Changes) {
+        let newest = self.words.newest().filter(|(newest, _)| *newest < self.revision && confirmed < self.revision);
+        let Some((revision, placement)) = newest else {
+            self.doubted = None;
+            return;
+        };
+        let since = *self.doubted.get_or_insert_with(|| Moment::now(clock));
+        if since.uptime_elapsed(clock) >= DIRECTORY_DOUBT {
+            tracing::warn!(known = self.revision, now = revision, "the cluster has gone back to an earlier time");
+            let placement = placement.cloned();
+            (self.revision, self.doubted) = (revision, None);
+            if let Some(placement) = placement {
+                self.place(placement, changes);
+            }
+        }
+    }
+
+    fn place(&mut self, placement: edge::Placement, changes: &mut Changes) {
+        changes.placement |= self.placement.as_ref() != Some(&placement);
+        let moved = placement
+            .moved
+            .iter()
+            .filter_map(|moved| Some((RoomId::from_slice(&moved.room).ok()?, usize::try_from(moved.shard).ok()?)));
+        self.moved = moved.collect();
+        self.placement = Some(placement);
+    }
+
+    fn revoke(&mut self, revocation: edge::Revocation, clock: &dyn Clock, changes: &mut Changes) {
+        if !revocation.token_id.is_empty() {
+            let expires_s = match revocation.expires_s {
+                0 => seconds(clock).saturating_add(REVOKED_TOKEN_LIFE_S),
+                told => told,
+            };
+            match self.tokens.get_mut(&revocation.token_id) {
+                Some(known) => *known = expires_s.max(*known),
+                None => {
+                    self.tokens.insert(revocation.token_id.clone(), expires_s);
+                    changes.tokens.push(revocation.token_id);
+                }
+            }
+        }
+        if let Ok(person) = PersonId::from_slice(&revocation.person) {
+            let told = Revoked::new(revocation.not_before_s, revocation.epoch, clock);
+            let known = self.people.entry(person).or_insert_with(|| Revoked::new(0, 0, clock));
+            let ends_tokens = revocation.not_before_s > known.told_not_before_s();
+            if known.merge(told) {
+                let people = if ends_tokens { &mut changes.people } else { &mut changes.renewed };
+                people.push((person, known.epoch()));
+            }
+        }
+    }
+
+    /// When there are twice as many as at the last time: as all are looked at, that costs each a little.
+    fn forget_expired(&mut self, now_s: i64) {
+        if self.tokens.len() > 2 * self.unexpired.max(FORGET_FROM) {
+            self.tokens.retain(|_, expires_s| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) >= now_s);
+            self.unexpired = self.tokens.len();
+        }
+    }
+}
+
+/// Seconds since 1970, for what ends at a date.
+fn seconds(clock: &dyn Clock) -> i64 {
+    clock.now_us().div_euclid(1_000_000)
+}
+
+impl Led {
+    fn becomes(&mut self, shard: ShardId, (term, node): (u64, NodeId), changes: &mut Changes) {
+        if node != self.node && node != 0 {
+            changes.leaders.push((shard, node));
+        }
+        *self = Led { term, node, doubted: None };
+    }
+}

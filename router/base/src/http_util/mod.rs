@@ -1,0 +1,12 @@
+//! What all HTTP handlers share: reading a bounded request body, and writing JSON responses.
+
+pub mod body;
+pub mod response;
+
+use http::{HeaderMap, header};
+
+/// The token in a request's head.
+pub fn bearer(headers: &HeaderMap) -> Option<&str> {
+    let value = headers.get(header::AUTHORIZATION)?.to_str().ok()?;
+    value.strip_prefix("Bearer ").or_else(|| value.strip_prefix("bearer "))
+}

@@ -1,0 +1,190 @@
+//! The router's metrics. No person, room or token is ever a label.
+
+use std::time::Duration;
+
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_runtime::Metrics as Registry;
+use prometheus_client::encoding::EncodeLabelSet;
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::histogram::{Histogram, exponential_buckets};
+
+/// Why something was refused: one of a fixed set of constants.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct ReasonLabel {
+    /// The reason.
+    pub reason: String,
+}
+
+/// What carries a session.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub struct Carrier {
+    /// `grpc`, `websocket_json` or `websocket_proto`.
+    pub transport: &'static str,
+}
+
+impl Carrier {
+    /// Whether it is WebSocket.
+    pub fn is_websocket(&self) -> bool {
+        self.transport.starts_with("websocket")
+    }
+}
+
+/// The router's metrics.
+#[derive(Debug)]
+pub struct Metrics {
+    /// Sessions that are open.
+    pub sessions: Family<Carrier, Gauge>,
+    /// Frames from clients.
+    pub frames_in: Family<Carrier, Counter>,
+    /// Frames to clients.
+    pub frames_out: Family<Carrier, Counter>,
+    /// Requests of authenticated people that this router refused.
+    pub refusals: Family<ReasonLabel, Counter>,
+    /// Messages of accounts that write more than people type.
+    pub flood_messages: Counter,
+    /// Tokens that were not admitted.
+    pub rejected: Family<ReasonLabel, Counter>,
+    /// Tokens that were admitted.
+    pub admitted: Counter,
+    /// Sign-ins by a browser that came to nothing.
+    pub(crate) sign_ins_refused: Family<ReasonLabel, Counter>,
+    /// The identity provider says that it is another issuer than the settings name.
+    pub issuer_wrong: Gauge,
+    /// Since when the provider's keys are known, by its last word.
+    pub keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
+    /// Calls to the store of files that failed or took long.
+    pub file_store_troubles: Counter,
+    /// Sessions that ended by the router's will.
+    pub ended: Family<ReasonLabel, Counter>,
+    /// Calls to nodes that failed.
+    pub(crate) upstream_failures: Family<ReasonLabel, Counter>,
+    /// Tries of calls beyond the first.
+    pub(crate) upstream_retries: Counter,
+    /// Seconds until a node's answer.
+    pub(crate) upstream_seconds: Histogram,
+    /// Links that stand.
+    pub links: Gauge,
+    /// Links that broke or could not be made.
+    pub link_breaks: Counter,
+    /// Calls that wait for nodes.
+    pub link_calls: Gauge,
+    /// Rooms with a hub.
+    pub hubs: Gauge,
+    /// Bytes of recent entries that hubs keep.
+    pub rings_bytes: Gauge,
+    /// Holes in feeds, each answered by a new subscription.
+    pub feed_holes: Counter,
+    /// Seconds since the last sure news of revocations.
+    pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
+    /// Fetches of keys that failed.
+    pub jwks_failures: Counter,
+    /// Refusals that were not reported, since too many waited or no node took them.
+    pub(crate) refusals_dropped: Counter,
+    /// Looks at the company's directory that took over what it says.
+    pub ldap_looks: Counter,
+    /// Looks and sign-ins to which the directory, or the cluster, said something else than yes or no.
+    pub ldap_failures: Counter,
+    /// People whom the directory had at the last look of this router.
+    pub ldap_people: Gauge,
+    /// People who seem to have left it, and are too many to be locked out.
+    pub ldap_leavers_held: Gauge,
+    /// Bytes of files that people have uploaded.
+    pub file_bytes_in: Counter,
+    /// Bytes of files that were sent to people.
+    pub file_bytes_out: Counter,
+}
+
+impl Metrics {
+    /// Registers all.
+    pub fn new(registry: &Registry) -> Self {
+        let metrics = Self {
+            sessions: Family::default(),
+            frames_in: Family::default(),
+            frames_out: Family::default(),
+            refusals: Family::default(),
+            flood_messages: Counter::default(),
+            rejected: Family::default(),
+            admitted: Counter::default(),
+            sign_ins_refused: Family::default(),
+            issuer_wrong: Gauge::default(),
+            keys_age: Gauge::default(),
+            file_store_troubles: Counter::default(),
+            ended: Family::default(),
+            upstream_failures: Family::default(),
+            upstream_retries: Counter::default(),
+            upstream_seconds: Histogram::new(exponential_buckets(0.000_5, 2.0, 15)),
+            links: Gauge::default(),
+            link_breaks: Counter::default(),
+            link_calls: Gauge::default(),
+            hubs: Gauge::default(),
+            rings_bytes: Gauge::default(),
+            feed_holes: Counter::default(),
+            directory_age: Gauge::default(),
+            jwks_failures: Counter::default(),
+            refusals_dropped: Counter::default(),
+            ldap_looks: Counter::default(),
+            ldap_failures: Counter::default(),
+            ldap_people: Gauge::default(),
+            ldap_leavers_held: Gauge::default(),
+            file_bytes_in: Counter::default(),
+            file_bytes_out: Counter::default(),
+        };
+        registry.register(|to| {
+            let to = to.sub_registry_with_prefix("router");
+            to.register("sessions", "Open sessions", metrics.sessions.clone());
+            to.register("frames_in", "Frames from clients", metrics.frames_in.clone());
+            to.register("frames_out", "Frames to clients", metrics.frames_out.clone());
+            to.register("refusals", "Requests refused by the router", metrics.refusals.clone());
+            to.register("flood_messages", "Messages beyond what people type", metrics.flood_messages.clone());
+            to.register("tokens_rejected", "Tokens that were not admitted", metrics.rejected.clone());
+            to.register("tokens_admitted", "Tokens that were admitted", metrics.admitted.clone());
+            to.register("sign_ins_refused", "Sign-ins that failed", metrics.sign_ins_refused.clone());
+            to.register("issuer_wrong", "The provider is another issuer", metrics.issuer_wrong.clone());
+            to.register("keys_age_seconds", "Age of the provider's keys", metrics.keys_age.clone());
+            to.register("file_store_troubles", "Calls that failed or hang", metrics.file_store_troubles.clone());
+            to.register("sessions_ended", "Sessions ended by the router", metrics.ended.clone());
+            to.register("upstream_failures", "Calls to nodes that failed", metrics.upstream_failures.clone());
+            to.register("upstream_retries", "Tries beyond the first", metrics.upstream_retries.clone());
+            to.register("upstream_seconds", "Time until a node's answer", metrics.upstream_seconds.clone());
+            to.register("links", "Links to nodes", metrics.links.clone());
+            to.register("link_breaks", "Links that broke or failed", metrics.link_breaks.clone());
+            to.register("link_calls", "Calls that wait for nodes", metrics.link_calls.clone());
+            to.register("hubs", "Followed rooms", metrics.hubs.clone());
+            to.register("rings_bytes", "Recent entries kept for followers", metrics.rings_bytes.clone());
+            to.register("feed_holes", "Holes in feeds", metrics.feed_holes.clone());
+            to.register("directory_age_seconds", "Age of the directory", metrics.directory_age.clone());
+            to.register("jwks_failures", "Fetches of keys that failed", metrics.jwks_failures.clone());
+            to.register("refusals_dropped", "Refusals that were not reported", metrics.refusals_dropped.clone());
+            to.register("ldap_looks", "Looks at the directory that were taken over", metrics.ldap_looks.clone());
+            to.register("ldap_failures", "Questions to the directory that failed", metrics.ldap_failures.clone());
+            to.register("ldap_people", "People in the directory", metrics.ldap_people.clone());
+            to.register("ldap_leavers_held", "Too many to be locked out at once", metrics.ldap_leavers_held.clone());
+            to.register("file_bytes_in", "Bytes of files from clients", metrics.file_bytes_in.clone());
+            to.register("file_bytes_out", "Bytes of files to clients", metrics.file_bytes_out.clone());
+        });
+        metrics
+    }
+
+    /// Counts by a status's reason.
+    pub fn count(family: &Family<ReasonLabel, Counter>, status: &Status) {
+        let reason = status::reason_of(status).unwrap_or_else(|| format!("{:?}", status::code_of(status)));
+        family.get_or_create(&ReasonLabel { reason }).inc();
+    }
+
+    /// Somebody could not sign in by a browser.
+    pub fn sign_in_refused(&self, reason: &str) {
+        self.sign_ins_refused.get_or_create(&ReasonLabel { reason: reason.to_owned() }).inc();
+    }
+
+    /// A call to a node ended.
+    pub fn upstream(&self, answer: &Result<Outcome, Status>, took: Duration) {
+        self.upstream_seconds.observe(took.as_secs_f64());
+        if let Err(status) = answer {
+            Self::count(&self.upstream_failures, status);
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! The reasons that only the router gives; the others are in `hansard_proto::reason`.
+
+pub use hansard_proto::reason::*;
+
+/// The first frame was not a hello.
+pub const HELLO_EXPECTED: &str = "HELLO_EXPECTED";
+/// A frame that is neither ProtoJSON nor protobuf of a `ConnectRequest`, or holds nothing.
+pub const FRAME_MALFORMED: &str = "FRAME_MALFORMED";
+/// A client sent too many malformed frames.
+pub const TOO_MANY_MALFORMED: &str = "TOO_MANY_MALFORMED";
+/// A client was silent for too long.
+pub const IDLE: &str = "IDLE";
+/// A client took nothing for too long, or too little of what waited for it.
+pub const CLIENT_STALLED: &str = "CLIENT_STALLED";
+/// A unary call's body took too long to come.
+pub(crate) const BODY_TOO_SLOW: &str = "BODY_TOO_SLOW";
+/// The answer to a call is larger than any frame that is sent.
+pub const REPLY_TOO_LARGE: &str = "REPLY_TOO_LARGE";
+/// The router or the person has too many sessions.
+pub(crate) const TOO_MANY_SESSIONS: &str = "TOO_MANY_SESSIONS";
+/// A hello has too many cursors.
+pub const TOO_MANY_CURSORS: &str = "TOO_MANY_CURSORS";
+/// A hello's agent is too long.
+pub const AGENT_TOO_LONG: &str = "AGENT_TOO_LONG";
+/// A room's, person's or node's id is not one.
+pub const BAD_ID: &str = "BAD_ID";
+/// A request id is missing or is not 128 bits.
+pub const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
+/// What somebody reacts with is missing, too long, or has control characters.
+pub(crate) const BAD_REACTION: &str = "BAD_REACTION";
+/// A text is empty.
+pub const TEXT_EMPTY: &str = "TEXT_EMPTY";
+/// A text is too long.
+pub const TEXT_TOO_LONG: &str = "TEXT_TOO_LONG";
+/// A name is empty, too long, or has control characters.
+pub const BAD_NAME: &str = "BAD_NAME";
+/// A topic is too long.
+pub(crate) const TOPIC_TOO_LONG: &str = "TOPIC_TOO_LONG";
+/// A reason is too long.
+pub(crate) const REASON_TOO_LONG: &str = "REASON_TOO_LONG";
+/// A subject is empty or too long.
+pub(crate) const BAD_SUBJECT: &str = "BAD_SUBJECT";
+/// A role is none that can be given.
+pub(crate) const BAD_ROLE: &str = "BAD_ROLE";
+/// A visibility is none that can be chosen.
+pub const BAD_VISIBILITY: &str = "BAD_VISIBILITY";
+/// A page size, an age or a page token is not one that is taken, or a page is asked for both ways.
+pub const BAD_PAGE: &str = "BAD_PAGE";
+/// A seq is 0 where there must be one.
+pub const BAD_SEQ: &str = "BAD_SEQ";
+/// A list has too many items.
+pub const TOO_MANY_ITEMS: &str = "TOO_MANY_ITEMS";
+/// A direct room needs another person.
+pub const DIRECT_WITH_SELF: &str = "DIRECT_WITH_SELF";
+/// A cursor is above the room's newest seq: it belongs to another room or another cluster.
+pub const CURSOR_AHEAD: &str = "CURSOR_AHEAD";
+/// The person's membership ended; nothing after that entry is shown.
+pub const MEMBERSHIP_ENDED: &str = "MEMBERSHIP_ENDED";
+/// A page of history is not contiguous; a fault of the server's that must be reported.
+pub const HISTORY_HOLE: &str = "HISTORY_HOLE";
+/// There is no person with this id, or none who is known by this subject.
+pub const PERSON_UNKNOWN: &str = "PERSON_UNKNOWN";
+/// The person's role has changed; the session begins anew with the same token.
+pub const ROLE_CHANGED: &str = "ROLE_CHANGED";
+/// A token is for something else.
+pub const SCOPE_MISSING: &str = "SCOPE_MISSING";
+/// Another site's page has made the request, or one at another address than the router knows.
+pub const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
+/// A rule book makes no sense; the metadata say where.
+pub const BOOK_INVALID: &str = "BOOK_INVALID";
+/// A new password is too short, or easy to guess.
+pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
+/// Name and password don't belong together, or the passkey is not known.
+pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
+/// People don't sign in this way here.
+pub const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";
+/// The browser is not signed in, or not any more.
+pub const SIGNED_OUT: &str = "SIGNED_OUT";
+/// The keys of the company's identity provider can't be had, so that no token of its can be checked.
+pub const PROVIDER_AWAY: &str = "PROVIDER_AWAY";
+/// This router has no store for files.
+pub const FILES_OFF: &str = "FILES_OFF";
+/// A file is larger than may be.
+pub const FILE_TOO_LARGE: &str = "FILE_TOO_LARGE";
+/// An upload is in another message already.
+pub const FILE_SENT: &str = "FILE_SENT";
+/// Parts of an upload are missing.
+pub const UPLOAD_INCOMPLETE: &str = "UPLOAD_INCOMPLETE";
+/// An upload is at another place than the client believes.
+pub const UPLOAD_OFFSET: &str = "UPLOAD_OFFSET";
+/// The person has too many uploads that are in no message.
+pub const TOO_MANY_UPLOADS: &str = "TOO_MANY_UPLOADS";
+/// There is no preview of a file.
+pub const NO_PREVIEW: &str = "NO_PREVIEW";
+/// The store of files fails.
+pub const STORE_FAILED: &str = "STORE_FAILED";

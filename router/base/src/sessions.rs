@@ -1,0 +1,340 @@
+//! The registry of open sessions, indexed by person and by token so that a revocation finds them at once.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hansard_domain::PersonId;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use tokio::time::Instant;
+use tonic::Code;
+
+use crate::inbox::{CloseOrder, Inbox, SoftEvent};
+use crate::limits::Rates;
+use crate::pace::{MessageRates, Pace};
+use crate::principal::Principal;
+use crate::{reason, refuse};
+
+/// People whose rate is remembered without a session; beyond it those who are not active are forgotten, now and then.
+const RATES: usize = 65_536;
+
+#[derive(Debug)]
+struct OpenSession {
+    principal: Principal,
+    inbox: Arc<Inbox>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    here: HashMap<u64, OpenSession>,
+    by_person: HashMap<PersonId, HashSet<u64>>,
+    by_token: HashMap<Arc<str>, HashSet<u64>>,
+    /// Those of bots.
+    by_owner: HashMap<PersonId, HashSet<u64>>,
+    /// When each session's token expires, seconds since 1970, soonest first.
+    ends: BTreeSet<(i64, u64)>,
+    rates: HashMap<PersonId, Arc<Mutex<Pace>>>,
+    /// How many there were when those who are not active were last forgotten.
+    active: usize,
+}
+
+/// All open sessions.
+#[derive(Debug)]
+pub struct Sessions {
+    state: Mutex<State>,
+    next: AtomicU64,
+    rates: Rates,
+    messages: MessageRates,
+}
+
+impl Sessions {
+    /// Nobody is here.
+    pub fn new(rates: Rates, messages: MessageRates) -> Self {
+        Self { state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
+    }
+
+    /// How fast people may go.
+    pub fn rates(&self) -> &Rates {
+        &self.rates
+    }
+
+    /// A number for a new connection.
+    pub fn number(&self) -> u64 {
+        self.next.fetch_add(1, Ordering::Relaxed)
+    }
+
+    /// How many there are.
+    pub fn len(&self) -> usize {
+        self.lock().here.len()
+    }
+
+    /// Whether nobody is here.
+    pub fn is_empty(&self) -> bool {
+        self.len() == 0
+    }
+
+    /// Adds a session.
+    ///
+    /// # Errors
+    /// When there are too many, here or of this person.
+    pub fn enter(&self, principal: Principal, inbox: Arc<Inbox>) -> Result<(), Status> {
+        let mut state = self.lock();
+        let of_person = state.by_person.get(&principal.person).map_or(0, HashSet::len);
+        for (found, limit, whose) in [
+            (state.here.len(), self.rates.sessions, "this router"),
+            (of_person, self.rates.person_sessions, "a person here"),
+        ] {
+            if found >= limit {
+                let text = format!("{whose} has at most {limit} sessions; try another router");
+                let metadata = [("limit", limit.to_string())];
+                let full = status::with_metadata(Code::ResourceExhausted, reason::TOO_MANY_SESSIONS, text, metadata);
+                return Err(status::add_retry(full, std::time::Duration::from_secs(5)));
+            }
+        }
+        let session = inbox.session;
+        state.by_person.entry(principal.person).or_default().insert(session);
+        if let Some(token) = &principal.token_id {
+            state.by_token.entry(token.clone()).or_default().insert(session);
+        }
+        if let Some(owner) = principal.owner {
+            state.by_owner.entry(owner).or_default().insert(session);
+        }
+        state.ends.insert((principal.expires_s, session));
+        state.here.insert(session, OpenSession { principal, inbox });
+        Ok(())
+    }
+
+    /// Removes a session. Returns the person if that was the person's last one.
+    pub fn leave(&self, session: u64) -> Option<PersonId> {
+        let mut state = self.lock();
+        let here = state.here.remove(&session)?;
+        state.ends.remove(&(here.principal.expires_s, session));
+        if let Some(token) = &here.principal.token_id
+            && let Some(others) = state.by_token.get_mut(token)
+        {
+            others.remove(&session);
+            if others.is_empty() {
+                state.by_token.remove(token);
+            }
+        }
+        if let Some(owner) = here.principal.owner
+            && let Some(others) = state.by_owner.get_mut(&owner)
+        {
+            others.remove(&session);
+            if others.is_empty() {
+                state.by_owner.remove(&owner);
+            }
+        }
+        let person = here.principal.person;
+        let others = state.by_person.get_mut(&person)?;
+        others.remove(&session);
+        if !others.is_empty() {
+            return None;
+        }
+        state.by_person.remove(&person);
+        Some(person)
+    }
+
+    /// Whether the person has a session here.
+    pub fn has(&self, person: PersonId) -> bool {
+        self.lock().by_person.contains_key(&person)
+    }
+
+    /// How fast the person goes here, over all sessions and calls.
+    pub fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
+        let mut state = self.lock();
+        // When there are twice as many as were active at the last time: as all are looked at, that costs each a little.
+        if state.rates.len() >= RATES.max(state.active * 2) {
+            state.rates.retain(|_, rate| Arc::strong_count(rate) > 1);
+            state.active = state.rates.len();
+        }
+        let pace = || Arc::new(Mutex::new(Pace::new(&self.rates, &self.messages, Instant::now())));
+        state.rates.entry(person).or_insert_with(pace).clone()
+    }
+
+    /// Leaves soft state with all sessions of a person here, maybe but one.
+    pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
+        let state = self.lock();
+        for session in state.by_person.get(&person).into_iter().flatten().filter(|session| Some(**session) != but) {
+            if let Some(here) = state.here.get(session) {
+                here.inbox.soft(soft.clone());
+            }
+        }
+    }
+
+    /// Cuts the sessions of a revoked token.
+    pub fn revoke_token(&self, token_id: &str) {
+        let state = self.lock();
+        for session in state.by_token.get(token_id).into_iter().flatten() {
+            if let Some(here) = state.here.get(session) {
+                here.inbox.order(revoked());
+            }
+        }
+    }
+
+    /// Cuts the sessions that a person began before an epoch, whatever their tokens say of when they were issued: the
+    /// issuer's clock may be ahead.
+    pub fn revoke_person(&self, person: PersonId, epoch: u64) {
+        self.end_before(person, epoch, &revoked());
+        // Their owner may have left, and then they hear nothing more: nodes say so when they come back.
+        let text = "the account of this bot's owner has changed: come back with the same token";
+        let status = refuse::unavailable(reason::ROLE_CHANGED, text);
+        let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
+        let state = self.lock();
+        for session in state.by_owner.get(&person).into_iter().flatten() {
+            if let Some(here) = state.here.get(session) {
+                here.inbox.order(order.clone());
+            }
+        }
+    }
+
+    /// Has such sessions begin anew, by the same tokens: the person has other roles.
+    pub fn renew_person(&self, person: PersonId, epoch: u64) {
+        let text = "your role has changed: come back with the same token";
+        let status = refuse::unavailable(reason::ROLE_CHANGED, text);
+        self.end_before(person, epoch, &CloseOrder { status, after: Some(std::time::Duration::ZERO) });
+    }
+
+    fn end_before(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
+        let state = self.lock();
+        for session in state.by_person.get(&person).into_iter().flatten() {
+            if let Some(here) = state.here.get(session).filter(|here| here.principal.epoch < epoch) {
+                here.inbox.order(order.clone());
+            }
+        }
+    }
+
+    /// Ends the sessions whose tokens have expired by now. A token ends at a date, which is compared with the date: how
+    /// long that is from the login on can't be measured, as this machine may sleep in between, or its clock be put
+    /// right.
+    pub fn expire(&self, now_s: i64) {
+        let mut state = self.lock();
+        while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
+            state.ends.pop_first();
+            if let Some(here) = state.here.get(&session) {
+                here.inbox.order(CloseOrder {
+                    status: refuse::unauthenticated(reason::TOKEN_EXPIRED, refuse::EXPIRED_TEXT),
+                    after: None,
+                });
+            }
+        }
+    }
+
+    /// Gives orders to sessions, by whose they are.
+    pub fn order_some(&self, order: impl Fn(&Principal) -> Option<CloseOrder>) {
+        for here in self.lock().here.values() {
+            if let Some(order) = order(&here.principal) {
+                here.inbox.order(order);
+            }
+        }
+    }
+
+    /// All inboxes, for what concerns everybody.
+    pub fn inboxes(&self) -> Vec<Arc<Inbox>> {
+        self.lock().here.values().map(|here| here.inbox.clone()).collect()
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+fn revoked() -> CloseOrder {
+    CloseOrder { status: refuse::unauthenticated(reason::TOKEN_REVOKED, refuse::REVOKED_TEXT), after: None }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn principal(person: u8, token: &str, epoch: u64) -> Principal {
+        Principal {
+            person: PersonId::from_bytes([person; 16]),
+            epoch,
+            operator: false,
+            issuer: "i".into(),
+            token_id: Some(token.into()),
+            issued_s: 0,
+            expires_s: i64::MAX,
+            scopes: crate::principal::Scopes::ALL,
+            notice: 0,
+            program: false,
+            owner: None,
+        }
+    }
+
+    fn enter(sessions: &Sessions, principal: Principal) -> Arc<Inbox> {
+        let inbox = Arc::new(Inbox::new(sessions.number()));
+        sessions.enter(principal, inbox.clone()).unwrap();
+        inbox
+    }
+
+    #[test]
+    fn revocations_find_their_sessions_only() {
+        let sessions = Sessions::new(Rates::default(), MessageRates::default());
+        let a = enter(&sessions, principal(1, "a", 0));
+        let b = enter(&sessions, principal(1, "b", 1));
+        let c = enter(&sessions, principal(2, "c", 0));
+        sessions.revoke_token("a");
+        assert!(a.take().order.is_some() && b.take().order.is_none() && c.take().order.is_none());
+        sessions.revoke_person(PersonId::from_bytes([1; 16]), 1);
+        assert!(a.take().order.is_some() && b.take().order.is_none() && c.take().order.is_none());
+        sessions.revoke_person(PersonId::from_bytes([1; 16]), 2);
+        assert!(b.take().order.is_some() && c.take().order.is_none());
+        assert_eq!(sessions.leave(a.session), None);
+        assert_eq!(sessions.leave(b.session), Some(PersonId::from_bytes([1; 16])));
+        assert_eq!((sessions.len(), sessions.lock().by_token.len()), (1, 1));
+    }
+
+    #[test]
+    fn a_session_ends_when_the_date_of_its_tokens_end_has_come_however_it_came() {
+        let sessions = Sessions::new(Rates::default(), MessageRates::default());
+        let until = |expires_s| enter(&sessions, Principal { expires_s, ..principal(1, "t", 0) });
+        let (brief, long, gone) = (until(100), until(10_000), until(100));
+        sessions.leave(gone.session);
+        sessions.expire(99);
+        assert!(brief.take().order.is_none());
+        // The machine slept for two hours, or its clock was put right.
+        sessions.expire(7_300);
+        let order = brief.take().order.expect("it is over");
+        assert!(status::has_reason(&order.status, reason::TOKEN_EXPIRED));
+        assert!(long.take().order.is_none() && gone.take().order.is_none());
+        // Told once.
+        sessions.expire(7_301);
+        assert!(brief.take().order.is_none());
+    }
+
+    #[test]
+    fn rates_are_forgotten_now_and_then_however_many_are_active() {
+        let sessions = Sessions::new(Rates::default(), MessageRates::default());
+        let person = |number: usize| PersonId::from_bytes((number as u128).to_be_bytes());
+        let remembered = || sessions.lock().rates.len();
+        let mut active: Vec<_> = (0..RATES).map(|number| sessions.rate(person(number))).collect();
+        assert_eq!(remembered(), RATES);
+        // The first one that is too many has all looked at, in vain; those that come and go after it do not.
+        for number in RATES..RATES * 2 {
+            sessions.rate(person(number));
+            assert_eq!(remembered(), number + 1);
+        }
+        active.truncate(10);
+        sessions.rate(person(RATES * 2));
+        assert_eq!(remembered(), 11, "those who are active, and the newest");
+        assert!(Arc::ptr_eq(&active[3], &sessions.rate(person(3))), "who is active keeps the same rate");
+        for number in 0..RATES * 3 {
+            sessions.rate(person(number));
+            assert!(remembered() <= RATES);
+        }
+    }
+
+    #[test]
+    fn people_may_have_so_many_sessions() {
+        let rates = Rates { person_sessions: 1, sessions: 2, ..Rates::default() };
+        let sessions = Sessions::new(rates, MessageRates::default());
+        let enter = |person| sessions.enter(principal(person, "t", 0), Arc::new(Inbox::new(sessions.number())));
+        enter(1).unwrap();
+        assert!(status::has_reason(&enter(1).unwrap_err(), reason::TOO_MANY_SESSIONS));
+        enter(2).unwrap();
+        assert!(status::has_reason(&enter(3).unwrap_err(), reason::TOO_MANY_SESSIONS));
+    }
+}

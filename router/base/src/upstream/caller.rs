@@ -1,0 +1,67 @@
+//! Delivers a node's answer to the future or session that made the call.
+
+use std::sync::Arc;
+
+use hansard_proto::cluster::v1::Proposed;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use tokio::sync::oneshot;
+
+use crate::inbox::{CallResult, Inbox, ProposalOutcome};
+use crate::requests::proposal::Committed;
+
+/// Where the answer to a call goes.
+#[derive(Debug)]
+pub enum Caller {
+    /// A future of its own.
+    Call(oneshot::Sender<CallResult>),
+    /// A session, for its proposal of this number: it is told of many at a time.
+    Session(Arc<Inbox>, u32),
+}
+
+/// Delivers a batch of answers, and wakes each session once, when all of its answers are there.
+#[derive(Debug, Default)]
+pub(super) struct Answers {
+    wake: Vec<Arc<Inbox>>,
+}
+
+impl Answers {
+    /// Leaves a commit with the one who asked.
+    pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
+        match caller {
+            Caller::Call(caller) => {
+                let Committed { seq, time_us } = committed;
+                let proposed = Proposed { seq, time_us, ..Proposed::default() };
+                // Whoever asked may have gone.
+                drop(caller.send(Ok(Outcome::Proposed(proposed))));
+            }
+            Caller::Session(inbox, number) => self.answered(inbox, number, ProposalOutcome::Committed(committed)),
+        }
+    }
+
+    /// Leaves any other answer with the one who asked.
+    pub(super) fn otherwise(&mut self, caller: Caller, answer: CallResult) {
+        match caller {
+            Caller::Call(caller) => drop(caller.send(answer)),
+            Caller::Session(inbox, number) => {
+                let answered = match answer {
+                    Ok(Outcome::Proposed(Proposed { seq, time_us, .. })) => {
+                        ProposalOutcome::Committed(Committed { seq, time_us })
+                    }
+                    answer => ProposalOutcome::Otherwise(Box::new(answer)),
+                };
+                self.answered(inbox, number, answered);
+            }
+        }
+    }
+
+    fn answered(&mut self, inbox: Arc<Inbox>, number: u32, answered: ProposalOutcome) {
+        if inbox.answered(number, answered) {
+            self.wake.push(inbox);
+        }
+    }
+
+    /// Wakes the sessions.
+    pub(super) fn tell(self) {
+        self.wake.iter().for_each(|inbox| inbox.wake());
+    }
+}

@@ -1,0 +1,324 @@
+//! The sending half of an open link to a node, and the calls that wait for answers on it.
+
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, Waker};
+
+use bytes::{Bytes, BytesMut};
+use futures_util::Stream;
+use hansard_domain::{Refusal, ShardId};
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall, NodeReply};
+use hansard_proto::hot::ProposeCall;
+use hansard_proto::{convert, status};
+use prost::Message;
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use super::batch::{Batches, Item};
+use super::caller::{Answers, Caller};
+use super::waiting::{Waiting, WaitingCalls};
+use super::window::{QueuedCall, Window};
+use crate::conn_id::ConnId;
+use crate::inbox::{CallResult, Lost};
+use crate::requests::proposal::Committed;
+
+/// An open link to one node.
+#[derive(Debug)]
+pub struct Conn {
+    pub id: ConnId,
+    /// The newest version of the link's messages that the node speaks.
+    protocol: u32,
+    outgoing: Arc<Outgoing>,
+}
+
+/// What the connection shares with its writer.
+#[derive(Debug, Default)]
+pub(super) struct Outgoing(Mutex<State>);
+
+#[derive(Debug, Default)]
+struct State {
+    waiting: WaitingCalls,
+    window: Window,
+    batches: Batches,
+    /// The link is gone.
+    closed: bool,
+}
+
+impl Conn {
+    pub(super) fn new(id: ConnId, protocol: u32, outgoing: Arc<Outgoing>) -> Self {
+        Self { id, protocol, outgoing }
+    }
+
+    /// Sends a call and waits for its answer until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the future forgets
+    /// the call.
+    pub(super) async fn call(&self, shard: ShardId, mut call: NodeCall, deadline: Instant) -> CallResult {
+        if !self.knows_later_actions()
+            && let Some(Call::Propose(wanted)) = &mut call.call
+        {
+            match convert::spelled_out(wanted) {
+                Some(spelled_out) => *wanted = spelled_out,
+                // The node is of the first feature level, and so is the cluster.
+                None => return Ok(Outcome::Status(status::from_refusal(Refusal::LevelTooLow))),
+            }
+        }
+        let (caller, answered) = oneshot::channel();
+        let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };
+        let id = self.put(waiting, |id| Item::Call(Box::new(NodeCall { id, ..call })))?;
+        self.kick();
+        let forget = Forget { conn: self, id };
+        let answer = answered.await.unwrap_or(Err(Lost::Unknown));
+        // Whoever answered has taken it out.
+        std::mem::forget(forget);
+        answer
+    }
+
+    /// Whether the node knows the actions of later feature levels than the first.
+    pub(super) fn knows_later_actions(&self) -> bool {
+        self.protocol >= convert::ENCODED_ACTIONS
+    }
+
+    /// Queues a proposal, whose answer comes to `caller`; it is on its way after the next [`Conn::kick`]. Returns the call's id.
+    pub(super) fn propose(&self, call: ProposeCall<'_>, deadline: Instant, caller: Caller) -> Result<u64, Lost> {
+        let waiting = Waiting { shard: call.shard, deadline, caller, lane: None };
+        self.put(waiting, |id| Item::Propose(ProposeCall { id, ..call }))
+    }
+
+    fn put<'a>(&self, mut waiting: Waiting, item: impl FnOnce(u64) -> Item<'a>) -> Result<u64, Lost> {
+        let mut state = self.outgoing.lock();
+        if state.closed {
+            return Err(Lost::Down);
+        }
+        let lane = state.window.lane(waiting.shard);
+        if !state.window.enter(lane) {
+            let (id, refused) = state.hold(lane, waiting, item)?;
+            drop(state);
+            return if tell(refused, Lost::Full, id) { Err(Lost::Full) } else { Ok(id) };
+        }
+        waiting.lane = Some(lane);
+        let Some(id) = state.waiting.add(waiting) else {
+            state.window.done(lane);
+            return Err(Lost::Full);
+        };
+        if !state.batches.put(item(id)) {
+            state.remove(id);
+            return Err(Lost::Full);
+        }
+        Ok(id)
+    }
+
+    /// Has the writer take what was queued.
+    pub fn kick(&self) {
+        let writer = self.outgoing.lock().batches.writer.take();
+        wake(writer);
+    }
+
+    /// Queues something that has no answer, and has it taken; never waits.
+    pub(super) fn send(&self, item: Item<'_>) -> Result<(), Lost> {
+        {
+            let mut state = self.outgoing.lock();
+            if state.closed {
+                return Err(Lost::Down);
+            }
+            if !state.batches.put(item) {
+                return Err(Lost::Full);
+            }
+        }
+        self.kick();
+        Ok(())
+    }
+
+    /// Answers came: to proposals that were committed, and others.
+    pub fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
+        let wire::Committed { calls, seqs, times_us } = committed;
+        let mut answers = Answers::default();
+        let mut state = self.outgoing.lock();
+        for (id, (seq, time_us)) in calls.into_iter().zip(seqs.into_iter().zip(times_us)) {
+            if let Some(waiting) = state.remove(id) {
+                answers.committed(waiting.caller, Committed { seq, time_us });
+            }
+        }
+        for NodeReply { id, outcome } in others {
+            if let Some(outcome) = outcome
+                && let Some(waiting) = state.remove(id)
+            {
+                answers.otherwise(waiting.caller, Ok(outcome));
+            }
+        }
+        let writer = state.go_on();
+        drop(state);
+        wake(writer);
+        answers.tell();
+    }
+
+    /// Tells those whose time is over. One look at all of them now and then is cheaper than a timer for each.
+    pub fn expire(&self, now: Instant) {
+        self.lose(Lost::Late, |call| call.deadline <= now);
+    }
+
+    /// The shard has another leader: calls to this node may never be answered.
+    pub(super) fn deposed(&self, shard: ShardId) {
+        self.lose(Lost::Unknown, |call| call.shard == shard);
+    }
+
+    fn lose(&self, why: Lost, which: impl Fn(&Waiting) -> bool) {
+        let (lost, writer) = {
+            let mut state = self.outgoing.lock();
+            let lost = state.waiting.extract(which);
+            lost.iter().filter_map(|call| call.lane).for_each(|lane| state.window.done(lane));
+            (lost, state.go_on())
+        };
+        wake(writer);
+        let mut answers = Answers::default();
+        lost.into_iter().for_each(|call| answers.otherwise(call.caller, Err(why)));
+        answers.tell();
+    }
+
+    /// Nobody waits for the call any more.
+    pub fn forget(&self, id: u64) {
+        let writer = {
+            let mut state = self.outgoing.lock();
+            state.remove(id);
+            state.go_on()
+        };
+        wake(writer);
+    }
+
+    /// The link is gone.
+    pub fn close(&self) {
+        let writer = {
+            let mut state = self.outgoing.lock();
+            state.closed = true;
+            std::mem::take(&mut state.batches).writer
+        };
+        wake(writer);
+        self.lose(Lost::Unknown, |_| true);
+    }
+
+    /// Calls that wait for their answers.
+    pub(super) fn in_flight(&self) -> usize {
+        self.outgoing.lock().waiting.len()
+    }
+}
+
+impl State {
+    /// Takes a call out, and its place in the window.
+    fn remove(&mut self, id: u64) -> Option<Waiting> {
+        let waiting = self.waiting.remove(id)?;
+        if let Some(lane) = waiting.lane {
+            self.window.done(lane);
+        }
+        Some(waiting)
+    }
+
+    /// Has a call wait until the node has room. Returns its id, and the calls that have to give way.
+    fn hold<'a>(
+        &mut self,
+        lane: usize,
+        waiting: Waiting,
+        item: impl FnOnce(u64) -> Item<'a>,
+    ) -> Result<(u64, Vec<(u64, Waiting)>), Lost> {
+        let id = self.waiting.add(waiting).ok_or(Lost::Full)?;
+        let (item, mut call) = (item(id), BytesMut::new());
+        let person = item.person();
+        item.encode(&mut call);
+        let too_many = self.window.hold(lane, person, QueuedCall { id, call });
+        Ok((id, too_many.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
+    }
+
+    /// Sends on those that were held back, as far as the node has room now. Returns the writer if it has something to
+    /// do.
+    fn go_on(&mut self) -> Option<Waker> {
+        let mut any = false;
+        while let Some((lane, held)) = self.window.next() {
+            match self.waiting.get_mut(held.id) {
+                Some(waiting) => {
+                    waiting.lane = Some(lane);
+                    self.batches.put_held(&held.call);
+                    any = true;
+                }
+                // Nobody waits for it any more.
+                None => self.window.done(lane),
+            }
+        }
+        if any { self.batches.writer.take() } else { None }
+    }
+}
+
+/// Tells those who wait for these calls why there is no answer. True: the call `own` is among them, whose caller is
+/// still here to be told.
+fn tell(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
+    let (mut answers, mut of_own) = (Answers::default(), false);
+    for (id, call) in lost {
+        if id == own {
+            of_own = true;
+        } else {
+            answers.otherwise(call.caller, Err(why));
+        }
+    }
+    answers.tell();
+    of_own
+}
+
+fn wake(writer: Option<Waker>) {
+    if let Some(writer) = writer {
+        writer.wake();
+    }
+}
+
+impl Drop for Conn {
+    fn drop(&mut self) {
+        self.close();
+    }
+}
+
+impl Outgoing {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// The outgoing half of a link: the hello, then everything that waits, as few batches as possible, until the link is closed.
+#[derive(Debug)]
+pub(super) struct Writer {
+    hello: Option<LinkHello>,
+    outgoing: Arc<Outgoing>,
+}
+
+impl Writer {
+    pub(super) fn new(hello: LinkHello, outgoing: Arc<Outgoing>) -> Self {
+        Self { hello: Some(hello), outgoing }
+    }
+}
+
+impl Stream for Writer {
+    type Item = Bytes;
+
+    fn poll_next(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Bytes>> {
+        if let Some(hello) = self.hello.take() {
+            let hello = LinkRequest { hello: Some(hello), ..LinkRequest::default() };
+            return Poll::Ready(Some(hello.encode_to_vec().into()));
+        }
+        let mut state = self.outgoing.lock();
+        if let Some(batch) = state.batches.take() {
+            return Poll::Ready(Some(batch));
+        }
+        if state.closed {
+            return Poll::Ready(None);
+        }
+        state.batches.writer = Some(cx.waker().clone());
+        Poll::Pending
+    }
+}
+
+struct Forget<'a> {
+    conn: &'a Conn,
+    id: u64,
+}
+
+impl Drop for Forget<'_> {
+    fn drop(&mut self) {
+        self.conn.forget(self.id);
+    }
+}

@@ -1,0 +1,92 @@
+//! Opens a link to a node: the stream, the hello and the welcome.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use bytes::Bytes;
+use hansard_domain::ClusterId;
+use hansard_proto::cluster::v1::{LinkHello, LinkResponse, LinkWelcome};
+use hansard_proto::convert;
+use hansard_proto::hot::BytesCodec;
+use hansard_runtime::net::{self, Role, Together};
+use http::uri::PathAndQuery;
+use prost::Message;
+use tonic::client::Grpc;
+use tonic::transport::Channel;
+use tonic::{IntoStreamingRequest, Streaming};
+
+use super::Upstream;
+use super::conn::{Conn, Outgoing, Writer};
+use crate::conn_id::ConnId;
+
+/// The link's path.
+const LINK: PathAndQuery = PathAndQuery::from_static("/hansard.cluster.v1.EdgeService/Link");
+/// The newest version of the link's messages that this router speaks.
+const PROTOCOL: u32 = convert::ENCODED_ACTIONS;
+/// How long a node may take to say welcome.
+const WELCOME_TIMEOUT: Duration = Duration::from_secs(5);
+/// Largest batch from a node: pages and feeds of up to 1 MiB each, several to a batch.
+const MAX_BATCH: usize = 64 << 20;
+
+/// Why a link could not be opened, or has ended.
+#[derive(Debug, thiserror::Error)]
+pub enum LinkError {
+    #[error("{0}")]
+    Status(#[from] tonic::Status),
+    #[error("the address is none: {0}")]
+    Address(#[from] std::io::Error),
+    #[error("the node said no welcome in time")]
+    Silent,
+    #[error("a message cannot be read: {0}")]
+    Unreadable(#[from] prost::DecodeError),
+    #[error("the first message was no welcome")]
+    NoWelcome,
+    #[error("the node is of another cluster; point this router at nodes of one cluster only")]
+    OtherCluster,
+    #[error("the node is linked by another address already")]
+    Alias,
+}
+
+/// A link whose node has said welcome. Calls use it once it is given to [`Upstream::register`].
+pub struct OpenLink {
+    /// The sending half.
+    pub conn: Arc<Conn>,
+    /// The receiving half: encoded `LinkResponse` batches.
+    pub stream: Streaming<Bytes>,
+    /// The node's name.
+    pub name: String,
+    /// The node's site.
+    pub site: String,
+}
+
+impl Upstream {
+    /// Opens a link to the node at `address`, and checks that the node is of this router's cluster.
+    pub async fn connect(&self, address: &str) -> Result<OpenLink, LinkError> {
+        let seams = &self.seams;
+        let channel = net::channel(seams.transport.clone(), address, self.tls.clone(), Role::Node)?;
+        let outgoing = Arc::<Outgoing>::default();
+        let hello = LinkHello { protocol: PROTOCOL, ..self.hello.clone() };
+        let opened = open(channel, Writer::new(hello, outgoing.clone()));
+        let (welcome, stream) =
+            tokio::time::timeout(WELCOME_TIMEOUT, opened).await.map_err(|_| LinkError::Silent)??;
+        let cluster = ClusterId::from_slice(&welcome.cluster).map_err(|_| LinkError::NoWelcome)?;
+        let node = welcome.node.ok_or(LinkError::NoWelcome)?;
+        let before = welcome.rooms_of.chunks(16).map(ClusterId::from_slice).collect::<Result<_, _>>();
+        if !self.directory.joined(cluster, before.map_err(|_| LinkError::NoWelcome)?) {
+            return Err(LinkError::OtherCluster);
+        }
+        let id = ConnId { node: node.id, generation: self.generation.fetch_add(1, Ordering::Relaxed) };
+        let conn = Arc::new(Conn::new(id, welcome.protocol, outgoing));
+        Ok(OpenLink { conn, stream, name: node.name, site: node.site })
+    }
+}
+
+async fn open(channel: Channel, writer: Writer) -> Result<(LinkWelcome, Streaming<Bytes>), LinkError> {
+    let mut client = Grpc::new(channel).max_decoding_message_size(MAX_BATCH);
+    client.ready().await.map_err(|error| tonic::Status::unavailable(error.to_string()))?;
+    let mut stream =
+        client.streaming(Together::new(writer).into_streaming_request(), LINK, BytesCodec).await?.into_inner();
+    let first = stream.message().await?.map(LinkResponse::decode).transpose()?;
+    Ok((first.and_then(|first| first.welcome).ok_or(LinkError::NoWelcome)?, stream))
+}

@@ -1,0 +1,151 @@
+//! Calls to the nodes: one link to each, batched in both directions, with retries that find the shard's leader.
+
+mod batch;
+mod call;
+mod caller;
+mod conn;
+mod feeds;
+mod link;
+mod pages;
+mod waiting;
+mod window;
+
+use std::collections::{HashMap, HashSet};
+use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use hansard_domain::{NodeId, PersonId, ShardId};
+use hansard_proto::cluster::v1::{LinkHello, Signal};
+use hansard_runtime::net::Tls;
+use hansard_runtime::shares::Shares;
+use tokio::sync::Notify;
+use tokio::sync::futures::Notified;
+
+pub use call::{FailedTry, Ticket};
+pub use caller::Caller;
+pub use conn::Conn;
+pub use feeds::{Feeds, Start};
+pub use link::{LinkError, OpenLink};
+
+use crate::conn_id::ConnId;
+use crate::directory::{Directory, Target};
+use crate::limits::PAGES_PER_PERSON;
+use crate::metrics::Metrics;
+use crate::seams::Seams;
+use batch::Item;
+
+/// The open links to all nodes, and the calls over them.
+pub struct Upstream {
+    directory: Arc<Directory>,
+    seams: Seams,
+    tls: Option<Arc<Tls>>,
+    hello: LinkHello,
+    metrics: Arc<Metrics>,
+    conns: RwLock<HashMap<NodeId, Arc<Conn>>>,
+    generation: AtomicU64,
+    review: Notify,
+    /// Wakes the tasks that wait with another address of a node, whose link may have ended.
+    unlinked: Notify,
+    /// Wakes calls that wait for a leader: some shard has another one.
+    led: Notify,
+    /// Pages that people have under way at shards.
+    pages: Shares<(PersonId, ShardId)>,
+}
+
+impl Upstream {
+    /// Starts without links; see [`Upstream::connect`].
+    pub fn new(
+        directory: Arc<Directory>,
+        seams: Seams,
+        tls: Option<Arc<Tls>>,
+        hello: LinkHello,
+        metrics: Arc<Metrics>,
+    ) -> Self {
+        let (conns, generation) = (RwLock::default(), AtomicU64::new(1));
+        let (review, unlinked, led) = (Notify::new(), Notify::new(), Notify::new());
+        let pages = Shares::new(PAGES_PER_PERSON);
+        Self { directory, seams, tls, hello, metrics, conns, generation, review, unlinked, led, pages }
+    }
+
+    /// Completes once the placement has changed, which may have added or removed nodes.
+    pub fn review_due(&self) -> Notified<'_> {
+        self.review.notified()
+    }
+
+    /// Completes when the next link is unregistered.
+    pub fn link_removed(&self) -> Notified<'_> {
+        self.unlinked.notified()
+    }
+
+    /// The placement changed.
+    pub fn placement_changed(&self) {
+        self.review.notify_one();
+    }
+
+    /// The shard has another leader: calls that wait for the former one are made again.
+    pub fn leader_changed(&self, shard: ShardId, leader: NodeId) {
+        for conn in self.conns().into_iter().filter(|conn| conn.id.node != leader) {
+            conn.deposed(shard);
+        }
+        self.led.notify_waiters();
+    }
+
+    /// How many links stand, and how many calls wait for answers.
+    pub fn load(&self) -> (usize, usize) {
+        let conns = self.conns();
+        (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
+    }
+
+    /// The links that stand.
+    pub fn links(&self) -> HashSet<ConnId> {
+        self.conns().iter().map(|conn| conn.id).collect()
+    }
+
+    /// Passes a signal to the leader of its room's shard, or of the person's home shard. Where that cannot be reached, another node may
+    /// do: each passes on what concerns all routers.
+    pub fn signal(&self, target: Target, signal: Signal) {
+        let leader = self.directory.route(target).and_then(|route| route.leader);
+        let conn = leader.and_then(|node| self.conn(node)).or_else(|| self.conns().into_iter().next());
+        if let Some(conn) = conn {
+            let _ = conn.send(Item::Signal(signal));
+        }
+    }
+
+    /// Passes a signal to every node.
+    pub fn signal_all(&self, signal: &Signal) {
+        for conn in self.conns() {
+            let _ = conn.send(Item::Signal(signal.clone()));
+        }
+    }
+
+    /// A duration between half of `around` and one and a half times it.
+    pub fn jittered(&self, around: Duration) -> Duration {
+        let micros = u64::try_from(around.as_micros()).unwrap_or(u64::MAX);
+        Duration::from_micros(micros / 2 + self.seams.entropy.below(micros))
+    }
+
+    fn conn(&self, node: NodeId) -> Option<Arc<Conn>> {
+        self.conns.read().unwrap_or_else(PoisonError::into_inner).get(&node).cloned()
+    }
+
+    fn conns(&self) -> Vec<Arc<Conn>> {
+        self.conns.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+    }
+
+    /// Lets calls use a link. Returns false if its node is linked already.
+    pub fn register(&self, conn: &Arc<Conn>) -> bool {
+        let mut conns = self.conns.write().unwrap_or_else(PoisonError::into_inner);
+        if conns.contains_key(&conn.id.node) {
+            return false;
+        }
+        conns.insert(conn.id.node, conn.clone());
+        true
+    }
+
+    /// Stops calls from using a link.
+    pub fn unregister(&self, id: ConnId) {
+        self.conns.write().unwrap_or_else(PoisonError::into_inner).remove(&id.node);
+        self.unlinked.notify_waiters();
+    }
+}

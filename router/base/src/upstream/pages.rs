@@ -1,0 +1,40 @@
+//! Bounds the paged reads that one person has in flight, since their answers are far larger than their requests.
+
+use hansard_domain::{PersonId, ShardId};
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::rpc::Status;
+use hansard_proto::weight::answer_kib;
+use hansard_runtime::shares::Share;
+use tokio::time::Instant;
+
+use super::Upstream;
+use crate::directory::Target;
+use crate::limits::{CALL_TIMEOUT, PAGES_PER_PERSON};
+use crate::principal::Principal;
+use crate::refuse;
+
+impl Upstream {
+    /// Acquires a permit for a paged read; waits while this person has too many under way. `None` for other calls.
+    ///
+    /// # Errors
+    /// No permit came free within the time of a call; nothing was done.
+    pub(super) async fn page_permit(
+        &self,
+        who: Option<&Principal>,
+        target: Target,
+        call: &Call,
+    ) -> Result<Option<Share>, Status> {
+        let Some(who) = who.filter(|_| answer_kib(call) > 0) else { return Ok(None) };
+        let share = self.pages.wait(self.holder(who, target), Instant::now() + CALL_TIMEOUT).await;
+        share.map(Some).ok_or_else(|| refuse::overloaded("pages of a person at a shard", PAGES_PER_PERSON))
+    }
+
+    /// A permit for a paged read, if one is free now.
+    pub(super) fn try_page_permit(&self, who: &Principal, target: Target) -> Option<Share> {
+        self.pages.take(self.holder(who, target))
+    }
+
+    fn holder(&self, who: &Principal, target: Target) -> (PersonId, ShardId) {
+        (who.person, self.directory.route(target).map_or(ShardId::META, |route| route.shard))
+    }
+}

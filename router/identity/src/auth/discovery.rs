@@ -1,0 +1,92 @@
+//! Reads an identity provider's metadata (OpenID Connect Discovery).
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use hansard_runtime::net::Transport;
+use serde::Deserialize;
+
+use super::fetch::{Fetch, FetchError};
+
+/// Where it says that, below the issuer's URL.
+const PLACE: &str = "/.well-known/openid-configuration";
+
+/// An issuer that can be asked.
+#[derive(Clone)]
+pub struct Issuer {
+    url: String,
+    roots: Option<PathBuf>,
+    transport: Arc<dyn Transport>,
+}
+
+/// What it says of itself, as far as it is needed.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Discovered {
+    issuer: String,
+    /// Where browsers go.
+    pub(crate) authorization_endpoint: String,
+    /// Where codes are exchanged.
+    pub(crate) token_endpoint: String,
+    /// Where its keys are.
+    pub(crate) jwks_uri: String,
+    /// Where it says more of somebody.
+    #[serde(default)]
+    pub(crate) userinfo_endpoint: Option<String>,
+    /// How an application shows that it is the one.
+    #[serde(default)]
+    pub(crate) token_endpoint_auth_methods_supported: Vec<String>,
+}
+
+impl Issuer {
+    pub fn new(url: &str, roots: Option<PathBuf>, transport: Arc<dyn Transport>) -> Self {
+        Self { url: url.to_owned(), roots, transport }
+    }
+
+    /// Asks it.
+    pub(crate) async fn discover(&self) -> Result<Discovered, FetchError> {
+        let fetch = self.fetch(&format!("{}{PLACE}", self.url.trim_end_matches('/')))?;
+        let wrong = |why: String| FetchError::Exchange { url: fetch.url().to_owned(), why };
+        let mut found: Discovered =
+            serde_json::from_slice(&fetch.get().await?).map_err(|error| wrong(error.to_string()))?;
+        self.compare(&fetch, &found.issuer)?;
+        let is_plain = |url: &str| self.url.starts_with("https:") && !url.starts_with("https:");
+        let places = [&found.authorization_endpoint, &found.token_endpoint, &found.jwks_uri];
+        if let Some(plain) = places.into_iter().find(|url| is_plain(url)) {
+            return Err(wrong(format!("it names {plain:?}, which is not encrypted")));
+        }
+        // People can sign in without it.
+        found.userinfo_endpoint.take_if(|url| is_plain(url));
+        Ok(found)
+    }
+
+    /// Whether it says that it is the issuer that the settings name: tokens have its own name for itself.
+    ///
+    /// # Errors
+    /// [`FetchError::OtherIssuer`], or it does not say.
+    pub(super) async fn check(&self) -> Result<(), FetchError> {
+        #[derive(Deserialize)]
+        struct Named {
+            issuer: String,
+        }
+        let fetch = self.fetch(&format!("{}{PLACE}", self.url.trim_end_matches('/')))?;
+        let named: Named = serde_json::from_slice(&fetch.get().await?)
+            .map_err(|error| FetchError::Exchange { url: fetch.url().to_owned(), why: error.to_string() })?;
+        self.compare(&fetch, &named.issuer)
+    }
+
+    fn compare(&self, fetch: &Fetch, named: &str) -> Result<(), FetchError> {
+        match named == self.url {
+            true => Ok(()),
+            false => Err(FetchError::OtherIssuer { url: fetch.url().to_owned(), issuer: named.to_owned() }),
+        }
+    }
+
+    pub(super) fn url(&self) -> &str {
+        &self.url
+    }
+
+    /// A URL of the issuer's.
+    pub(crate) fn fetch(&self, url: &str) -> Result<Fetch, FetchError> {
+        Fetch::new(url, self.roots.as_deref(), self.transport.clone())
+    }
+}

@@ -1,0 +1,75 @@
+//! Parses a JSON Web Token, and verifies its signature.
+
+use data_encoding::BASE64URL_NOPAD;
+use jsonwebtoken::{Algorithm, DecodingKey, crypto};
+use serde_json::{Map, Value};
+
+use super::claims::{Claims, TokenError};
+
+/// A token that nobody has checked yet.
+pub struct Unverified<'a> {
+    /// What is signed: header and claims.
+    signed: &'a str,
+    claims: &'a str,
+    signature: &'a str,
+    /// What it says it was signed by.
+    pub(super) algorithm: Algorithm,
+    /// The id of the key that should have signed it, if it names one.
+    pub(super) key_id: Option<String>,
+    /// What kind of token it says it is; empty if it does not.
+    pub(super) kind: String,
+}
+
+impl<'a> Unverified<'a> {
+    /// Reads a token's header.
+    ///
+    /// # Errors
+    /// What is no signed token, or asks for more than is understood here.
+    pub fn read(text: &'a str) -> Result<Self, TokenError> {
+        let (signed, signature) = text.rsplit_once('.').ok_or(TokenError::Malformed)?;
+        // Encrypted tokens have five parts.
+        let (header, claims) =
+            signed.split_once('.').filter(|(_, claims)| !claims.contains('.')).ok_or(TokenError::Malformed)?;
+        let header = object(header)?;
+        // RFC 7515: whoever does not understand all that it names must refuse the token; nothing that it can name is
+        // known here.
+        if header.contains_key("crit") {
+            return Err(TokenError::Critical);
+        }
+        let algorithm = header.get("alg").and_then(Value::as_str).and_then(algorithm).ok_or(TokenError::Algorithm)?;
+        let key_id = header.get("kid").and_then(Value::as_str).map(str::to_owned);
+        let kind = header.get("typ").and_then(Value::as_str).unwrap_or_default().to_owned();
+        Ok(Self { signed, claims, signature, algorithm, key_id, kind })
+    }
+
+    /// Whether this key has signed it.
+    pub(super) fn is_signed_by(&self, key: &DecodingKey) -> bool {
+        crypto::verify(self.signature, self.signed.as_bytes(), key, self.algorithm).unwrap_or(false)
+    }
+
+    /// What it says; to be believed only if a trusted key has signed it.
+    ///
+    /// # Errors
+    /// [`TokenError::Malformed`].
+    pub(super) fn claims(&self) -> Result<Claims, TokenError> {
+        object(self.claims).map(Claims)
+    }
+}
+
+/// An algorithm that is taken, by its name in tokens and key sets.
+pub(super) fn algorithm(name: &str) -> Option<Algorithm> {
+    match name {
+        "RS256" => Some(Algorithm::RS256),
+        "PS256" => Some(Algorithm::PS256),
+        "ES256" => Some(Algorithm::ES256),
+        "ES384" => Some(Algorithm::ES384),
+        // RFC 9864 names the curve.
+        "EdDSA" | "Ed25519" => Some(Algorithm::EdDSA),
+        _ => None,
+    }
+}
+
+fn object(part: &str) -> Result<Map<String, Value>, TokenError> {
+    let json = BASE64URL_NOPAD.decode(part.as_bytes()).map_err(|_| TokenError::Malformed)?;
+    serde_json::from_slice(&json).map_err(|_| TokenError::Malformed)
+}

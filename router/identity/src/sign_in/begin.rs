@@ -1,0 +1,148 @@
+//! Starts a browser session.
+
+use std::time::Duration;
+
+use axum::response::{IntoResponse, Response};
+use hansard_domain::RequestId;
+use hansard_proto::rpc::Status;
+use hansard_runtime::net::PeerInfo;
+use http::header::{SET_COOKIE, USER_AGENT};
+use http::{HeaderMap, HeaderValue, StatusCode};
+use tokio::time::{sleep, timeout};
+
+use super::SignIn;
+use super::request::OwnPageRequest;
+use super::site::Site;
+use crate::accounts::{Holder, Secret};
+
+/// How long a router may take to hear that a person's sessions have ended.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+/// The cookie that holds a browser's session.
+pub(super) const COOKIE: &str = "hansard";
+
+/// Signs somebody in: always by a new session, whatever the browser had before. That one is good for nothing any more. With whom goes whether the
+/// company's sign-in says that it is an operator.
+pub(super) async fn begin(
+    sign_in: &SignIn,
+    site: &Site,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+    (holder, operator): (&Holder, bool),
+) -> Result<HeaderValue, Status> {
+    begin_named(sign_in, site, headers, peer, (holder, operator, "")).await
+}
+
+/// The same with what the company's sign-in calls the session.
+pub(super) async fn begin_named(
+    sign_in: &SignIn,
+    site: &Site,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+    who: (&Holder, bool, &str),
+) -> Result<HeaderValue, Status> {
+    begin_by(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
+}
+
+/// The same by a request that is good for one session: the cluster refuses it for another one.
+pub(super) async fn begin_by(
+    sign_in: &SignIn,
+    site: &Site,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+    (holder, operator, named): (&Holder, bool, &str),
+    request: RequestId,
+) -> Result<HeaderValue, Status> {
+    let life_s = i64::try_from(sign_in.config.browser_session_hours * 3_600).unwrap_or(i64::MAX);
+    let (secret, _) =
+        sign_in.identity.accounts().begin_session(holder, request, &label(headers), life_s, (operator, named)).await?;
+    peer.admittance.admit();
+    if let Some(before) = site.cookie(headers, COOKIE).and_then(Secret::read)
+        && let Err(status) = forget(sign_in, &before).await
+    {
+        tracing::debug!(status.code, "a browser's earlier session goes on until its end");
+    }
+    Ok(site.set_cookie(COOKIE, &secret.text(), life_s, false))
+}
+
+/// The same for whoever has another password now. Whoever knew the one before may have come in by it, so all that was begun until now ends: within the
+/// same second, too, so the new session waits for the next.
+pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &Holder) -> Result<HeaderValue, Status> {
+    sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
+    sleep(Duration::from_millis(1_100)).await;
+    // Nobody acts by the epoch of before. Routers hear of the new one within a second, if they are not too busy.
+    let newest = || sign_in.identity.directory.person_revoked(holder.person).1;
+    let heard = async {
+        while newest() <= holder.epoch {
+            sleep(Duration::from_millis(50)).await;
+        }
+    };
+    let _ = timeout(PATIENCE, heard).await;
+    let holder = Holder { epoch: newest().max(holder.epoch), ..holder.clone() };
+    begin(sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await
+}
+
+/// Ends a session, if it is one.
+pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Status> {
+    let Some(held) = sign_in.identity.accounts().by_secret(secret).await? else { return Ok(()) };
+    let Some(holder) = held.holder else { return Ok(()) };
+    sign_in.identity.accounts().end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), held.id).await
+}
+
+/// Nothing but a cookie.
+pub(super) fn done(cookie: HeaderValue) -> Response {
+    (StatusCode::NO_CONTENT, [(SET_COOKIE, cookie)]).into_response()
+}
+
+/// What a browser is called in its owner's list.
+fn label(headers: &HeaderMap) -> String {
+    let agent = headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let first =
+        |names: &[(&str, &'static str)]| names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name);
+    // Each names those before it, too.
+    let browser = first(&[
+        ("Edg/", "Edge"),
+        ("OPR/", "Opera"),
+        ("Firefox/", "Firefox"),
+        ("Chrome/", "Chrome"),
+        ("Safari/", "Safari"),
+    ]);
+    let system = first(&[
+        ("Android", "Android"),
+        ("iPhone", "iPhone"),
+        ("iPad", "iPad"),
+        ("Windows", "Windows"),
+        ("Mac OS X", "Mac"),
+        ("CrOS", "ChromeOS"),
+        ("Linux", "Linux"),
+    ]);
+    match (browser, system) {
+        (Some(browser), Some(system)) => format!("{browser}, {system}"),
+        (Some(one), None) | (None, Some(one)) => one.to_owned(),
+        (None, None) => "Browser".to_owned(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_browser_is_called_as_its_owner_would() {
+        for (agent, wanted) in [
+            (
+                "Mozilla/5.0 (Windows NT 10.0; Win64; x64) AppleWebKit/537.36 Chrome/156.0 Safari/537.36 Edg/156.0",
+                "Edge, Windows",
+            ),
+            ("Mozilla/5.0 (X11; Linux x86_64; rv:146.0) Gecko/20100101 Firefox/146.0", "Firefox, Linux"),
+            (
+                "Mozilla/5.0 (iPhone; CPU iPhone OS 19_0 like Mac OS X) Version/19.0 Mobile Safari/604.1",
+                "Safari, iPhone",
+            ),
+            ("curl/8.0", "Browser"),
+        ] {
+            let headers = HeaderMap::from_iter([(USER_AGENT, agent.parse().unwrap())]);
+            assert_eq!(label(&headers), wanted);
+        }
+    }
+}

@@ -1,0 +1,52 @@
+//! A request body with a deadline, so that a client that sends slowly cannot keep a call's slot.
+
+use std::pin::Pin;
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use hansard_proto::status;
+use hansard_router_base::refuse;
+use hyper::body::{Body, Frame, SizeHint};
+use tokio::time::{Sleep, sleep};
+use tonic::codegen::StdError;
+
+/// A body that fails once its deadline has passed.
+pub(super) struct DeadlineBody<B> {
+    body: Pin<Box<B>>,
+    within: Duration,
+    /// Set once the body is waited for: most are there already.
+    timer: Option<Pin<Box<Sleep>>>,
+}
+
+impl<B> DeadlineBody<B> {
+    /// All of `body` within so long from the first look at it, or an error.
+    pub(super) fn new(body: B, within: Duration) -> Self {
+        Self { body: Box::pin(body), within, timer: None }
+    }
+}
+
+impl<B> Body for DeadlineBody<B>
+where
+    B: Body,
+    B::Error: Into<StdError>,
+{
+    type Data = B::Data;
+    type Error = StdError;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<B::Data>, StdError>>> {
+        if let Poll::Ready(frame) = self.body.as_mut().poll_frame(cx) {
+            return Poll::Ready(frame.map(|frame| frame.map_err(Into::into)));
+        }
+        let within = self.within;
+        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep(within)));
+        timer.as_mut().poll(cx).map(|()| Some(Err(status::to_tonic(&refuse::body_too_slow(within)).into())))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.body.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.body.size_hint()
+    }
+}

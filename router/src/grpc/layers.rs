@@ -1,0 +1,130 @@
+//! The middleware that a gRPC request passes before it is dispatched.
+
+use std::convert::Infallible;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll};
+
+use hansard_proto::status;
+use hansard_router_base::limits::UNARY_TIMEOUT;
+use hansard_router_base::{reason, refuse};
+use hansard_runtime::net::PeerInfo;
+use http::{Request, Response};
+use tonic::Code;
+use tonic::body::Body;
+use tower::{BoxError, Service, ServiceBuilder, timeout};
+use tracing::Instrument;
+
+use crate::edge::Edge;
+use crate::{admission, grpc};
+
+/// The stack, outermost first.
+pub(crate) fn stack<S, B>(
+    edge: Arc<Edge>,
+    calls: S,
+) -> impl Service<Request<B>, Response = Response<Body>, Error = Infallible, Future: Send + 'static>
++ Clone
++ Send
++ Sync
++ 'static
+where
+    S: Service<Request<B>, Response = Response<Body>, Error = Infallible> + Clone + Send + Sync + 'static,
+    S::Future: Send + 'static,
+    B: Send + 'static,
+{
+    ServiceBuilder::new()
+        // A call that takes too long becomes a status.
+        .layer_fn(Answered)
+        // A session's streams live on; this bounds the way to their start, and unary calls as a whole.
+        .timeout(UNARY_TIMEOUT)
+        // A span, then a good token, a place, who calls, how fast, and a place among the person's; sessions have bounds
+        // of their own and say who they are in their hello.
+        .layer_fn(move |inner| Admitted { inner, edge: edge.clone() })
+        .service(calls)
+}
+
+/// Turns the errors of layers into statuses.
+#[derive(Clone)]
+struct Answered<S>(S);
+
+impl<S, B> Service<Request<B>> for Answered<S>
+where
+    S: Service<Request<B>, Response = Response<Body>, Error = BoxError>,
+    S::Future: Send + 'static,
+{
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = ResponseFuture;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        // An error shows again at the call.
+        self.0.poll_ready(cx).map(|_| Ok(()))
+    }
+
+    fn call(&mut self, request: Request<B>) -> ResponseFuture {
+        let answer = self.0.call(request);
+        Box::pin(async move { Ok(answer.await.unwrap_or_else(|error| refused(&error))) })
+    }
+}
+
+fn refused(error: &BoxError) -> Response<Body> {
+    let status = if error.is::<timeout::error::Elapsed>() {
+        refuse::unanswered()
+    } else {
+        status::new(Code::Internal, reason::INTERNAL, "the call failed inside the router")
+    };
+    status::to_tonic(&status).into_http()
+}
+
+/// Gives every call a span, and unary ones a place and a principal.
+#[derive(Clone)]
+struct Admitted<S> {
+    inner: S,
+    edge: Arc<Edge>,
+}
+
+type ResponseFuture = Pin<Box<dyn Future<Output = Result<Response<Body>, Infallible>> + Send>>;
+
+impl<S, B> Service<Request<B>> for Admitted<S>
+where
+    S: Service<Request<B>, Response = Response<Body>, Error = Infallible> + Clone + Send + 'static,
+    S::Future: Send + 'static,
+    B: Send + 'static,
+{
+    type Response = Response<Body>;
+    type Error = Infallible;
+    type Future = ResponseFuture;
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Infallible>> {
+        self.inner.poll_ready(cx)
+    }
+
+    fn call(&mut self, mut request: Request<B>) -> ResponseFuture {
+        let path = request.uri().path();
+        let session = grpc::is_session(path);
+        // Only paths that are known are shown: the others are the caller's text.
+        let known = crate::unary::method(path).unwrap_or(if session { "session" } else { "unknown" });
+        let shows_status = known == crate::unary::STATUS;
+        let span = tracing::info_span!("grpc", method = known);
+        admission::link_trace(&span, request.headers());
+        let ready = self.inner.clone();
+        let mut inner = std::mem::replace(&mut self.inner, ready);
+        let edge = self.edge.clone();
+        let admitted = async move {
+            if session {
+                return inner.call(request).await;
+            }
+            let peer = request.extensions().get::<PeerInfo>().cloned();
+            match admission::admit(&edge.identity, &edge.call_slots, request.headers(), peer.as_ref(), shows_status)
+                .await
+            {
+                Ok((who, _held)) => {
+                    request.extensions_mut().insert(Arc::new(who));
+                    inner.call(request).await
+                }
+                Err(status) => Ok(status::to_tonic(&status).into_http()),
+            }
+        };
+        Box::pin(admitted.instrument(span))
+    }
+}
