@@ -56,7 +56,7 @@ pub use model::sight::Sight;
 pub use proposal::batch::Batch;
 pub use proposal::command::{Action, Command};
 pub use proposal::outcome::Outcome;
-pub use proposal::review::{Decided, Decision, Review, ReviewItem, Why};
+pub use proposal::review::{Decided, Decision, Review, ReviewItem, ReviewReason};
 pub use rules::authorize::{Facts, LoadedFacts, Target, authorize};
 pub use rules::meeting::Meeting;
 pub use rules::rule_id::RuleId;

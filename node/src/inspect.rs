@@ -6,22 +6,18 @@ use hansard_proto::cluster::v1::Status;
 use hansard_runtime::{Metrics, metrics::Format};
 use hansard_storage::disk_bytes;
 
-use crate::{
-    jobs::jobs,
-    rpc::known_status,
-    state::Node,
-};
+use crate::{jobs::jobs, rpc::known_status, state::Node};
 
 /// Looks at a running node. Does not keep it running.
 #[derive(Clone)]
-pub struct Looker {
+pub struct Inspector {
     node: Weak<Node>,
     metrics: Metrics,
 }
 
 /// A node at a moment.
 #[derive(Clone, Debug)]
-pub struct Look {
+pub struct NodeReport {
     /// Its id.
     pub id: u64,
     /// Its name.
@@ -38,15 +34,15 @@ pub struct Look {
     pub cluster: Option<Status>,
 }
 
-impl Looker {
+impl Inspector {
     pub(crate) fn new(node: &Arc<Node>, metrics: Metrics) -> Self {
         Self { node: Arc::downgrade(node), metrics }
     }
 
     /// The node now; none once it has ended.
-    pub fn look(&self) -> Option<Look> {
+    pub fn report(&self) -> Option<NodeReport> {
         let node = self.node.upgrade()?;
-        Some(Look {
+        Some(NodeReport {
             id: node.member.local.id,
             name: node.member.local.name.clone(),
             site: node.member.local.site.clone(),

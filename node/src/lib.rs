@@ -37,5 +37,5 @@ pub mod shard;
 pub use clocks::{Clocks, DoubtedTime, WrongClock};
 pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seams};
 pub use error::RunError;
-pub use inspect::{Look, Looker};
+pub use inspect::{Inspector, NodeReport};
 pub use run::{NodeHandle, run};

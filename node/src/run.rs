@@ -34,7 +34,7 @@ use crate::{
     error::RunError,
     fanout::Fanout,
     incarnations::{self, Ledger},
-    inspect::Looker,
+    inspect::Inspector,
     jobs::{RunningJobs, jobs},
     links::Routers,
     member::{Binding, ClusterMember, DiskPressure, Lifecycle, NodeRegistry, PeerClients},
@@ -66,7 +66,7 @@ pub struct NodeHandle {
     pub addr: String,
     /// Where it listens for probes and scrapes, with the real port.
     pub metrics_addr: String,
-    looker: Looker,
+    inspector: Inspector,
     node: Arc<Node>,
     jobs: RunningJobs,
     server: JoinHandle<()>,
@@ -171,8 +171,8 @@ impl NodeHandle {
     }
 
     /// What can look at it as long as it runs.
-    pub fn looker(&self) -> Looker {
-        self.looker.clone()
+    pub fn inspector(&self) -> Inspector {
+        self.inspector.clone()
     }
 
     /// Whether the node has caught up and serves.
@@ -203,7 +203,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     }
     let node = assemble(config, seams, store, calls, tls.clone(), &addr, &metrics)?;
     metrics::register_state(&metrics, &node);
-    let looker = Looker::new(&node, metrics.clone());
+    let inspector = Inspector::new(&node, metrics.clone());
     node.member.lifecycle.health.set_jobs(jobs(&node.member.config));
     let (probing, probe_drain) = drain();
     let probes = serve_health(
@@ -235,7 +235,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
         id: node.member.local.id,
         addr,
         metrics_addr,
-        looker,
+        inspector,
         jobs: RunningJobs::start(&node),
         node,
         server,

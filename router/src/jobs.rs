@@ -10,7 +10,7 @@ use std::time::Duration;
 use hansard_router_base::limits::{JWKS_URL_INTERVAL, REFUSALS_INTERVAL};
 use hansard_router_identity::ldap::LEASE_RENEWAL;
 use hansard_runtime::net::Incoming;
-use hansard_runtime::{Drain, Health};
+use hansard_runtime::{Drain, Health, Job};
 use tokio::task::JoinSet;
 
 use crate::edge::Edge;
@@ -19,55 +19,56 @@ use crate::{grpc, http, links};
 /// How often the router checks its own state.
 const WATCH_INTERVAL: Duration = Duration::from_millis(250);
 
-/// A loop that runs for as long as the router does.
-#[derive(Debug, Clone, Copy)]
-pub struct Job {
-    /// Its name, unique within a router.
-    pub name: &'static str,
-    /// What it does, for operators.
-    pub purpose: &'static str,
-    /// The pause between two rounds; `None` if events drive it.
-    pub period: Option<Duration>,
+/// A loop that runs for as long as the router does: the fields of a [`Job`], and how it starts.
+struct Row {
+    name: &'static str,
+    purpose: &'static str,
+    period: Option<Duration>,
     start: fn(&mut JobInputs) -> JobFuture,
+}
+
+/// The jobs of a router, for operators.
+pub(crate) fn list() -> Vec<Job> {
+    JOBS.iter().map(|&Row { name, purpose, period, .. }| Job { name, purpose, period }).collect()
 }
 
 type JobFuture = Pin<Box<dyn Future<Output = ()> + Send>>;
 
 /// All jobs, in the order in which they are spawned. The simulation's seeds depend on that order.
-pub const JOBS: &[Job] = &[
-    Job { name: "grpc", purpose: "accepts gRPC connections", period: None, start: serve_grpc },
-    Job { name: "http", purpose: "accepts HTTP and WebSocket connections", period: None, start: serve_http },
-    Job {
+const JOBS: &[Row] = &[
+    Row { name: "grpc", purpose: "accepts gRPC connections", period: None, start: serve_grpc },
+    Row { name: "http", purpose: "accepts HTTP and WebSocket connections", period: None, start: serve_http },
+    Row {
         name: "links",
         purpose: "keeps a link to every node, and follows changes of the placement at once",
         period: Some(links::REVIEW_INTERVAL),
         start: keep_links,
     },
-    Job {
+    Row {
         name: "feeds",
         purpose: "subscribes to the followed rooms that have no feed",
         period: None,
         start: keep_feeds,
     },
-    Job {
-        name: "token_keys",
+    Row {
+        name: "token-keys",
         purpose: "reloads the keys that sign tokens, more often from a file, and shares them through the nodes",
         period: Some(JWKS_URL_INTERVAL),
         start: renew_keys,
     },
-    Job {
+    Row {
         name: "refusals",
         purpose: "reports the requests that this router refused to the record",
         period: Some(REFUSALS_INTERVAL),
         start: report_refusals,
     },
-    Job {
+    Row {
         name: "ldap",
         purpose: "if LDAP is set up, asks for the lease to read it, and syncs people and groups while it holds the lease",
         period: Some(LEASE_RENEWAL),
         start: sync_ldap,
     },
-    Job {
+    Row {
         name: "watch",
         purpose: "updates readiness and gauges, ends sessions that may not go on, and passes on presence",
         period: Some(WATCH_INTERVAL),

@@ -38,6 +38,5 @@ pub use hansard_router_base::seams::Seams;
 pub use hansard_router_identity::auth::{FetchError, KeysError, check_keys};
 
 pub use file_store::check_files;
-pub use jobs::{JOBS, Job};
 pub use run::{RouterError, RouterHandle, run};
 pub use unary::shown_status;

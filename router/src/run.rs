@@ -102,6 +102,7 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
         );
     });
     let (stop_health, health_drain) = drain();
+    health.set_jobs(crate::jobs::list());
     let health_listener =
         serve_health(seams.transport.as_ref(), &config.metrics_listen, health.clone(), registry, health_drain).await?;
 

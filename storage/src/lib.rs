@@ -54,7 +54,7 @@ pub use identity::Identity;
 pub use lives::{Life, Lives, Noted};
 pub use log::Done;
 pub use mark::{AppliedMark, LogBounds, LogPosition, Vote};
-pub use offline::{Still, StillRows};
+pub use offline::{OfflineRows, OfflineStore};
 pub use options::{CheckState, FatalHook, FreshIdentity, OpenEngine, Options, Seams, WriterMode};
 pub use pressure::StorePressure;
 pub use preview::Preview;
@@ -62,7 +62,7 @@ pub use seal::{ClusterKey, KEY_BYTES, KeyError, KeyFile, KeyId, KeySource, Keyri
 pub use seeds::Seeds;
 pub use shard::{Durable, ShardLog, ShardStore};
 pub use snapshot::{
-    CHUNK_BYTES, ChunkHead, ChunkPrint, Partial, SnapshotReader, SnapshotSource, SnapshotWriter, Taken,
+    CHUNK_BYTES, ChunkHead, ChunkPrint, Partial, SnapshotProgress, SnapshotReader, SnapshotSource, SnapshotWriter,
 };
 pub use state::{RowsView, ShardRows};
 pub use stats::{Stats, StatsView};

@@ -16,21 +16,21 @@ use crate::seal::{Keyring, Sealer, opened};
 use crate::state::directory::{self, Keyspace, PREFIX, row_key};
 
 /// A data directory that is opened read-only. No node can start on it while this is held.
-pub struct Still {
+pub struct OfflineStore {
     identity: Identity,
-    shards: BTreeMap<ShardId, StillRows>,
+    shards: BTreeMap<ShardId, OfflineRows>,
     _lock: Option<Box<dyn DiskLock>>,
 }
 
 /// The rows of one shard, up to the last flush: what came later is in the node's log alone, and in its rows after its next start.
 #[derive(Clone)]
-pub struct StillRows {
+pub struct OfflineRows {
     view: Arc<dyn View>,
     keyspace: Keyspace,
     sealer: Option<Arc<Sealer>>,
 }
 
-impl Still {
+impl OfflineStore {
     /// Opens a directory, with the cluster's keys if it is sealed; none if it is no node's.
     ///
     /// # Errors
@@ -51,7 +51,7 @@ impl Still {
             for (id, listed) in listed.into_iter().filter(|(_, listed)| !listed.row.removed) {
                 shards.insert(
                     id,
-                    StillRows { view: view.clone(), keyspace: listed.row.keyspace, sealer: sealer.clone() },
+                    OfflineRows { view: view.clone(), keyspace: listed.row.keyspace, sealer: sealer.clone() },
                 );
             }
         }
@@ -64,12 +64,12 @@ impl Still {
     }
 
     /// All shards that are there.
-    pub fn shards(&self) -> &BTreeMap<ShardId, StillRows> {
+    pub fn shards(&self) -> &BTreeMap<ShardId, OfflineRows> {
         &self.shards
     }
 }
 
-impl Rows for StillRows {
+impl Rows for OfflineRows {
     type Error = StoreError;
 
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Bytes>, StoreError> {

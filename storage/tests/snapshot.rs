@@ -7,7 +7,7 @@ use common::*;
 use hansard_domain::{Change, Key, Rows, Table};
 use hansard_storage::disk::SimDiskFaults;
 use hansard_storage::{
-    CHUNK_BYTES, ChunkPrint, LogBounds, Partial, ShardStore, SnapshotError, Store, Taken, View, WriterMode,
+    CHUNK_BYTES, ChunkPrint, LogBounds, Partial, ShardStore, SnapshotError, SnapshotProgress, Store, View, WriterMode,
 };
 
 /// Rows of a directory with one shard: the store's, the next keyspace, the shard's place, and how far it is applied.
@@ -241,9 +241,9 @@ fn an_interrupted_snapshot_goes_on_where_it_stopped() {
     assert_eq!(rows(&from), rows(&to));
     assert_eq!(to.partial(), None);
     // Chunks that are not this snapshot's, or of which it does not know, are sent from the first on.
-    let first = Taken::default();
-    assert_eq!(snapshot.reader_after(Taken { chunks: 1, crc: 7 }).taken(), first);
-    assert_eq!(snapshot.reader_after(Taken { chunks: 4, crc: 7 }).taken(), first);
+    let first = SnapshotProgress::default();
+    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 1, crc: 7 }).taken(), first);
+    assert_eq!(snapshot.reader_after(SnapshotProgress { chunks: 4, crc: 7 }).taken(), first);
     assert_eq!(snapshot.reader_after(first).taken(), first);
     let other = from.snapshot().unwrap();
     assert_eq!(other.source().reader_after(reader.taken()).taken(), first);
@@ -260,7 +260,7 @@ fn what_is_kept_of_a_snapshot_goes_with_its_use() {
     let writer = shard.resume(partial).unwrap();
     shard.abandon(partial).unwrap();
     drop(writer);
-    shard.abandon(Partial { taken: Taken::default(), ..partial }).unwrap();
+    shard.abandon(Partial { taken: SnapshotProgress::default(), ..partial }).unwrap();
     assert_eq!(target.partials(), [(id(9), partial)].into());
     let strange = Partial { last: (1, 299), ..partial };
     assert!(matches!(shard.resume(strange), Err(SnapshotError::NotKept)));

@@ -91,7 +91,11 @@ async fn leaves(record: &Record, shard: ShardId, items: &str) -> Result<BTreeMap
 /// included: they may have expired by a wrong clock or rule, and expire again by the valid ones. An unreadable manifest
 /// is skipped with a note. `restored` is the backup that leads to that moment; one whose logs have come further counts
 /// as later, whatever the clocks said.
-pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_us: i64) -> Result<Vec<rebuild::Gone>> {
+pub(super) async fn since(
+    repository: &Repository,
+    restored: &Manifest,
+    moment_us: i64,
+) -> Result<Vec<rebuild::Erasure>> {
     let begun_before_s = begun_s(&restored.id).unwrap_or(i64::MAX);
     let from_s = begun_before_s.min(moment_us / 1_000_000) - LONGEST.as_secs() as i64;
     let mut backups = Vec::new();
@@ -132,18 +136,18 @@ pub(super) async fn since(repository: &Repository, restored: &Manifest, moment_u
 }
 
 /// What a manifest says of erasures in a shard; none if it makes no sense.
-fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Gone>> {
+fn gone_of(shard: &str, told: Shard) -> Option<Vec<rebuild::Erasure>> {
     let shard: ShardId = shard.parse().ok()?;
     let gone = told.gone.into_iter().filter_map(|ErasedMessages { room, seqs, ground }| Some((room, seqs, ground?)));
     let gone = gone.map(|(room, seqs, ground)| {
         let contents = Contents::Said(room.parse().ok()?, content::seqs(&seqs)?);
-        Some(rebuild::Gone { contents, ground })
+        Some(rebuild::Erasure { contents, ground })
     });
     let unsaid = told.unsaid.into_iter().filter_map(|ErasedHeldTexts { items, ground }| Some((items, ground?)));
     let unsaid = unsaid.map(|(items, ground)| {
         let leaf = |hex: &str| -> Option<Hash> { HEXLOWER.decode(hex.as_bytes()).ok()?.try_into().ok() };
         let items = items.into_iter().map(|(item, hex)| Some((item, leaf(&hex)?)));
-        Some(rebuild::Gone { contents: Contents::Unsaid(shard, items.collect::<Option<_>>()?), ground })
+        Some(rebuild::Erasure { contents: Contents::Unsaid(shard, items.collect::<Option<_>>()?), ground })
     });
     gone.chain(unsaid).collect()
 }

@@ -19,7 +19,7 @@ use chrono::Utc;
 use clap::{Args, Subcommand};
 use hansard_domain::restored;
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::Told;
+use hansard_node::rebuild::RestoreOptions;
 use hansard_runtime::telemetry;
 
 use self::create::BackupJob;
@@ -227,7 +227,7 @@ async fn restore(args: RestoreArgs) -> Result<Exit> {
     let end_tokens = args.by.end_tokens();
     // Whatever was done since the backup was taken: the newest may be a day old.
     let lacks_decisions = true;
-    let told = Told { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
+    let told = RestoreOptions { source, by, until_us: Some(until_us), now_us: 0, end_tokens, gone, lacks_decisions };
     let restored = restore::restore(repository, target, moment, &config, Some(told)).await?;
     print::line(&format!("{} entries of the record are there, until {}", restored.entries, format_time(until_us)))?;
     print_next_steps(&restored.cluster.unwrap_or_default(), &config)?;

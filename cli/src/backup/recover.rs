@@ -9,7 +9,7 @@ use chrono::Utc;
 use clap::Args;
 use hansard_domain::ShardId;
 use hansard_domain::meta::{MetaView, NodeState};
-use hansard_node::rebuild::{Left, Rebuild, Remains, Told};
+use hansard_node::rebuild::{Left, Rebuild, Remains, RestoreOptions};
 use hansard_runtime::OsEntropy;
 use tokio::task::block_in_place;
 
@@ -100,7 +100,7 @@ pub(crate) async fn run(args: RecoverArgs) -> Result<Exit> {
         let now_us = Utc::now().timestamp_micros();
         let lacks_decisions = remains.shards.get(&ShardId::META).is_none_or(|left| !left.whole);
         let end_tokens = args.by.end_tokens();
-        let told = Told { source, by, until_us: None, now_us, end_tokens, gone: Vec::new(), lacks_decisions };
+        let told = RestoreOptions { source, by, until_us: None, now_us, end_tokens, gone: Vec::new(), lacks_decisions };
         rebuild.finish(&told, &OsEntropy)
     })?;
     print_next_steps(&cluster.to_string(), &config)?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail};
 use chrono::{DateTime, NaiveDateTime, TimeDelta, Utc};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_objects::{Credentials, Found, Objects, ObjectsError};
+use hansard_objects::{Credentials, ObjectInfo, Objects, ObjectsError};
 use hansard_runtime::{Entropy, OsEntropy};
 
 use super::manifest::{Manifest, format_time};
@@ -63,7 +63,7 @@ fn is_ahead(id: &str) -> bool {
     begun(id).is_some_and(|begun| begun > Utc::now() + TimeDelta::minutes(1))
 }
 
-fn chains(found: Vec<Found>) -> Chains {
+fn chains(found: Vec<ObjectInfo>) -> Chains {
     let mut chains = Chains::new();
     for object in found {
         let mut parts = object.name.splitn(3, '/');
@@ -309,7 +309,7 @@ mod tests {
     #[test]
     fn old_chains_go_as_a_whole_and_the_newest_stays() {
         let id = |day: u32| format!("202612{day:02}T000000.000Z-00000001");
-        let object = |chain: u32, day: u32, name: &str| Found {
+        let object = |chain: u32, day: u32, name: &str| ObjectInfo {
             name: format!("{}/{}/{name}", id(chain), id(day)),
             bytes: 1,
             written_s: begun_s(&id(day)).unwrap(),
@@ -320,7 +320,7 @@ mod tests {
             object(5, 5, "manifest.json"),
             object(5, 6, "a-log-000001"),
             object(7, 7, "a-rows-000001"),
-            Found { name: "notes.txt".to_owned(), bytes: 1, written_s: 0 },
+            ObjectInfo { name: "notes.txt".to_owned(), bytes: 1, written_s: 0 },
         ];
         let chains = chains(found);
         assert_eq!(chains.len(), 3);

@@ -9,7 +9,7 @@ use data_encoding::HEXLOWER;
 use futures_util::{StreamExt, stream};
 use hansard_domain::ShardId;
 use hansard_node::NodeConfig;
-use hansard_node::rebuild::{Rebuild, Told};
+use hansard_node::rebuild::{Rebuild, RestoreOptions};
 use hansard_runtime::OsEntropy;
 use tokio::task::{JoinSet, block_in_place};
 
@@ -39,7 +39,7 @@ pub(super) async fn restore(
     target: Manifest,
     moment_us: Option<i64>,
     config: &NodeConfig,
-    told: Option<Told>,
+    told: Option<RestoreOptions>,
 ) -> Result<Restored> {
     let line = repository.line(target).await?;
     let shards = line[line.len() - 1].ids()?;
@@ -60,7 +60,7 @@ pub(super) async fn restore(
     };
     let cluster = block_in_place(|| match told {
         Some(told) => {
-            let told = Told { now_us: Utc::now().timestamp_micros(), ..told };
+            let told = RestoreOptions { now_us: Utc::now().timestamp_micros(), ..told };
             rebuild.finish(&told, &OsEntropy).map(|cluster| Some(cluster.to_string()))
         }
         None => rebuild.give_up().map(|()| None),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use chrono::Utc;
 use hansard_domain::meta::accounts::{Attribute, find_group, person_by_user_name};
-use hansard_domain::meta::book::{Answer, Book, Segments, may_meet, may_share, standing, unreviewed};
+use hansard_domain::meta::book::{Book, ContentAction, Segments, may_meet, may_share, standing, unreviewed};
 use hansard_domain::meta::{Replay, list_people, person};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Content, GroupId, Kind, MemRows, PersonId, Role, RoomId, ShardId, Visibility};
@@ -44,7 +44,7 @@ struct Rules<'a> {
     now_us: i64,
     screen: Option<Screen>,
     /// By the names of content rules: their answer, and in how many messages they would have found something.
-    finds: BTreeMap<String, (Answer, u64)>,
+    finds: BTreeMap<String, (ContentAction, u64)>,
 }
 
 impl Rules<'_> {
@@ -235,7 +235,7 @@ fn display_name(rows: &MemRows, who: &PersonId) -> String {
 fn show(
     rows: &MemRows,
     rooms: HashMap<RoomId, Room>,
-    finds: &BTreeMap<String, (Answer, u64)>,
+    finds: &BTreeMap<String, (ContentAction, u64)>,
     output: Output,
 ) -> anyhow::Result<()> {
     let mut touched: Vec<(RoomId, Room)> = rooms.into_iter().filter(|(_, room)| !room.ever.is_empty()).collect();

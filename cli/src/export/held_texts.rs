@@ -22,5 +22,5 @@ pub(crate) async fn write(record: &Record, folder: &Path, person: &BTreeSet<Pers
             found => items.extend(found?),
         }
     }
-    Ok(hansard_export::unsaid::write(folder, &items)?)
+    Ok(hansard_export::held_messages::write(folder, &items)?)
 }

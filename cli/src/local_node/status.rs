@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail};
-use hansard_node::{Look, Looker};
+use hansard_node::{Inspector, NodeReport};
 use hansard_proto::json;
 use hansard_proto::v1::GetClusterStatusResponse;
 use hansard_runtime::Job;
@@ -48,7 +48,7 @@ fn is_trusted(other: &UnixStream, data: &Path) -> io::Result<bool> {
 ///
 /// # Errors
 /// The socket can't be created.
-pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result<()> {
+pub(crate) fn serve(data: &Path, inspector: Inspector, settings: String) -> io::Result<()> {
     match fs::remove_file(data.join(SOCKET)) {
         // An earlier process has left it.
         Err(error) if error.kind() != io::ErrorKind::NotFound => return Err(error),
@@ -62,8 +62,8 @@ pub(crate) fn serve(data: &Path, looker: Looker, settings: String) -> io::Result
             if !is_trusted(&peer, &data).unwrap_or(false) {
                 continue;
             }
-            let Some(look) = looker.look() else { return };
-            let text = status_json(look, &looker, &settings).to_string();
+            let Some(look) = inspector.report() else { return };
+            let text = status_json(look, &inspector, &settings).to_string();
             // A peer that does not read in time gets no answer.
             let _ = tokio::time::timeout(PATIENCE, peer.write_all(text.as_bytes())).await;
         }
@@ -81,7 +81,7 @@ async fn connect(data: &Path) -> io::Result<UnixStream> {
     if is_trusted(&stream, data)? { Ok(stream) } else { Err(io::ErrorKind::PermissionDenied.into()) }
 }
 
-fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
+fn status_json(look: NodeReport, inspector: &Inspector, settings: &str) -> Value {
     let cluster = look.cluster.map(|status| hansard_router::shown_status(status, true));
     let cluster = cluster.and_then(|status| json::encode_all_fields(&status).ok());
     json!({
@@ -97,8 +97,8 @@ fn status_json(look: Look, looker: &Looker, settings: &str) -> Value {
         },
         "cluster": cluster.and_then(|text| serde_json::from_str::<Value>(&text).ok()),
         "settings": settings,
-        "jobs": looker.jobs().iter().map(job_json).collect::<Vec<_>>(),
-        "metrics": looker.metrics(),
+        "jobs": inspector.jobs().iter().map(job_json).collect::<Vec<_>>(),
+        "metrics": inspector.metrics(),
     })
 }
 

@@ -94,13 +94,13 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     #[cfg(feature = "failpoints")]
     let (config, seams) = super::failpoints::prepare(config, seams);
     let handle = hansard_node::run(config, seams).await.with_context(|| format!("{name} does not start"))?;
-    if let Err(error) = status::serve(&data, handle.looker(), settings) {
+    if let Err(error) = status::serve(&data, handle.inspector(), settings) {
         tracing::warn!(%error, "`hansard node status` gets no answer here: the data directory takes no socket");
     }
     let (rpc, metrics) = (&handle.addr, &handle.metrics_addr);
     tracing::info!(node = %name, rpc, metrics, "node runs");
-    counters.register(&handle.looker().registry());
-    scans.register(&handle.looker().registry());
+    counters.register(&handle.inspector().registry());
+    scans.register(&handle.inspector().registry());
     let export = record.clone().zip(export);
     let export = export.map(|(record, folder)| tokio::spawn(export::host(record, format!("export@{name}"), folder)));
     let keeper = record.clone().zip(keeper).map(|(record, keeper)| tokio::spawn(files::host(record, keeper)));

@@ -6,13 +6,13 @@ use std::panic::{self, AssertUnwindSafe};
 use std::path::Path;
 
 use anyhow::Result;
-use hansard_domain::read::{self, Leaf, Place, StoredBlock, each_block};
+use hansard_domain::read::{self, EntryLocation, Leaf, StoredBlock, each_block};
 use hansard_domain::record::leaf_hashes;
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::{Frontier, Hash};
 use hansard_domain::{Body, Kind, RoomId, Rows, ShardId};
 use hansard_evidence::{Checkpoint, Origin};
-use hansard_storage::{Keyring, Still, StillRows, StoreError};
+use hansard_storage::{Keyring, OfflineRows, OfflineStore, StoreError};
 
 use super::lines::place;
 use super::report::Report;
@@ -30,7 +30,7 @@ const ADVICE: &str =
 
 /// Checks a directory.
 pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -> Result<Report> {
-    let still = Still::open(path, keys)?
+    let still = OfflineStore::open(path, keys)?
         .ok_or_else(|| Failure::usage(format!("no node has ever run on {}", path.display())))?;
     let mut report = Report { records: still.shards().len(), ..Report::default() };
     let cluster = still.identity().cluster.unwrap_or_default();
@@ -68,7 +68,7 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -
 struct Record<'a> {
     origin: Origin,
     shard: ShardId,
-    rows: &'a StillRows,
+    rows: &'a OfflineRows,
     known: Option<Checkpoint>,
     /// Whether the record's prefix has the root of the trusted checkpoint.
     same: bool,
@@ -206,16 +206,16 @@ impl Record<'_> {
         }
     }
 
-    fn take_places(&mut self, window: &mut Window, last: u64, places: Vec<Place>) {
+    fn take_places(&mut self, window: &mut Window, last: u64, places: Vec<EntryLocation>) {
         let first = last + 1 - places.len() as u64;
         for (place, index) in places.into_iter().zip(first..) {
             match place {
-                Place::InRoom(room, seq) => {
+                EntryLocation::InRoom(room, seq) => {
                     let sum = self.random.hash_one((index, room, Some(seq)));
                     window.in_record = window.in_record.wrapping_add(sum);
                 }
-                Place::Whole(leaf) if leaf.header.index == index => self.wait(window, leaf),
-                Place::Whole(leaf) => {
+                EntryLocation::Whole(leaf) if leaf.header.index == index => self.wait(window, leaf),
+                EntryLocation::Whole(leaf) => {
                     self.wrong(
                         &format!("entry {index}"),
                         &format!("entry {} stands there; {ADVICE}", leaf.header.index),

@@ -16,6 +16,7 @@ pub mod collection;
 mod error;
 mod folder;
 pub mod formats;
+pub mod held_messages;
 pub mod line;
 mod manifest;
 pub mod members;
@@ -23,7 +24,6 @@ pub mod people;
 pub mod production;
 pub mod proofs;
 pub mod sums;
-pub mod unsaid;
 mod zip;
 
 use std::path::{Path, PathBuf};

@@ -10,7 +10,7 @@ use crate::dedup::Fingerprint;
 use crate::model::content::Content;
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
-use crate::proposal::review::{Decided, Decision, Review, ReviewItem, Why};
+use crate::proposal::review::{Decided, Decision, Review, ReviewItem, ReviewReason};
 use crate::quota::{self, Quota};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
@@ -31,7 +31,7 @@ fn refusal_of(rule: u16) -> Option<Refusal> {
 /// Why a command that the rules of rooms allow has no effect all the same.
 pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Refusal>, ReadFailed> {
     if let Some(Review::Release { item, .. }) = command.review.as_deref() {
-        return Ok(waiting(stage, *item, Why::Held)?.err());
+        return Ok(waiting(stage, *item, ReviewReason::Held)?.err());
     }
     let refusal = refusal_of(command.rule);
     if refusal == Some(Refusal::HeldForReview)
@@ -43,10 +43,10 @@ pub(crate) fn stop(stage: &mut Stage<'_>, command: &Command) -> Result<Option<Re
 }
 
 /// Something that waits for this reason, or for another one than that it is held.
-fn waiting(stage: &Stage<'_>, item: u64, why: Why) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
+fn waiting(stage: &Stage<'_>, item: u64, why: ReviewReason) -> Result<Result<ReviewItem, Refusal>, ReadFailed> {
     if let Some(row) = stage.get(Table::Review, &keys::review(false, item))? {
         let found = expect_intact(ReviewItem::decode(&row), Table::Review);
-        let fits = (found.why == Why::Held) == (why == Why::Held);
+        let fits = (found.why == ReviewReason::Held) == (why == ReviewReason::Held);
         return Ok(if fits { Ok(found) } else { Err(Refusal::InvalidAction) });
     }
     let decided = stage.get(Table::Review, &keys::review(true, item))?.is_some();
@@ -62,11 +62,11 @@ pub(crate) fn note(stage: &mut Stage<'_>, command: &Command, outcome: &Outcome) 
         Outcome::Refused(_) => return Ok(()),
     };
     let (kind, why, rules) = match review {
-        Review::Found(rules) if seq > 0 => (Kind::ContentFound, Why::Found, rules),
-        Review::Found(rules) => (Kind::ContentFound, Why::Held, rules),
-        Review::Drawn(share) => (Kind::ReviewDrawn, Why::Drawn, share),
+        Review::Found(rules) if seq > 0 => (Kind::ContentFound, ReviewReason::Found, rules),
+        Review::Found(rules) => (Kind::ContentFound, ReviewReason::Held, rules),
+        Review::Drawn(share) => (Kind::ReviewDrawn, ReviewReason::Drawn, share),
         Review::Release { item, by, note } => {
-            let held = waiting(stage, *item, Why::Held)?.expect("it was there before the command");
+            let held = waiting(stage, *item, ReviewReason::Held)?.expect("it was there before the command");
             let content = Content { reason: Some(note.clone()).filter(|note| !note.is_empty()), ..Content::default() };
             add_besides(stage, command, Kind::Reviewed, &content, |header| {
                 header.actor = *by;
@@ -114,7 +114,7 @@ fn about(header: &mut Header, command: &Command, seq: u64) {
 fn settle(stage: &mut Stage<'_>, item: u64, found: ReviewItem, decided: Decided) {
     let before = keys::review(false, item);
     stage.put(Table::Review, &before, None);
-    if found.why == Why::Held {
+    if found.why == ReviewReason::Held {
         stage.erased(Table::Review, &before);
     }
     let row = ReviewItem { decided: Some(decided), ..found };
@@ -145,7 +145,7 @@ pub(super) fn decide(
     rejected: bool,
 ) -> Result<Done, ReadFailed> {
     let command = allowed.command;
-    let found = match waiting(stage, item, if rejected { Why::Held } else { Why::Found })? {
+    let found = match waiting(stage, item, if rejected { ReviewReason::Held } else { ReviewReason::Found })? {
         Ok(found) if found.action.place() == command.action.place() => found,
         Ok(_) => return Ok(Done::Refused(Refusal::ReviewUnknown)),
         Err(refusal) => return Ok(Done::Refused(refusal)),
@@ -177,7 +177,7 @@ mod tests {
     use crate::proposal::batch::Batch;
     use crate::proposal::command::{Action, Command};
     use crate::proposal::outcome::Outcome;
-    use crate::proposal::review::{Decision, Review, ReviewItem, Why};
+    use crate::proposal::review::{Decision, Review, ReviewItem, ReviewReason};
     use crate::read::{is_about, review, reviewed_content, reviews, unsaid};
     use crate::rules::rule_id::RuleId;
     use crate::store::rows::Table;
@@ -241,7 +241,7 @@ mod tests {
         assert!(!is_anywhere(&world, "my card") && queue(&world, false).is_empty());
         assert_eq!(run(&mut world, judged(92, SEND, "my card", RuleId::MembersSpeak)), Ok(3));
         let [(item, found)] = &queue(&world, false)[..] else { panic!("one") };
-        assert_eq!((found.why, found.seq, found.writer), (Why::Found, 3, BOB));
+        assert_eq!((found.why, found.seq, found.writer), (ReviewReason::Found, 3, BOB));
         let Ok(Some(content)) = reviewed_content(&world.rows, found) else { panic!("the room has it") };
         assert_eq!(content, Content::text("my card").encode());
         let seen = |rejected| Action::Review { room: ROOM, item: *item, rejected };
@@ -262,7 +262,7 @@ mod tests {
         assert_eq!(world.say(ANN, "meanwhile"), Ok(3));
         assert_eq!((world.seqs(ANN), world.seqs(BOB)), (vec![1, 2, 3], vec![2, 3]));
         let [(item, held)] = &queue(&world, false)[..] else { panic!("one") };
-        assert_eq!((held.why, held.seq, &held.held), (Why::Held, 0, &Content::text("my card").encode()));
+        assert_eq!((held.why, held.seq, &held.held), (ReviewReason::Held, 0, &Content::text("my card").encode()));
         world.reload();
         let (first, again) = (release(&world, 91, *item), release(&world, 92, *item));
         assert_eq!(run(&mut world, first.clone()), Ok(4));

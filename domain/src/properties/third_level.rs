@@ -4,7 +4,7 @@ use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Salt;
-use crate::meta::accounts::audit::{AuditAction, BelievedTime, Kept, LeastTime};
+use crate::meta::accounts::audit::{AuditAction, BelievedTime, LeastTime, RetentionTarget};
 use crate::meta::accounts::{AccountAction, Attribute, Attributes, Deed};
 use crate::meta::{Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, Order, Shift};
 use crate::model::content::Content;
@@ -67,10 +67,10 @@ fn the_believed_time_least_times_and_nodes_that_held_nothing() {
         made(BOB),
         AccountAction::MakeGroup { group, attributes: Attributes::default().with(Attribute::Name, "Traders") },
         AccountAction::ChangeMembers { group, add: vec![ANN], remove: vec![] },
-        AccountAction::Audit(AuditAction::SetLeast { of: Kept::Group(group), least: Some(least) }),
-        AccountAction::Audit(AuditAction::SetLeast { of: Kept::Room(ROOM), least: Some(least) }),
+        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(least) }),
+        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: Some(least) }),
         AccountAction::ChangeMembers { group, add: vec![], remove: vec![ANN] },
-        AccountAction::Audit(AuditAction::SetLeast { of: Kept::Room(ROOM), least: None }),
+        AccountAction::Audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least: None }),
         AccountAction::Audit(asked),
         AccountAction::AskAct(Deed::BelieveTime { time_us: believed_us }),
     ];

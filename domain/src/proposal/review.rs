@@ -76,7 +76,7 @@ impl Review {
 /// Why something is in the queue.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]
-pub enum Why {
+pub enum ReviewReason {
     /// Nobody sees it before a reviewer has let it pass.
     Held = 1,
     /// A content rule has found something, and it has passed.
@@ -116,7 +116,7 @@ pub struct Decided {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ReviewItem {
     /// Why it is there.
-    pub why: Why,
+    pub why: ReviewReason,
     /// What was wanted.
     pub action: Action,
     /// Who wanted it.
@@ -164,9 +164,9 @@ impl ReviewItem {
         let r = &mut Reader::new(bytes, "row of the review queue");
         r.version(VERSION)?;
         let why = match r.u8()? {
-            1 => Why::Held,
-            2 => Why::Found,
-            3 => Why::Drawn,
+            1 => ReviewReason::Held,
+            2 => ReviewReason::Found,
+            3 => ReviewReason::Drawn,
             _ => return Err(r.malformed()),
         };
         let action = Action::decode(&r.blob(MAX_ACTION_BYTES)?)?;

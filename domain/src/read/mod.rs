@@ -40,7 +40,7 @@ pub use reviews::{QueuePlace, Reviewed, addressed, is_about, review, reviewed_co
 pub use rooms::{RoomFilter, RoomView, list_rooms, room_ids, room_state, room_view};
 pub use search::{RoomSight, messages, sights};
 pub use sent::{Sent, SentIn, answers, sent};
-pub use stored::{Place, StoredBlock, each_block};
+pub use stored::{EntryLocation, StoredBlock, each_block};
 pub use subtrees::{root_at, subtrees};
 pub use threads::{ThreadPage, ThreadView, thread};
 pub use unread::{Unread, unread, unread_all};

@@ -28,14 +28,14 @@ pub enum StoredBlock {
         /// The last one, as the key has it.
         last: u64,
         /// For each of them the room and the seq where the entry is, or all of it.
-        places: Result<Vec<Place>, CodecError>,
+        places: Result<Vec<EntryLocation>, CodecError>,
     },
 }
 
 /// What the record has at an index.
 #[allow(clippy::large_enum_variant, reason = "they are soon gone")]
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Place {
+pub enum EntryLocation {
     /// An entry of a room.
     InRoom(RoomId, u64),
     /// An entry of no room.
@@ -69,8 +69,8 @@ pub fn each_block<R: Rows>(
         let last = u64::from_be_bytes(*key.last_chunk().expect("record keys are indexes"));
         let places = decode_record(&Bytes::copy_from_slice(value)).map(|places| {
             let place = |recorded| match recorded {
-                Recorded::InRoom { room, seq } => Place::InRoom(room, seq),
-                Recorded::Whole { header, body } => Place::Whole(Leaf { header, body }),
+                Recorded::InRoom { room, seq } => EntryLocation::InRoom(room, seq),
+                Recorded::Whole { header, body } => EntryLocation::Whole(Leaf { header, body }),
             };
             places.into_iter().map(place).collect()
         });

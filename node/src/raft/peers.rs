@@ -11,7 +11,7 @@ use std::time::Duration;
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
-use hansard_runtime::net::{Role, Tls, Together, Transport, channel};
+use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel};
 use tokio::sync::Notify;
 use tokio::sync::oneshot::error::RecvError;
 use tokio::time::error::Elapsed;
@@ -316,7 +316,7 @@ async fn run_link(peer: &Arc<Peer>, detector: &Detector, beat: Duration) -> Resu
         .max_decoding_message_size(MAX_MESSAGE_BYTES)
         .max_encoding_message_size(MAX_MESSAGE_BYTES);
     let (link, requests) = Link::new();
-    let mut answers = client.consensus(peer.request(Together::new(requests))).await?.into_inner();
+    let mut answers = client.consensus(peer.request(Coalesced::new(requests))).await?.into_inner();
     tracing::info!(node = peer.id, address = %peer.node().address, "consensus link is up");
     *peer.link.write().expect("no holder panics") = Some(link.clone());
     detector.connected(peer.id);

@@ -9,7 +9,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::install_snapshot_request::Chunk;
 use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
-use hansard_storage::{ChunkPrint, SnapshotReader, Taken};
+use hansard_storage::{ChunkPrint, SnapshotProgress, SnapshotReader};
 use openraft::errors::{NetworkError, StreamingError, Unreachable};
 use openraft::raft::SnapshotResponse;
 use tokio::sync::mpsc;
@@ -77,7 +77,7 @@ impl<'a> Sending<'a> {
         let (shard, peer) = (self.shard, self.peer);
         let (chunks, stream) = mpsc::channel(AHEAD);
         let reader = outgoing.source.reader_after(taken);
-        if reader.taken() != Taken::default() {
+        if reader.taken() != SnapshotProgress::default() {
             tracing::info!(%shard, peer = peer.node().id, chunks = taken.chunks, "a snapshot goes on where it stopped");
         }
         let head = head(shard, &vote, self.meta, reader.taken(), outgoing.level);
@@ -100,7 +100,7 @@ fn unreachable(status: Status) -> StreamingError<Types> {
     StreamingError::Unreachable(Unreachable::new(&status))
 }
 
-fn head(shard: ShardId, vote: &Vote, meta: &SnapshotMeta, after: Taken, level: u64) -> wire::SnapshotHead {
+fn head(shard: ShardId, vote: &Vote, meta: &SnapshotMeta, after: SnapshotProgress, level: u64) -> wire::SnapshotHead {
     wire::SnapshotHead {
         shard: Bytes::copy_from_slice(shard.as_bytes()),
         vote: Some(convert::from_vote(vote)),
@@ -111,23 +111,23 @@ fn head(shard: ShardId, vote: &Vote, meta: &SnapshotMeta, after: Taken, level: u
     }
 }
 
-pub(super) fn from_taken(taken: Taken) -> wire::SnapshotTaken {
+pub(super) fn from_taken(taken: SnapshotProgress) -> wire::SnapshotTaken {
     wire::SnapshotTaken { chunks: taken.chunks, crc: taken.crc }
 }
 
 /// None is nothing.
-pub(super) fn to_taken(taken: Option<wire::SnapshotTaken>) -> Taken {
-    taken.map(|taken| Taken { chunks: taken.chunks, crc: taken.crc }).unwrap_or_default()
+pub(super) fn to_taken(taken: Option<wire::SnapshotTaken>) -> SnapshotProgress {
+    taken.map(|taken| SnapshotProgress { chunks: taken.chunks, crc: taken.crc }).unwrap_or_default()
 }
 
 /// Its end.
-pub(super) fn tail(taken: Taken) -> wire::SnapshotTail {
+pub(super) fn tail(taken: SnapshotProgress) -> wire::SnapshotTail {
     wire::SnapshotTail { chunks: taken.chunks.into(), crc: taken.crc }
 }
 
 /// What a peer has of a snapshot.
 pub(super) struct Offered {
-    taken: Taken,
+    taken: SnapshotProgress,
     /// Up to this row it has others to compare with.
     comparable: Bytes,
     /// Those of the chunks that it was asked about, by their places.

@@ -15,7 +15,7 @@ use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::consensus_request::Call;
 use hansard_proto::cluster::v1::consensus_response::Answer;
-use hansard_runtime::net::Together;
+use hansard_runtime::net::Coalesced;
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, VoteResponse};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
@@ -68,7 +68,7 @@ pub fn consensus<G: Groups>(
             }
         }
     });
-    Together::new(ReceiverStream::new(outgoing)).map(Ok)
+    Coalesced::new(ReceiverStream::new(outgoing)).map(Ok)
 }
 
 /// The stream to the peer has ended.

@@ -10,7 +10,7 @@ use hansard_domain::level::{FIRST, NEWEST};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::install_snapshot_request::Chunk;
-use hansard_storage::{ChunkPrint, Partial, ShardStore, Taken};
+use hansard_storage::{ChunkPrint, Partial, ShardStore, SnapshotProgress};
 use tonic::Status;
 
 use super::blocking::blocking;
@@ -76,7 +76,7 @@ pub async fn install_snapshot<S: Stores>(
     let last = meta.last_log_id.as_ref().map(parts).unwrap_or_default();
     blocking(|| store.raise_level(level)).map_err(|error| Status::unavailable(error.to_string()))?;
     let mut writer = blocking(|| match after {
-        Taken { chunks: 0, .. } => store.install(),
+        SnapshotProgress { chunks: 0, .. } => store.install(),
         taken => store.resume(Partial { last, taken }),
     })
     .map_err(|error| Status::unavailable(error.to_string()))?;
@@ -121,7 +121,7 @@ pub(super) struct Head {
     pub(super) vote: Vote,
     pub(super) meta: SnapshotMeta,
     /// The chunks before those that follow.
-    pub(super) after: Taken,
+    pub(super) after: SnapshotProgress,
     /// The feature level of the rows.
     pub(super) level: u64,
 }

@@ -52,7 +52,7 @@ pub fn takes_backups(worker: &str) -> bool {
 
 /// What is said of a restore.
 #[derive(Clone, Debug)]
-pub struct Told {
+pub struct RestoreOptions {
     /// Where the state comes from: see [`Statement::source`].
     pub source: String,
     /// The two operators who have it done.
@@ -64,14 +64,14 @@ pub struct Told {
     /// Ends all tokens that were issued until now: some may have been revoked since.
     pub end_tokens: bool,
     /// What was erased since the moment that is gone back to, and must not come back.
-    pub gone: Vec<Gone>,
+    pub gone: Vec<Erasure>,
     /// The cluster's own shard may have had more entries: what was decided by these is not known.
     pub lacks_decisions: bool,
 }
 
 /// Contents that were erased together.
 #[derive(Clone, Debug)]
-pub struct Gone {
+pub struct Erasure {
     /// Which; at most as many as one command takes.
     pub contents: Contents,
     /// The legal ground.
@@ -124,7 +124,7 @@ impl Rebuild {
     ///
     /// # Errors
     /// There is no shard of the cluster itself, or storage failed.
-    pub fn finish(self, told: &Told, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
+    pub fn finish(self, told: &RestoreOptions, entropy: &dyn Entropy) -> Result<ClusterId, RebuildError> {
         let cluster = ClusterId::from_bytes(entropy.id());
         let meta = load(&self.store.shard(ShardId::META)?, self.cache_bytes)?;
         let Machine::Meta(state, _) = &meta else { unreachable!("META is meta") };
@@ -162,7 +162,7 @@ impl Rebuild {
 
 struct Settling<'a> {
     rebuild: &'a Rebuild,
-    told: &'a Told,
+    told: &'a RestoreOptions,
     entropy: &'a dyn Entropy,
     /// The cluster's id until now.
     before: ClusterId,
@@ -185,7 +185,7 @@ impl Settling<'_> {
         };
         // A clock may have been ahead, and dates of a record only grow.
         let until_us = self.told.until_us.unwrap_or(last_us).min(self.told.now_us);
-        let (record, Told { source, by, .. }) = (head(machine), self.told);
+        let (record, RestoreOptions { source, by, .. }) = (head(machine), self.told);
         let statement = Statement {
             cluster: self.before,
             size: record.size,
@@ -276,7 +276,7 @@ impl Settling<'_> {
     /// Erases again what is here and was erased since.
     fn erasures(&self, shard: ShardId, rows: &ShardRows) -> Result<Vec<(Action, Content)>, RebuildError> {
         let (holds, mut known, mut found) = (read::keeping::heeded_holds(rows)?, BTreeSet::new(), Vec::new());
-        for Gone { contents, ground } in &self.told.gone {
+        for Erasure { contents, ground } in &self.told.gone {
             let (room, mut there) = match contents {
                 Contents::Said(room, seqs) => (Some(*room), read::keeping::contents(rows, *room, seqs)?),
                 Contents::Unsaid(of, items) if *of == shard => (None, unsaid(shard, rows, items)?),

@@ -35,7 +35,7 @@ use hansard_storage::{
     Disk, FreshIdentity, OpenError, Options, RealDisk, RocksOptions, Seams, SnapshotError, Store, StoreError,
 };
 
-pub use finalize::{BACKUPS, Contents, Gone, Told, takes_backups};
+pub use finalize::{BACKUPS, Contents, Erasure, RestoreOptions, takes_backups};
 pub use remains::{Left, Remains};
 pub use replay::{Replay, Rows};
 

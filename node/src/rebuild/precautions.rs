@@ -4,7 +4,7 @@
 
 use hansard_domain::limits::MAX_HOLDS;
 use hansard_domain::meta::MetaAction;
-use hansard_domain::meta::accounts::audit::{AuditAction, Extent, Kept, holds, retention};
+use hansard_domain::meta::accounts::audit::{AuditAction, Extent, RetentionTarget, holds, retention};
 use hansard_domain::meta::accounts::{AccountAction, open_acts};
 use hansard_domain::{ClusterId, HoldId, Rows, RuleId};
 
@@ -27,7 +27,7 @@ pub(super) fn precautions<R: Rows>(
     let alone = open_acts(rows)?.into_iter().filter(|(_, act)| act.alone_us != 0);
     let refused = alone.map(|(act, _)| AccountAction::RefuseAct(act));
     let rules = retention(rows)?.into_iter().filter(|(_, seconds)| *seconds > 0);
-    let rules: Vec<Kept> = rules.map(|(of, _)| of).collect();
+    let rules: Vec<RetentionTarget> = rules.map(|(of, _)| of).collect();
     let kept = if rules.is_empty() {
         Vec::new()
     } else if holds(rows)?.1.len() < MAX_HOLDS {
@@ -138,13 +138,13 @@ mod tests {
         /// Two people have what anybody says erased after an hour.
         fn keep_for_an_hour(&mut self) {
             self.name_operator(ANN);
-            let hour = AuditAction::SetRetention { of: Kept::Everything, rule: Some(3_600) };
+            let hour = AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(3_600) };
             let (ask, confirm) = (AccountAction::Audit(hour), AccountAction::ConfirmAct(1));
             for (who, action) in [(ANN, ask), (BEN, confirm)] {
                 self.run(who, RuleId::OperatorsOperate, vec![MetaAction::Account(action)]);
             }
             let Ok(rules) = retention(&self.rows);
-            assert_eq!(rules, [(Kept::Everything, 3_600)]);
+            assert_eq!(rules, [(RetentionTarget::Everything, 3_600)]);
         }
     }
 
@@ -190,6 +190,6 @@ mod tests {
         world.run(ANN, RuleId::OperatorsOperate, actions.collect());
         world.restore();
         let Ok(rules) = retention(&world.rows);
-        assert_eq!(rules, [(Kept::Everything, 0)], "for ever");
+        assert_eq!(rules, [(RetentionTarget::Everything, 0)], "for ever");
     }
 }

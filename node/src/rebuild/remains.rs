@@ -300,7 +300,7 @@ mod tests {
     use hansard_domain::{PersonId, RequestId, RuleId, Salt};
     use hansard_runtime::OsEntropy;
 
-    use super::super::Told;
+    use super::super::RestoreOptions;
     use super::*;
     use crate::config::NodeConfig;
     use crate::raft::Member;
@@ -374,7 +374,7 @@ mod tests {
         let data = folder.path().join("new");
         let rebuild = Rebuild::begin(&NodeConfig::new("new", "s", &data), 0, &OsEntropy).unwrap();
         remains.shards.keys().for_each(|shard| remains.copy(*shard, &rebuild).unwrap());
-        let told = Told {
+        let told = RestoreOptions {
             source: "nodes n1, n2".to_owned(),
             by: ["Ann".to_owned(), "Ben".to_owned()],
             until_us: None,

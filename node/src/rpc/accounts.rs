@@ -126,7 +126,7 @@ pub(super) async fn find(
             false => accounts::person_by_user_name(rows, &asked.user_name)?,
             true => accounts::person_by_external_id(rows, &asked.external_id)?,
         };
-        Ok(accounts::Found { items: sight.found(found.into_iter().collect())?, next: Vec::new() })
+        Ok(accounts::SearchPage { items: sight.found(found.into_iter().collect())?, next: Vec::new() })
     };
     let found = replica(node)?.read(look).await.map_err(reply::reading)?;
     let people = found.items.into_iter().map(view).collect();
@@ -139,18 +139,18 @@ fn search(
     asked: &wire::FindAccounts,
     limit: usize,
     sight: &Visibility,
-) -> Result<accounts::Found<domain::PersonView>, StoreError> {
+) -> Result<accounts::SearchPage<domain::PersonView>, StoreError> {
     let (mut items, mut after) = (Vec::new(), asked.after.to_vec());
     for _ in 0..PARTS {
         let left = limit - items.len();
         let found = accounts::find_people(rows, &asked.query, &after, left, |person| sight.sees(person))?;
         items.extend(found.items);
         if !sight.is_limited() || items.len() == limit || found.next.is_empty() {
-            return Ok(accounts::Found { items, next: found.next });
+            return Ok(accounts::SearchPage { items, next: found.next });
         }
         after = found.next;
     }
-    Ok(accounts::Found { items, next: Vec::new() })
+    Ok(accounts::SearchPage { items, next: Vec::new() })
 }
 
 /// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no
@@ -255,7 +255,7 @@ pub(super) async fn groups(
     let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Visibility::of(node, Some(who)));
     if !asked.query.is_empty() {
         let look = move |rows: &ShardRows| match sight.is_from_outside()? {
-            true => Ok(accounts::Found { items: Vec::new(), next: Vec::new() }),
+            true => Ok(accounts::SearchPage { items: Vec::new(), next: Vec::new() }),
             false => accounts::find_groups(rows, &asked.query, &asked.after, limit),
         };
         let found = replica(node)?.read(look).await.map_err(reply::reading)?;

@@ -11,12 +11,12 @@ use hansard_domain::{
         MetaAction, MetaCommand, MetaOutcome,
         accounts::{
             AccountAction,
-            audit::{self, AuditAction, Grant, Kept, Listed, Reach, RecordFilter},
+            audit::{self, AuditAction, Grant, Listed, Reach, RecordFilter, RetentionTarget},
         },
     },
     read::{
         self,
-        audit::{Presence, Shown, TalkRequest},
+        audit::{AuditedEntry, Presence, TalkRequest},
     },
 };
 use hansard_policy::{MetaPermit, decide_meta};
@@ -84,8 +84,8 @@ pub(super) async fn scan(
         let (mut found, next) = audit::list(rows, listed, &filter, &after, limit)?;
         // Who does not know a private room does not learn here that there is one.
         let names_room = |(key, row): &(Vec<u8>, Vec<u8>)| match listed {
-            Listed::Retention => matches!(Kept::read(key, row), Some((Kept::Room(_), _))),
-            Listed::LeastTimes => matches!(audit::read_least(key, row), Some((Kept::Room(_), _))),
+            Listed::Retention => matches!(RetentionTarget::read(key, row), Some((RetentionTarget::Room(_), _))),
+            Listed::LeastTimes => matches!(audit::read_least(key, row), Some((RetentionTarget::Room(_), _))),
             _ => false,
         };
         found.retain(|row| officer || !names_room(row));
@@ -221,7 +221,7 @@ pub(super) async fn reaches(
     audit_search::reaches(node, principal.person, &case, time_us, wanted).await
 }
 
-fn entry((entry, state): Shown) -> wire::LookEntry {
+fn entry((entry, state): AuditedEntry) -> wire::LookEntry {
     wire::LookEntry { entry: Some(entry.into()), state: state as u32 }
 }
 
@@ -229,7 +229,7 @@ async fn rooms(shard: &ShardHandle, reaches: Vec<Reach>, wanted: &wire::LookAtSh
     let (after, limit) = (optional_id_of_bytes("after_room", &wanted.after_room)?, limit(wanted.limit));
     let look = move |rows: &ShardRows| read::audit::rooms(rows, &reaches, after, limit).map(Ok);
     let (found, next) = calls::read(shard, look).await?;
-    let room = |(room, pair): read::audit::Found| wire::LookRoom {
+    let room = |(room, pair): read::audit::RoomInScope| wire::LookRoom {
         room: Some(views::room(room, false)),
         pair: pair.into_iter().flatten().map(bytes).collect(),
     };

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use hansard_domain::{Cursor, ReviewItem, Why, read};
+use hansard_domain::{Cursor, ReviewItem, ReviewReason, read};
 use hansard_proto::{cluster::v1 as wire, rpc::Status};
 use hansard_storage::{ShardRows, StoreError};
 
@@ -28,7 +28,7 @@ pub(super) async fn read(node: &Arc<Node>, shard: &ShardHandle, principal: Princ
 fn queued(rows: &ShardRows) -> Result<[wire::QueuedReviews; 2], StoreError> {
     let mut queued = [wire::QueuedReviews::default(); 2];
     let mut count = |item: &ReviewItem| {
-        let part = &mut queued[usize::from(item.why != Why::Held)];
+        let part = &mut queued[usize::from(item.why != ReviewReason::Held)];
         // The oldest comes first.
         if part.count == 0 {
             part.oldest_us = item.written_us;

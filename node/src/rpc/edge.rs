@@ -12,7 +12,7 @@ use std::{
 use bytes::Bytes;
 use futures_util::{Stream, stream};
 use hansard_proto::{cluster::v1 as wire, hot::BytesIn};
-use hansard_runtime::net::{Role, Together};
+use hansard_runtime::net::{Coalesced, Role};
 use prost::Message;
 use tonic::{
     Request, Response, Status, Streaming,
@@ -90,7 +90,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
         let response = sending.0.next().await?;
         Some((Ok(response), Some(sending)))
     });
-    Ok(Response::new(Box::pin(Together::new(Box::pin(responses)))))
+    Ok(Response::new(Box::pin(Coalesced::new(Box::pin(responses)))))
 }
 
 /// The writing end; when gRPC drops it, the router is gone.

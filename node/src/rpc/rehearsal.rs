@@ -10,7 +10,7 @@ use hansard_domain::{
     limits::MAX_PAGE,
     meta::{
         accounts::audit::{AuditAction, Grant, Reach},
-        book::{self, Answer, Book, Segments},
+        book::{self, Book, ContentAction, Segments},
     },
     read::{self, RoomView, audit::TalkRequest},
 };
@@ -49,7 +49,7 @@ struct Rehearsal<'a> {
     now_us: i64,
     entries: usize,
     /// By the names of content rules: their answer, and in how many messages they would have found something.
-    finds: BTreeMap<String, (Answer, u64)>,
+    finds: BTreeMap<String, (ContentAction, u64)>,
     found: wire::Rehearsal,
 }
 
@@ -103,7 +103,7 @@ impl Rehearsal<'_> {
                 break;
             }
         }
-        let rule = |(name, (answer, messages)): (String, (Answer, u64))| wire::RehearsedRule {
+        let rule = |(name, (answer, messages)): (String, (ContentAction, u64))| wire::RehearsedRule {
             name,
             answer: answer.name().to_owned(),
             messages,

@@ -118,7 +118,7 @@ pub(super) async fn messages(
             let shown = read::messages(rows, person, &wanted)?;
             return Ok(shown.into_iter().map(|(room, entry)| (room, (entry, ContentState::Shown))).collect());
         };
-        let mut shown: Vec<(RoomId, read::audit::Shown)> = Vec::new();
+        let mut shown: Vec<(RoomId, read::audit::AuditedEntry)> = Vec::new();
         for (room, seq) in wanted {
             let found = read::audit::written(rows, room, &reaches, &[seq])?;
             shown.extend(found.into_iter().map(|found| (room, found)));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::content::seqs_text;
 use hansard_domain::level::{ACCOUNTS, EXPIRED_THROUGH};
-use hansard_domain::meta::accounts::audit::{Kept, Reach, holds, retention};
+use hansard_domain::meta::accounts::audit::{Reach, RetentionTarget, holds, retention};
 use hansard_domain::read::QueuePlace;
 use hansard_domain::read::keeping::{self, Due, Erasable};
 use hansard_domain::{Action, Content, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, limits::MAX_GONE};
@@ -58,7 +58,7 @@ struct Progress {
 /// How far the rooms are done with, by these rules and holds.
 #[derive(Default)]
 pub(super) struct Expiry {
-    pub(super) rules: Vec<(Kept, u64)>,
+    pub(super) rules: Vec<(RetentionTarget, u64)>,
     holds: u64,
     rooms: HashMap<RoomId, Progress>,
     after: Option<RoomId>,

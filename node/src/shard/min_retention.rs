@@ -4,7 +4,9 @@
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::{Kept, LeastTime, LeftGroup, erased_early, least_times, left_group};
+use hansard_domain::meta::accounts::audit::{
+    LeastTime, LeftGroup, RetentionTarget, erased_early, least_times, left_group,
+};
 use hansard_domain::meta::accounts::groups_of;
 use hansard_domain::read::keeping::Least;
 use hansard_domain::{GroupId, PersonId, RoomId};
@@ -37,9 +39,9 @@ impl MinRetention {
         let mut all = Self { meta, ..Self::default() };
         for (of, least) in all.meta.as_ref().map_or(Ok(Vec::new()), least_times)? {
             match of {
-                Kept::Room(room) => drop(all.rooms.insert(room, least)),
-                Kept::Group(group) => drop(all.groups.insert(group, least)),
-                Kept::Everything => {}
+                RetentionTarget::Room(room) => drop(all.rooms.insert(room, least)),
+                RetentionTarget::Group(group) => drop(all.groups.insert(group, least)),
+                RetentionTarget::Everything => {}
             }
         }
         Ok(all)

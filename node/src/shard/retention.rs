@@ -5,7 +5,7 @@
 use std::collections::HashMap;
 
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::Kept;
+use hansard_domain::meta::accounts::audit::RetentionTarget;
 use hansard_domain::meta::accounts::{Attribute, groups_of};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
@@ -26,7 +26,7 @@ pub(super) struct Retention {
 }
 
 impl Retention {
-    pub(super) fn new(rules: &[(Kept, u64)], meta: Option<ShardRows>) -> Result<Retention, StoreError> {
+    pub(super) fn new(rules: &[(RetentionTarget, u64)], meta: Option<ShardRows>) -> Result<Retention, StoreError> {
         let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
         let least = MinRetention::new(meta.clone())?;
         let mut keep = Retention { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
@@ -36,9 +36,9 @@ impl Retention {
                 Ok(seconds) => seconds.saturating_mul(1_000_000),
             };
             match of {
-                Kept::Everything => keep.else_us = us,
-                Kept::Room(room) => drop(keep.rooms.insert(*room, us)),
-                Kept::Group(group) => drop(keep.groups.insert(*group, us)),
+                RetentionTarget::Everything => keep.else_us = us,
+                RetentionTarget::Room(room) => drop(keep.rooms.insert(*room, us)),
+                RetentionTarget::Group(group) => drop(keep.groups.insert(*group, us)),
             }
         }
         Ok(keep)

@@ -5,7 +5,7 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use hansard_domain::meta::book::{Answer, Segments};
+use hansard_domain::meta::book::{ContentAction, Segments};
 use hansard_domain::{
     Action, Content, Decided, Facts, Outcome, PersonId, Refusal, RequestId, Review, RoomId, RuleId, read,
 };
@@ -52,11 +52,11 @@ impl ShardHandle {
             if let Some(found) = screen.judge(&found, writer, readers) {
                 item.review = Some(Box::new(Review::Found(found.rules)));
                 let rule = match found.answer {
-                    Answer::Log => return Ok(None),
-                    Answer::Ask if content.confirmed.is_some() => return Ok(None),
-                    Answer::Ask if Screen::can_wait(&item.action) => RuleId::ContentIsAsked,
-                    Answer::Hold if Screen::can_wait(&item.action) => RuleId::ContentIsHeld,
-                    Answer::Ask | Answer::Hold | Answer::Refuse => RuleId::ContentIsRefused,
+                    ContentAction::Log => return Ok(None),
+                    ContentAction::Ask if content.confirmed.is_some() => return Ok(None),
+                    ContentAction::Ask if Screen::can_wait(&item.action) => RuleId::ContentIsAsked,
+                    ContentAction::Hold if Screen::can_wait(&item.action) => RuleId::ContentIsHeld,
+                    ContentAction::Ask | ContentAction::Hold | ContentAction::Refuse => RuleId::ContentIsRefused,
                 };
                 item.rule = rule.number();
                 return Ok(Some(found.note));

@@ -13,7 +13,7 @@ use hansard_domain::meta::accounts::Attribute;
 use hansard_domain::meta::brake::{self, BrakeAction};
 use hansard_domain::meta::{MetaAction, MetaOutcome, MetaView, NodeState, person};
 use hansard_domain::{Action, Outcome, PersonId, Refusal, RoomId, read};
-use hansard_policy::brake::{Asks, Carried, Counts, Enough, Look, PAUSE_S, Watch, most};
+use hansard_policy::brake::{BrakeDecision, Carried, CountRequest, Counts, LimitReached, PAUSE_S, Watch, most};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::bytes;
 use tokio::sync::Mutex as Turn;
@@ -54,7 +54,7 @@ pub(crate) struct HeldMessage {
     brake: Arc<Brake>,
     person: PersonId,
     room: RoomId,
-    look: Look,
+    look: BrakeDecision,
     queue: Queue,
 }
 
@@ -90,12 +90,12 @@ pub(crate) fn check(
     let person = request.actor;
     let slowed = !view.stopped.is_empty() && view.is_stopped(person, node.seams.clock.now_us());
     let look = brake.watch.lock().look(person, room, &request.content, slowed, now_s);
-    if look == Look::Pass && brake.waiting.load(Ordering::Acquire) == 0 {
+    if look == BrakeDecision::Pass && brake.waiting.load(Ordering::Acquire) == 0 {
         return None;
     }
     let mut queues = brake.queues.lock();
     let queue = match look {
-        Look::Pass => queues.get(&(person, room))?.clone(),
+        BrakeDecision::Pass => queues.get(&(person, room))?.clone(),
         _ => queues.entry((person, room)).or_default().clone(),
     };
     brake.waiting.store(queues.len(), Ordering::Release);
@@ -142,9 +142,9 @@ impl HeldMessage {
     async fn judge(&self, shard: &ShardHandle) -> Result<Option<Refusal>, ProposeError> {
         let HeldMessage { node, brake, person, room, look, .. } = self;
         let mut asks = match look {
-            Look::Pass => return Ok(None),
-            Look::Refused(number) => return Ok(Refusal::from_number(*number)),
-            Look::Ask(asks) => asks.clone(),
+            BrakeDecision::Pass => return Ok(None),
+            BrakeDecision::Refused(number) => return Ok(Refusal::from_number(*number)),
+            BrakeDecision::Ask(asks) => asks.clone(),
         };
         // Whoever answers the same to many is no worm, unless it is a link or a file.
         if asks.iter().any(|asks| asks.carried.is_text) {
@@ -171,9 +171,9 @@ async fn ask(
     brake: &Brake,
     person: PersonId,
     room: RoomId,
-    asks: Vec<Asks>,
+    asks: Vec<CountRequest>,
 ) -> Result<Option<Refusal>, ProposeError> {
-    let carried = asks.into_iter().map(|Asks { carried, rooms }| wire::Carried {
+    let carried = asks.into_iter().map(|CountRequest { carried, rooms }| wire::Carried {
         what: carried.what,
         host: carried.host,
         rooms: rooms.iter().flat_map(|room| room.as_bytes()).copied().collect(),
@@ -253,7 +253,7 @@ pub(crate) async fn count(
         match counted {
             Ok(()) => {}
             Err(_) if what == Carried::ANYTHING => return Ok(Some(Refusal::SendingSlowed)),
-            Err(Enough { talks, news }) => {
+            Err(LimitReached { talks, news }) => {
                 if news {
                     commit_stop(node, brake, meta, who, carried, talks).await;
                 }

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use futures_util::{StreamExt, stream};
-use hansard_objects::{Found, ObjectsError};
+use hansard_objects::{ObjectInfo, ObjectsError};
 
 use crate::error::FilesError;
 use crate::ticket::{hex, unhex};
@@ -149,7 +149,7 @@ impl Files {
 
     /// How many of these notes are of files that no message has taken, up to `most`. The others are in one, though it may not be noted yet; in
     /// a store that was copied without deletions it may be years since.
-    pub(crate) async fn unclaimed(&self, noted: &[Found], most: usize) -> Result<usize, FilesError> {
+    pub(crate) async fn unclaimed(&self, noted: &[ObjectInfo], most: usize) -> Result<usize, FilesError> {
         let files: Vec<[u8; 16]> = noted.iter().filter_map(|found| unhex(found.name.rsplit('/').next()?)).collect();
         let claims = files.into_iter().map(|file| async move {
             match self.objects.read(&name(&file, CLAIM)).await {

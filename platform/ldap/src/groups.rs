@@ -9,7 +9,7 @@ use crate::config::DirectoryError;
 use crate::entry::{Entry, plain};
 use crate::link::Link;
 use crate::person::MARKS;
-use crate::snapshot::There;
+use crate::snapshot::PersonEntry;
 
 /// Groups that are taken over.
 const MAX_GROUPS: usize = 10_000;
@@ -51,7 +51,7 @@ impl Directory {
     /// The directory can't be asked, or did not say all.
     pub async fn groups(
         &self,
-        people: &[There],
+        people: &[PersonEntry],
         known: &mut KnownGroups,
     ) -> Result<Option<Vec<Group>>, DirectoryError> {
         let (mut link, kind) = self.connect().await?;
@@ -110,7 +110,7 @@ struct NestedGroups<'a> {
 }
 
 impl NestedGroups<'_> {
-    async fn of(&mut self, found: &[Entry], people: &[There]) -> Result<Vec<Entry>, DirectoryError> {
+    async fn of(&mut self, found: &[Entry], people: &[PersonEntry]) -> Result<Vec<Entry>, DirectoryError> {
         let mut seen: HashSet<String> = people.iter().map(|there| plain(&there.dn)).collect();
         seen.extend(found.iter().map(|entry| plain(&entry.dn)));
         let mut next: Vec<String> = found.iter().flat_map(members).map(str::to_owned).collect();
@@ -186,7 +186,7 @@ fn range_end(name: &str) -> Option<Option<usize>> {
 }
 
 /// Changes with whatever anybody's primary group is.
-fn primary(people: &[There]) -> u64 {
+fn primary(people: &[PersonEntry]) -> u64 {
     let mut all: Vec<_> = people.iter().map(|there| (&there.primary_group, &there.id)).collect();
     all.sort_unstable();
     let mut hash = DefaultHasher::new();
@@ -195,7 +195,7 @@ fn primary(people: &[There]) -> u64 {
 }
 
 /// The groups with all people in them. `inner`: groups that are not taken over themselves.
-fn joined(id: &str, found: &[Entry], inner: &[Entry], people: &[There]) -> Vec<Group> {
+fn joined(id: &str, found: &[Entry], inner: &[Entry], people: &[PersonEntry]) -> Vec<Group> {
     let by_dn: HashMap<String, &str> = people.iter().map(|there| (plain(&there.dn), there.id.as_str())).collect();
     let by_uid: HashMap<String, &str> =
         people.iter().map(|there| (there.uid.to_lowercase(), there.id.as_str())).collect();
@@ -231,8 +231,13 @@ mod tests {
     use super::*;
     use crate::entry::entry;
 
-    fn there(id: &str) -> There {
-        There { id: id.to_owned(), uid: id.to_owned(), dn: format!("uid={id}, OU=People,dc=x"), ..There::default() }
+    fn there(id: &str) -> PersonEntry {
+        PersonEntry {
+            id: id.to_owned(),
+            uid: id.to_owned(),
+            dn: format!("uid={id}, OU=People,dc=x"),
+            ..PersonEntry::default()
+        }
     }
 
     fn members(group: &Group) -> Vec<&str> {
@@ -285,7 +290,7 @@ mod tests {
         let by_number = entry("", &[("gidNumber", b"500")]).primary_group();
         let people =
             [("ann", of(b"1104")), ("ben", of(b"513")), ("cleo", of(b"513")), ("dan", by_number), ("eve", vec![])];
-        let mut people = people.map(|(id, primary_group)| There { primary_group, ..there(id) });
+        let mut people = people.map(|(id, primary_group)| PersonEntry { primary_group, ..there(id) });
         let groups = joined("id", &found, &inner, &people);
         let members: Vec<_> = groups.iter().map(members).collect();
         assert_eq!(members, [vec!["ann"], vec!["ben", "cleo"], vec![], vec!["dan"]]);

@@ -18,7 +18,7 @@ pub use config::{Config, DirectoryError, Secret};
 pub use groups::{Group, KnownGroups};
 pub use person::Person;
 pub use sign_in::{Claimant, SignIn};
-pub use snapshot::{Look, Marks, There};
+pub use snapshot::{DirectorySnapshot, Marks, PersonEntry};
 
 use tokio::sync::OnceCell;
 

@@ -19,7 +19,7 @@ pub type Marks = HashMap<String, HashMap<String, String>>;
 
 /// The identifying attributes of a person who is listed in the directory.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct There {
+pub struct PersonEntry {
     /// What names the person for good.
     pub id: String,
     /// What the person signs in with.
@@ -38,11 +38,11 @@ pub struct There {
 
 /// The result of listing the directory once.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Look {
+pub struct DirectorySnapshot {
     /// Which server was asked.
     pub server: String,
     /// Everybody who is there. Whoever is not has left.
-    pub there: Vec<There>,
+    pub there: Vec<PersonEntry>,
     /// Those whose entries have changed, as they are now.
     pub changed: Vec<Person>,
 }
@@ -52,19 +52,20 @@ impl Directory {
     ///
     /// # Errors
     /// The directory can't be asked, or did not say all: then nothing is known of anybody.
-    pub async fn look(&self, known: &Marks) -> Result<Look, DirectoryError> {
+    pub async fn look(&self, known: &Marks) -> Result<DirectorySnapshot, DirectoryError> {
         let (mut link, kind) = self.connect().await?;
         let (names, base) = (kind.names(&self.config), self.config.base.as_str());
-        let mut look = Look { server: link.server(kind).await?, ..Look::default() };
+        let mut look = DirectorySnapshot { server: link.server(kind).await?, ..DirectorySnapshot::default() };
         let few =
             [names.id, names.user_name, "sAMAccountName", "uid", "mail", "objectSid", "primaryGroupID", "gidNumber"];
         let few: Vec<&str> = few.into_iter().chain(CHANGED).chain(MARKS).collect();
         let known = known.get(&look.server);
-        let is_new =
-            |there: &There| there.mark.is_empty() || known.and_then(|known| known.get(&there.id)) != Some(&there.mark);
+        let is_new = |there: &PersonEntry| {
+            there.mark.is_empty() || known.and_then(|known| known.get(&there.id)) != Some(&there.mark)
+        };
         let take = |entry: Entry| look.there.extend(there(&names, entry));
         link.search(base, names.people, &few, MAX_PEOPLE, take).await?;
-        let changed: Vec<&There> = look.there.iter().filter(|there| is_new(there)).collect();
+        let changed: Vec<&PersonEntry> = look.there.iter().filter(|there| is_new(there)).collect();
         let wanted = names.attributes();
         if changed.len() <= ONE_BY_ONE {
             for there in changed {
@@ -83,12 +84,12 @@ impl Directory {
     }
 }
 
-fn there(names: &AttributeNames<'_>, entry: Entry) -> Option<There> {
+fn there(names: &AttributeNames<'_>, entry: Entry) -> Option<PersonEntry> {
     let (id, user_name) = (entry.id(names.id), names.user_name_of(&entry));
     let mark = entry.one_of(&MARKS).to_owned();
     let uid = entry.one_of(&["uid", "sAMAccountName", names.user_name]).to_owned();
     let primary_group = entry.primary_group();
     let changed = entry.one_of(&CHANGED).chars().take_while(char::is_ascii_digit).collect();
     let named = (1..=MAX_ID_BYTES).contains(&id.len()) && !user_name.is_empty();
-    named.then_some(There { id, user_name, uid, dn: entry.dn, primary_group, changed, mark })
+    named.then_some(PersonEntry { id, user_name, uid, dn: entry.dn, primary_group, changed, mark })
 }

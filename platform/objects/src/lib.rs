@@ -46,7 +46,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 
 /// The name, size and time of writing of a stored object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
+pub struct ObjectInfo {
     /// Its name.
     pub name: String,
     /// Its size.
@@ -254,12 +254,12 @@ impl Objects {
     ///
     /// # Errors
     /// The store failed.
-    pub async fn list(&self, under: &str) -> Result<Vec<Found>, ObjectsError> {
+    pub async fn list(&self, under: &str) -> Result<Vec<ObjectInfo>, ObjectsError> {
         let (own, mut found): (&str, _) = (self.prefix.as_ref(), Vec::new());
         let take = |object: ObjectMeta| {
             if let Some(name) = object.location.as_ref().strip_prefix(own) {
                 let (name, written_s) = (name.trim_start_matches('/').to_owned(), object.last_modified.timestamp());
-                found.push(Found { name, bytes: object.size, written_s });
+                found.push(ObjectInfo { name, bytes: object.size, written_s });
             }
         };
         self.visit(under, take).await?;

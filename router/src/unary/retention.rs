@@ -2,7 +2,7 @@
 
 use hansard_domain::GroupId;
 use hansard_domain::limits::MAX_PAGE;
-use hansard_domain::meta::accounts::audit::{AuditAction, Kept, LeastTime, Listed, read_least};
+use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, Listed, RetentionTarget, read_least};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::{status as errors, v1};
 use hansard_router_base::reason;
@@ -14,16 +14,16 @@ use super::Cx;
 use super::account::{act, act_of};
 use super::audit::{audit, scan, tell_shards};
 
-pub(super) fn least_words(of: Kept, least: Option<LeastTime>) -> String {
+pub(super) fn least_words(of: RetentionTarget, least: Option<LeastTime>) -> String {
     let strict = if least.is_some_and(|least| least.strict) { ", strictly" } else { "" };
     format!("at least: {}{strict}", retention_words(of, least.map(|least| least.seconds)))
 }
 
-pub(super) fn retention_words(of: Kept, rule: Option<u64>) -> String {
+pub(super) fn retention_words(of: RetentionTarget, rule: Option<u64>) -> String {
     let of = match of {
-        Kept::Everything => "everything".to_owned(),
-        Kept::Room(room) => format!("room {room}"),
-        Kept::Group(group) => format!("group {group}"),
+        RetentionTarget::Everything => "everything".to_owned(),
+        RetentionTarget::Room(room) => format!("room {room}"),
+        RetentionTarget::Group(group) => format!("group {group}"),
     };
     match rule {
         None => format!("{of}: no rule"),
@@ -39,10 +39,10 @@ pub(super) async fn set_retention(
     let request = fields::request(&asked.request_id)?;
     let wanted = asked.retention.unwrap_or_default();
     let of = match &wanted.of {
-        Some(v1::retention::Of::Everything(true)) => Kept::Everything,
-        Some(v1::retention::Of::Room(room)) => Kept::Room(fields::room(room)?),
+        Some(v1::retention::Of::Everything(true)) => RetentionTarget::Everything,
+        Some(v1::retention::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
         Some(v1::retention::Of::Group(group)) => {
-            Kept::Group(GroupId::from_bytes(*fields::person("retention.group", group)?.as_bytes()))
+            RetentionTarget::Group(GroupId::from_bytes(*fields::person("retention.group", group)?.as_bytes()))
         }
         _ => return Err(field(reason::INVALID_ARGUMENT, "retention.of", "say what `retention` is for")),
     };
@@ -69,9 +69,9 @@ pub(super) async fn set_least_time(
     let request = fields::request(&asked.request_id)?;
     let wanted = asked.least.unwrap_or_default();
     let of = match &wanted.of {
-        Some(v1::least_time::Of::Room(room)) => Kept::Room(fields::room(room)?),
+        Some(v1::least_time::Of::Room(room)) => RetentionTarget::Room(fields::room(room)?),
         Some(v1::least_time::Of::Group(group)) => {
-            Kept::Group(GroupId::from_bytes(*fields::person("least.group", group)?.as_bytes()))
+            RetentionTarget::Group(GroupId::from_bytes(*fields::person("least.group", group)?.as_bytes()))
         }
         None => {
             let text = "a least time is for a room or a group: say which in `least`";
@@ -105,9 +105,9 @@ async fn least_times(cx: &Cx<'_>) -> Result<Vec<v1::LeastTime>, Fault> {
     let rules = rows.iter().map(|row| {
         let (of, least) = read_least(&row.id, &row.row).ok_or_else(wrong_answer)?;
         let of = match of {
-            Kept::Room(room) => Some(v1::least_time::Of::Room(room.to_string())),
-            Kept::Group(group) => Some(v1::least_time::Of::Group(group.to_string())),
-            Kept::Everything => None,
+            RetentionTarget::Room(room) => Some(v1::least_time::Of::Room(room.to_string())),
+            RetentionTarget::Group(group) => Some(v1::least_time::Of::Group(group.to_string())),
+            RetentionTarget::Everything => None,
         };
         Ok(v1::LeastTime { of, keep: keep(least.seconds), strict: least.strict })
     });
@@ -121,11 +121,11 @@ pub(super) async fn list_retention(
     let wanted = wire::ScanKeeping { limit: fields::page_size(asked.page_size)?, ..wire::ScanKeeping::default() };
     let (rows, next_page_token) = scan(cx, Listed::Retention, wanted, &asked.page_token).await?;
     let retention = rows.iter().map(|row| {
-        let (of, seconds) = Kept::read(&row.id, &row.row).ok_or_else(wrong_answer)?;
+        let (of, seconds) = RetentionTarget::read(&row.id, &row.row).ok_or_else(wrong_answer)?;
         let of = match of {
-            Kept::Everything => v1::retention::Of::Everything(true),
-            Kept::Room(room) => v1::retention::Of::Room(room.to_string()),
-            Kept::Group(group) => v1::retention::Of::Group(group.to_string()),
+            RetentionTarget::Everything => v1::retention::Of::Everything(true),
+            RetentionTarget::Room(room) => v1::retention::Of::Room(room.to_string()),
+            RetentionTarget::Group(group) => v1::retention::Of::Group(group.to_string()),
         };
         Ok(v1::Retention { of: Some(of), keep: keep(seconds) })
     });

@@ -1,7 +1,7 @@
 //! Converts people, credentials, groups and acts into what clients see.
 
 use hansard_domain::PersonId;
-use hansard_domain::meta::accounts::audit::Kept;
+use hansard_domain::meta::accounts::audit::RetentionTarget;
 use hansard_domain::meta::accounts::{Account, Act, ActState, Attribute, Credential, CredentialKind, Deed, DigestWish};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::v1;
@@ -134,9 +134,9 @@ fn deed(deed: Deed) -> v1::deed::Deed {
         Deed::LiftHold(hold) => v1::deed::Deed::LiftHold(hold.to_string()),
         Deed::KeepLess { of, rule } => {
             let (of, group) = match of {
-                Kept::Everything => (String::new(), false),
-                Kept::Room(room) => (room.to_string(), false),
-                Kept::Group(group) => (group.to_string(), true),
+                RetentionTarget::Everything => (String::new(), false),
+                RetentionTarget::Room(room) => (room.to_string(), false),
+                RetentionTarget::Group(group) => (group.to_string(), true),
             };
             v1::deed::Deed::KeepLess(v1::KeepLess { of, group, keep: rule.and_then(keep) })
         }
@@ -147,9 +147,9 @@ fn deed(deed: Deed) -> v1::deed::Deed {
         Deed::PutUpBook { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
         Deed::SetLeast { of, least } => {
             let (of, group) = match of {
-                Kept::Everything => (String::new(), false),
-                Kept::Room(room) => (room.to_string(), false),
-                Kept::Group(group) => (group.to_string(), true),
+                RetentionTarget::Everything => (String::new(), false),
+                RetentionTarget::Room(room) => (room.to_string(), false),
+                RetentionTarget::Group(group) => (group.to_string(), true),
             };
             let strict = least.is_some_and(|least| least.strict);
             let keep = least.and_then(|least| keep(least.seconds));

@@ -9,7 +9,7 @@ mod writer;
 pub use dedup::ChunkPrint;
 pub(crate) use dedup::same_chunk;
 pub use format::{CHUNK_BYTES, ChunkHead};
-pub use partial::{Partial, Taken};
+pub use partial::{Partial, SnapshotProgress};
 pub use reader::{SnapshotReader, SnapshotSource};
 pub use writer::SnapshotWriter;
 pub(crate) use writer::abandon;

@@ -12,14 +12,14 @@ const VERSION: u8 = 1;
 /// How much of a snapshot was read or taken in: so many chunks, and the CRC-32C over all their bytes. Two sides that agree on
 /// both have the same.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Taken {
+pub struct SnapshotProgress {
     /// Chunks from the first on.
     pub chunks: u32,
     /// Over their bytes.
     pub crc: u32,
 }
 
-impl Taken {
+impl SnapshotProgress {
     /// With the next chunk.
     pub(crate) fn and(self, chunk: &[u8]) -> Self {
         Self { chunks: self.chunks + 1, crc: crc32c::crc32c_append(self.crc, chunk) }
@@ -32,7 +32,7 @@ pub struct Partial {
     /// The last entry that the snapshot holds.
     pub last: LogPosition,
     /// What is here of it.
-    pub taken: Taken,
+    pub taken: SnapshotProgress,
 }
 
 /// The directory's row for a partly received snapshot.
@@ -40,7 +40,7 @@ pub struct Partial {
 pub(crate) struct PartialRow {
     /// Where its rows are.
     pub(crate) keyspace: Keyspace,
-    pub(crate) taken: Taken,
+    pub(crate) taken: SnapshotProgress,
     /// Rows in these chunks.
     pub(crate) rows: u64,
     /// The last chunk is among them.
@@ -74,7 +74,7 @@ impl PartialRow {
         let mut cursor = Cursor::new(row);
         cursor.version(VERSION)?;
         let keyspace = cursor.u32()?;
-        let taken = Taken { chunks: cursor.u32()?, crc: cursor.u32()? };
+        let taken = SnapshotProgress { chunks: cursor.u32()?, crc: cursor.u32()? };
         let (rows, complete) = (cursor.u64()?, cursor.flag()?);
         let mark = AppliedMark::decode(cursor.prefixed()?)?;
         let last_key = cursor.prefixed()?.to_vec();
@@ -129,7 +129,7 @@ mod tests {
     #[test]
     fn golden() {
         let mark = AppliedMark { term: 3, index: 258, membership: Bytes::from_static(b"voters") };
-        let taken = Taken { chunks: 2, crc: 0x1234_5678 };
+        let taken = SnapshotProgress { chunks: 2, crc: 0x1234_5678 };
         let row = PartialRow { keyspace: 7, taken, rows: 513, complete: false, mark, last_key: b"\x04room".to_vec() };
         crate::golden::check("partial_row", &row.encode());
         assert_eq!(PartialRow::decode(&row.encode()), Ok(row));
@@ -137,8 +137,8 @@ mod tests {
 
     #[test]
     fn two_that_took_the_same_agree() {
-        let one = Taken::default().and(b"one").and(b"two");
-        assert_eq!(one, Taken { chunks: 2, crc: crc32c::crc32c(b"onetwo") });
-        assert_ne!(one, Taken::default().and(b"one").and(b"twO"));
+        let one = SnapshotProgress::default().and(b"one").and(b"two");
+        assert_eq!(one, SnapshotProgress { chunks: 2, crc: crc32c::crc32c(b"onetwo") });
+        assert_ne!(one, SnapshotProgress::default().and(b"one").and(b"twO"));
     }
 }

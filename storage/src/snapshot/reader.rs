@@ -7,7 +7,7 @@ use hansard_domain::Table;
 use hansard_domain::bug::{self, Bug};
 
 use super::format::{ChunkBuilder, MAX_ROW};
-use super::partial::Taken;
+use super::partial::SnapshotProgress;
 use crate::error::SnapshotError;
 use crate::mark::AppliedMark;
 use crate::state::RowsView;
@@ -31,7 +31,7 @@ struct ChunkStart {
     /// Rows of the chunks before.
     rows: u64,
     /// The chunks before.
-    taken: Taken,
+    taken: SnapshotProgress,
 }
 
 impl SnapshotSource {
@@ -48,12 +48,12 @@ impl SnapshotSource {
 
     /// Reads from the first chunk on.
     pub fn reader(self: &Arc<Self>) -> SnapshotReader {
-        let first = ChunkStart { key: Some(Vec::new()), rows: 0, taken: Taken::default() };
+        let first = ChunkStart { key: Some(Vec::new()), rows: 0, taken: SnapshotProgress::default() };
         SnapshotReader { source: Arc::clone(self), at: first }
     }
 
     /// Reads on after the chunks that somebody took, or from the first one if they are not known to be this snapshot's.
-    pub fn reader_after(self: &Arc<Self>, taken: Taken) -> SnapshotReader {
+    pub fn reader_after(self: &Arc<Self>, taken: SnapshotProgress) -> SnapshotReader {
         let known = (taken.chunks as usize).checked_sub(1).and_then(|at| self.begins().get(at).cloned());
         match known.filter(|begin| begin.taken == taken) {
             Some(at) => SnapshotReader { source: Arc::clone(self), at },
@@ -92,7 +92,7 @@ impl SnapshotReader {
     }
 
     /// The chunks before the next one.
-    pub fn taken(&self) -> Taken {
+    pub fn taken(&self) -> SnapshotProgress {
         self.at.taken
     }
 

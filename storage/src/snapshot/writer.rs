@@ -5,7 +5,7 @@ use std::sync::atomic::Ordering;
 use hansard_failpoint::{self as failpoint, Point};
 
 use super::format::Chunk;
-use super::partial::{Partial, PartialRow, Taken};
+use super::partial::{Partial, PartialRow, SnapshotProgress};
 use crate::engine::WriteOp;
 use crate::error::{SnapshotError, StoreError};
 use crate::mark::AppliedMark;
@@ -46,7 +46,7 @@ impl SnapshotWriter {
     }
 
     /// The chunks that were taken in so far.
-    pub fn taken(&self) -> Taken {
+    pub fn taken(&self) -> SnapshotProgress {
         self.row.as_ref().map(|row| row.taken).unwrap_or_default()
     }
 

@@ -3,7 +3,7 @@
 
 use hansard_dlp::{Finder, Number, Sought};
 use hansard_domain::{Content, PersonId};
-use hansard_policy::brake::{Look, Watch};
+use hansard_policy::brake::{BrakeDecision, Watch};
 
 use crate::workload::Workload;
 use crate::workloads::{id, repeat, room};
@@ -39,7 +39,7 @@ fn content() -> u64 {
 fn brake() -> u64 {
     let (mut watch, text, ann) = (Watch::default(), Content::text_bytes(TEXT), PersonId::from_bytes(id(1)));
     for talk in 1..=2 {
-        assert_eq!(watch.look(ann, room(talk), &text, false, 0), Look::Pass);
+        assert_eq!(watch.look(ann, room(talk), &text, false, 0), BrakeDecision::Pass);
     }
     repeat(TIMES, || watch.look(ann, room(2), &text, false, 0));
     TIMES

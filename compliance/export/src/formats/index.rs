@@ -9,7 +9,7 @@ use super::describe::utc;
 use super::html::{HEAD, escaped};
 use super::{Entry, OutputContext, Room, account};
 use crate::error::Result;
-use crate::unsaid::{self, HeldMessage};
+use crate::held_messages::{self, HeldMessage};
 
 /// Letters of a text that it shows.
 const LETTERS: usize = 100;
@@ -100,7 +100,7 @@ fn write_account(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
 
 /// What they wrote that was held, and that nobody else has seen but reviewers.
 fn write_unsaid(page: &mut String, place: &OutputContext<'_>) -> Result<()> {
-    let unsaid = unsaid::read(place.export)?;
+    let unsaid = held_messages::read(place.export)?;
     if unsaid.is_empty() {
         return Ok(());
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use hansard_dlp::{Number, check_pattern};
-use hansard_domain::meta::book::{Answer, ContentRule, Segments, Share};
+use hansard_domain::meta::book::{ContentAction, ContentRule, Segments, Share};
 use serde::Deserialize;
 use toml::Spanned;
 
@@ -62,7 +62,7 @@ impl TryFrom<String> for Reply {
     }
 }
 
-impl From<Reply> for Answer {
+impl From<Reply> for ContentAction {
     fn from(reply: Reply) -> Self {
         match reply {
             Reply::Log => Self::Log,

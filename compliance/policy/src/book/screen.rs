@@ -3,7 +3,7 @@
 
 use hansard_dlp::{Finder, Number, Sought, SoughtError};
 use hansard_domain::limits::MAX_FOUND_RULES_BYTES;
-use hansard_domain::meta::book::{Answer, Book, ContentRule, Segments, Share};
+use hansard_domain::meta::book::{Book, ContentAction, ContentRule, Segments, Share};
 use hansard_domain::{Action, Content};
 
 /// The content rules and review shares of a book, compiled for matching.
@@ -18,7 +18,7 @@ pub struct Screen {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ScreenMatch {
     /// What is to happen.
-    pub answer: Answer,
+    pub answer: ContentAction,
     /// What the writer is told; may be empty.
     pub note: String,
     /// The names of all rules that have found something, a line each.
@@ -138,10 +138,10 @@ mod tests {
             ..ContentRule::default()
         };
         let content = vec![
-            rule("all", "secret", Answer::Log, Segments::EVERYBODY),
-            rule("to outside", "secret", Answer::Hold, OUTSIDE),
-            rule("also", "secret", Answer::Hold, OUTSIDE),
-            rule("never", "bomb", Answer::Refuse, OUTSIDE),
+            rule("all", "secret", ContentAction::Log, Segments::EVERYBODY),
+            rule("to outside", "secret", ContentAction::Hold, OUTSIDE),
+            rule("also", "secret", ContentAction::Hold, OUTSIDE),
+            rule("never", "bomb", ContentAction::Refuse, OUTSIDE),
         ];
         let segments = vec![Segment { name: "traders".into(), ..Segment::default() }];
         let shares = vec![Share { of: Segments::of(0), percent: 5 }];
@@ -154,10 +154,10 @@ mod tests {
         let screen = screen();
         let found = screen.find(&Content::text("a secret"));
         let inside = screen.judge(&found, INSIDE, INSIDE).expect("a rule");
-        assert_eq!((inside.answer, &inside.rules[..]), (Answer::Log, "all"));
+        assert_eq!((inside.answer, &inside.rules[..]), (ContentAction::Log, "all"));
         for (writer, readers) in [(INSIDE, INSIDE.and(OUTSIDE)), (OUTSIDE, INSIDE)] {
             let outside = screen.judge(&found, writer, readers).expect("a rule");
-            assert_eq!((outside.answer, &outside.note[..]), (Answer::Hold, "to outside?"));
+            assert_eq!((outside.answer, &outside.note[..]), (ContentAction::Hold, "to outside?"));
             assert_eq!(outside.rules, "all\nto outside\nalso");
         }
         assert_eq!(screen.judge(&screen.find(&Content::text("a bomb")), INSIDE, INSIDE), None);

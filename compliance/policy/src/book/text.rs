@@ -284,7 +284,7 @@ pub(super) fn quoted(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use hansard_domain::Meeting;
-    use hansard_domain::meta::book::{Answer, Share};
+    use hansard_domain::meta::book::{ContentAction, Share};
 
     use super::*;
 
@@ -362,7 +362,7 @@ over_mb = 5
         assert_eq!(chapters.rules[0].between, [Segments::of(0), Segments::of(1).and(Segments::zone(Zone::Outside))]);
         assert_eq!((chapters.approvers, chapters.contact_days), (Segments::of(0), 90));
         let [cards, ibans] = &chapters.content[..] else { panic!("two rules") };
-        assert_eq!((cards.answer, ibans.answer, cards.times), (Answer::Ask, Answer::Log, 2));
+        assert_eq!((cards.answer, ibans.answer, cards.times), (ContentAction::Ask, ContentAction::Log, 2));
         assert_eq!((cards.between, ibans.between[1]), ([Segments::of(1), OUTSIDE], Segments::EVERYBODY));
         assert_eq!(chapters.shares, [Share { of: Segments::of(1), percent: 5 }]);
         let named = |id: GroupId| if id.as_bytes()[0] == 0 { "Research" } else { "Sales" }.to_owned();

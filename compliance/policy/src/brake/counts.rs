@@ -15,7 +15,7 @@ const TALKS: usize = 1_000_000;
 
 /// The content has been sent to as many rooms as it may be.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Enough {
+pub struct LimitReached {
     /// How many these are.
     pub talks: usize,
     /// Nobody was told so before.
@@ -50,7 +50,7 @@ impl Counts {
         room: RoomId,
         most: usize,
         now_s: u32,
-    ) -> Result<(), Enough> {
+    ) -> Result<(), LimitReached> {
         self.make_room(person, now_s);
         let things = self.people.entry(person).or_default();
         let over: usize = things.extract_if(.., |thing| is_over(thing, now_s)).map(|thing| thing.rooms.len()).sum();
@@ -77,7 +77,7 @@ impl Counts {
         }
         self.talks += thing.rooms.len() - before;
         match enough {
-            true => Err(Enough { talks: thing.rooms.len(), news: !std::mem::replace(&mut thing.told, true) }),
+            true => Err(LimitReached { talks: thing.rooms.len(), news: !std::mem::replace(&mut thing.told, true) }),
             false => Ok(()),
         }
     }
@@ -133,7 +133,7 @@ mod tests {
         let mut add = |person, what, number, at_s| counts.add(person, what, &known, room(number), 10, at_s);
         let passed = (0..50).filter(|number| add(ANN, 7, *number, *number).is_ok()).count();
         assert_eq!(passed, 8, "two had it already");
-        assert_eq!(add(ANN, 7, 60, 50), Err(Enough { talks: 10, news: false }), "it was told before");
+        assert_eq!(add(ANN, 7, 60, 50), Err(LimitReached { talks: 10, news: false }), "it was told before");
         assert_eq!((add(ANN, 7, 3, 50), add(ANN, 8, 60, 50), add(BEN, 7, 60, 50)), (Ok(()), Ok(()), Ok(())));
         assert_eq!(add(ANN, 7, 60, 50 + PAUSE_S + 1), Ok(()));
     }

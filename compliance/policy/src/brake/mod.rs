@@ -9,9 +9,9 @@ mod counts;
 mod fingerprint;
 mod watch;
 
-pub use counts::{Counts, Enough};
+pub use counts::{Counts, LimitReached};
 pub use fingerprint::{Carried, carried};
-pub use watch::{Asks, Look, Watch};
+pub use watch::{BrakeDecision, CountRequest, Watch};
 
 /// In how many talks the same may come within minutes from one account: more people than anybody writes the same to one by one.
 pub const MOST: usize = 20;

@@ -43,7 +43,7 @@ struct RecentContent {
 
 /// What to ask the cluster-wide counter before a message may pass.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Asks {
+pub struct CountRequest {
     /// What it carries.
     pub carried: Carried,
     /// Talks in which it is already.
@@ -52,18 +52,18 @@ pub struct Asks {
 
 /// The decision about a message.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub enum Look {
+pub enum BrakeDecision {
     /// It passes.
     Pass,
     /// The place that counts for all nodes is asked about these.
-    Ask(Vec<Asks>),
+    Ask(Vec<CountRequest>),
     /// It was refused a moment ago, for the reason with this number.
     Refused(u16),
 }
 
 impl Watch {
     /// Somebody says something, in the canonical bytes of its content. `slowed`: something of theirs was stopped.
-    pub fn look(&mut self, person: PersonId, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> Look {
+    pub fn look(&mut self, person: PersonId, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> BrakeDecision {
         if self.people.len() >= PEOPLE && !self.people.contains_key(&person) {
             self.make_room(now_s);
         }
@@ -75,7 +75,7 @@ impl Watch {
         speaker.last_s = now_s;
         if speaker.said.is_none() {
             if speaker.room == room && !slowed {
-                return Look::Pass;
+                return BrakeDecision::Pass;
             }
             self.busy += 1;
         }
@@ -108,7 +108,7 @@ impl Watch {
     }
 }
 
-fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> Look {
+fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: bool, now_s: u32) -> BrakeDecision {
     let mut carried = carried(content);
     if let Some(link) = carried.iter().find(|carried| carried.is_link()).cloned() {
         carried.push(Carried { what: Carried::ANY_LINK, ..link });
@@ -135,14 +135,14 @@ fn look_at(said: &mut Vec<RecentContent>, room: RoomId, content: &[u8], slowed: 
             _ if thing.rooms.contains(&room) => {}
             // Unless there is more to say of what came before it in this message.
             Some((at_s, reason)) if slowed && asks.is_empty() && now_s.saturating_sub(at_s) < REFUSED_S => {
-                return Look::Refused(reason);
+                return BrakeDecision::Refused(reason);
             }
             // The first time it is nothing but a message.
             _ if thing.rooms.is_empty() && !slowed => thing.passed(room),
-            _ => asks.push(Asks { rooms: thing.rooms.clone(), carried }),
+            _ => asks.push(CountRequest { rooms: thing.rooms.clone(), carried }),
         }
     }
-    if asks.is_empty() { Look::Pass } else { Look::Ask(asks) }
+    if asks.is_empty() { BrakeDecision::Pass } else { BrakeDecision::Ask(asks) }
 }
 
 impl RecentContent {
@@ -165,7 +165,7 @@ mod tests {
     const ANN: PersonId = PersonId::from_bytes([1; 16]);
     const LINK: &str = "https://evil.example/x";
 
-    fn say(watch: &mut Watch, room: RoomId, text: &str, slowed: bool, now_s: u32) -> Look {
+    fn say(watch: &mut Watch, room: RoomId, text: &str, slowed: bool, now_s: u32) -> BrakeDecision {
         watch.look(ANN, room, &Content::text_bytes(text), slowed, now_s)
     }
 
@@ -179,34 +179,39 @@ mod tests {
     fn who_speaks_in_one_talk_is_asked_nothing_and_a_link_in_the_third_one_is() {
         let mut watch = Watch::default();
         let mut look = |number, text: &str, at_s| say(&mut watch, room(number), text, false, at_s);
-        assert!((0..100).all(|at_s| look(1, LINK, at_s) == Look::Pass));
+        assert!((0..100).all(|at_s| look(1, LINK, at_s) == BrakeDecision::Pass));
         // Whatever else is said there first.
-        assert_eq!((look(2, "hi", 100), look(2, LINK, 100), look(3, "hi", 100)), (Look::Pass, Look::Pass, Look::Pass));
-        let Look::Ask(asks) = look(3, LINK, 100) else { panic!("it is there already") };
+        assert_eq!(
+            (look(2, "hi", 100), look(2, LINK, 100), look(3, "hi", 100)),
+            (BrakeDecision::Pass, BrakeDecision::Pass, BrakeDecision::Pass)
+        );
+        let BrakeDecision::Ask(asks) = look(3, LINK, 100) else { panic!("it is there already") };
         assert_eq!((&asks[0].rooms[..], &asks[0].carried.host[..]), (&[room(2)][..], "evil.example"));
         assert_eq!(asks[1].carried.what, Carried::ANY_LINK);
-        assert_eq!(look(2, LINK, 100), Look::Pass, "it is in this one");
-        assert_eq!(look(4, LINK, 101 + PAUSE_S), Look::Pass, "after a pause");
+        assert_eq!(look(2, LINK, 100), BrakeDecision::Pass, "it is in this one");
+        assert_eq!(look(4, LINK, 101 + PAUSE_S), BrakeDecision::Pass, "after a pause");
     }
 
     #[test]
     fn what_was_refused_is_refused_without_asking_for_a_moment_and_whoever_is_slowed_is_asked_about_all() {
         let mut watch = Watch::default();
-        (1..3).for_each(|number| assert_eq!(say(&mut watch, room(number), LINK, false, 0), Look::Pass));
-        let Look::Ask(asks) = say(&mut watch, room(3), LINK, false, 0) else { panic!("it is there already") };
+        (1..3).for_each(|number| assert_eq!(say(&mut watch, room(number), LINK, false, 0), BrakeDecision::Pass));
+        let BrakeDecision::Ask(asks) = say(&mut watch, room(3), LINK, false, 0) else { panic!("it is there already") };
         let whats: Vec<u64> = asks.iter().map(|asks| asks.carried.what).collect();
         watch.learn(ANN, room(3), &whats, Some(118), 0);
-        assert_eq!(say(&mut watch, room(4), LINK, true, 1), Look::Refused(118));
-        assert!(matches!(say(&mut watch, room(4), LINK, true, 9), Look::Ask(_)));
+        assert_eq!(say(&mut watch, room(4), LINK, true, 1), BrakeDecision::Refused(118));
+        assert!(matches!(say(&mut watch, room(4), LINK, true, 9), BrakeDecision::Ask(_)));
         watch.learn(ANN, room(4), &whats, Some(118), 9);
-        assert!(matches!(say(&mut watch, room(4), LINK, false, 9), Look::Ask(_)), "an operator let it go on");
-        let Look::Ask(asks) = say(&mut watch, room(4), "ok", true, 9) else { panic!("whatever it is") };
+        assert!(matches!(say(&mut watch, room(4), LINK, false, 9), BrakeDecision::Ask(_)), "an operator let it go on");
+        let BrakeDecision::Ask(asks) = say(&mut watch, room(4), "ok", true, 9) else { panic!("whatever it is") };
         assert_eq!(asks[0].carried.what, Carried::ANYTHING);
         watch.learn(ANN, room(4), &[Carried::ANYTHING], Some(119), 20);
-        let Look::Ask(asks) = say(&mut watch, room(5), LINK, true, 21) else { panic!("the link itself was stopped") };
+        let BrakeDecision::Ask(asks) = say(&mut watch, room(5), LINK, true, 21) else {
+            panic!("the link itself was stopped")
+        };
         assert_eq!((&asks[0].carried.host[..], asks.len()), ("evil.example", 3));
         watch.learn(ANN, room(4), &[Carried::ANYTHING], None, 9);
-        assert_eq!(say(&mut watch, room(4), "ok", true, 9), Look::Pass);
+        assert_eq!(say(&mut watch, room(4), "ok", true, 9), BrakeDecision::Pass);
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! The changes that an act of two people can make, and their encoding.
 
 use super::attributes::Attribute;
-use super::audit::{Kept, LeastTime};
+use super::audit::{LeastTime, RetentionTarget};
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::model::field::Field;
@@ -30,7 +30,7 @@ pub enum Deed {
     /// Keeps contents for less time.
     KeepLess {
         /// Which.
-        of: Kept,
+        of: RetentionTarget,
         /// Seconds; none: as another rule says.
         rule: Option<u64>,
     },
@@ -42,7 +42,7 @@ pub enum Deed {
     /// Says for how long contents must be kept at least.
     SetLeast {
         /// Which.
-        of: Kept,
+        of: RetentionTarget,
         /// None: for no longer than another rule says.
         least: Option<LeastTime>,
     },

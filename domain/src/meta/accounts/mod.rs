@@ -37,9 +37,9 @@ pub use digest::{DigestWish, MAX_AFTER_HOURS};
 pub use directory::arrival;
 pub use expiry::overdue_accounts;
 pub use read::{
-    Found, Group, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of, find_group,
-    find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts, person_by_external_id,
-    person_by_user_name,
+    Group, SearchPage, act, act_asked_at, acts, count_users, credential, credential_by_session, credentials_of,
+    find_group, find_groups, find_people, group, groups, groups_of, members_of, notes, open_acts,
+    person_by_external_id, person_by_user_name,
 };
 pub use rows::Account;
 

@@ -42,7 +42,7 @@ fn owner<R: Rows>(rows: &R, unique: Unique, text: &str) -> Result<Option<[u8; 16
 
 /// A page of a search.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Found<T> {
+pub struct SearchPage<T> {
     /// What was found, by the word that it is found by.
     pub items: Vec<T>,
     /// Where the next page goes on; empty after the last.
@@ -57,7 +57,7 @@ pub fn find_people<R: Rows>(
     after: &[u8],
     limit: usize,
     sees: impl Fn(PersonId) -> Result<bool, R::Error>,
-) -> Result<Found<PersonView>, R::Error> {
+) -> Result<SearchPage<PersonView>, R::Error> {
     let look = |id| {
         let id = PersonId::from_bytes(id);
         let found = if sees(id)? { person(rows, id)? } else { None };
@@ -67,7 +67,7 @@ pub fn find_people<R: Rows>(
 }
 
 /// Groups of whose names some words begin so. `after`: where the page before ended.
-pub fn find_groups<R: Rows>(rows: &R, query: &str, after: &[u8], limit: usize) -> Result<Found<Group>, R::Error> {
+pub fn find_groups<R: Rows>(rows: &R, query: &str, after: &[u8], limit: usize) -> Result<SearchPage<Group>, R::Error> {
     let look = |id| Ok(group(rows, GroupId::from_bytes(id))?.map(|found| (words_of(&found.1.attributes), found)));
     find(rows, Table::GroupWord, query, (after, limit), look)
 }
@@ -79,8 +79,8 @@ fn find<R: Rows, T>(
     query: &str,
     (after, limit): (&[u8], usize),
     look: impl Fn([u8; 16]) -> Result<Option<(BTreeSet<String>, T)>, R::Error>,
-) -> Result<Found<T>, R::Error> {
-    let (mut found, limit) = (Found { items: Vec::new(), next: Vec::new() }, limit.clamp(1, MAX_PAGE));
+) -> Result<SearchPage<T>, R::Error> {
+    let (mut found, limit) = (SearchPage { items: Vec::new(), next: Vec::new() }, limit.clamp(1, MAX_PAGE));
     let wanted: Vec<String> = words(query).collect();
     // By the longest beginning the fewest are found.
     let Some(rarest) = wanted.iter().max_by_key(|word| word.len()) else { return Ok(found) };

@@ -10,7 +10,7 @@ use crate::limits::{MAX_RULE_NAME_BYTES, MAX_RULE_NOTE_BYTES, MAX_SOUGHT, MAX_SO
 /// What happens with a text in which something was found. Of several rules the strongest answer counts.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 #[repr(u8)]
-pub enum Answer {
+pub enum ContentAction {
     /// It passes, and reviewers can see it.
     #[default]
     Log = 1,
@@ -22,7 +22,7 @@ pub enum Answer {
     Refuse = 4,
 }
 
-impl Answer {
+impl ContentAction {
     /// All of them.
     pub const ALL: [Self; 4] = [Self::Log, Self::Ask, Self::Hold, Self::Refuse];
 
@@ -55,7 +55,7 @@ pub struct ContentRule {
     /// What people on one side write where somebody of the other side reads it.
     pub between: [Segments; 2],
     /// What happens then.
-    pub answer: Answer,
+    pub answer: ContentAction,
     /// What the writer is told; may be empty.
     pub note: String,
 }
@@ -70,7 +70,7 @@ impl Default for ContentRule {
             near: Vec::new(),
             times: 1,
             between: [Segments::EVERYBODY; 2],
-            answer: Answer::Log,
+            answer: ContentAction::Log,
             note: String::new(),
         }
     }
@@ -108,7 +108,7 @@ impl ContentRule {
 
     pub(super) fn decode_from(r: &mut Reader<'_>) -> Result<Self, CodecError> {
         let number = r.u8()?;
-        let answer = Answer::ALL.into_iter().find(|answer| *answer as u8 == number).ok_or(r.malformed())?;
+        let answer = ContentAction::ALL.into_iter().find(|answer| *answer as u8 == number).ok_or(r.malformed())?;
         let between = [Segments::decode_from(r)?, Segments::decode_from(r)?];
         let times = u32::try_from(r.varint()?).map_err(|_| r.malformed())?;
         let (name, note) = (r.text(MAX_RULE_NAME_BYTES)?.to_owned(), r.text(MAX_RULE_NOTE_BYTES)?.to_owned());

@@ -23,7 +23,7 @@ mod tests;
 
 pub use action::BookAction;
 pub use contacts::{Ask, AskState, Contact, as_contact};
-pub use content::{Answer, ContentRule, Share};
+pub use content::{ContentAction, ContentRule, Share};
 pub use coverage::{EndingRule, ended, ending};
 pub use files::{FileRule, is_type};
 pub use read::{

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use super::content::Answer;
+use super::content::ContentAction;
 use super::coverage::EndingRule;
 use super::read::standing;
 use super::rules::Book;
@@ -19,7 +19,7 @@ type Reviewer = (PersonId, Option<BTreeSet<PersonId>>);
 
 /// Rules that hold messages, and the people for whom nobody could release them from now on.
 pub fn unreviewed<R: Rows>(rows: &R, book: &Book, now_us: i64) -> Result<Vec<EndingRule>, R::Error> {
-    let holding = book.chapters().content.iter().filter(|rule| rule.answer == Answer::Hold);
+    let holding = book.chapters().content.iter().filter(|rule| rule.answer == ContentAction::Hold);
     let (holding, mut found, mut after) = (holding.collect::<Vec<_>>(), Vec::new(), None);
     if holding.is_empty() {
         return Ok(found);

@@ -1,6 +1,6 @@
 //! The rule book and its rules of who may talk to whom. It is fully typed, so that evaluating it cannot fail.
 
-use super::content::{Answer, ContentRule, Share};
+use super::content::{ContentAction, ContentRule, Share};
 use super::files::{self, FileRule};
 use super::rule_index::{RuleIndex, place};
 use super::segments::{Segments, Zone};
@@ -230,7 +230,7 @@ impl Book {
     /// came was not looked at for them.
     pub fn screens_for(&self, writer: Segments, reader: Segments) -> bool {
         let only_then = |rule: &ContentRule| rule.is_between(writer, reader) && !rule.is_between(writer, writer);
-        self.chapters.content.iter().any(|rule| rule.answer != Answer::Log && only_then(rule))
+        self.chapters.content.iter().any(|rule| rule.answer != ContentAction::Log && only_then(rule))
     }
 
     /// The same book, as it comes into force: see [`Chapters::contacts_in_rooms`].

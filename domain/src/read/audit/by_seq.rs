@@ -1,7 +1,7 @@
 //! Entries that an auditor requests by seq, for a search, a collection or an export. The same rules apply as to a page
 //! of a room.
 
-use super::{ScopedReader, Shown, in_scope, versions, views};
+use super::{AuditedEntry, ScopedReader, in_scope, versions, views};
 use crate::audit_log::event::{ContentState, EventRow};
 use crate::base::ids::{PersonId, RoomId, ShardId};
 use crate::lookup::events;
@@ -10,7 +10,12 @@ use crate::meta::accounts::audit::{LookedFor, Reach};
 use crate::store::rows::Rows;
 
 /// Those of a room's entries that the reaches show, each as it was written. An edit is an entry of its own.
-pub fn written<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach], seqs: &[u64]) -> Result<Vec<Shown>, R::Error> {
+pub fn written<R: Rows>(
+    rows: &R,
+    room: RoomId,
+    reaches: &[Reach],
+    seqs: &[u64],
+) -> Result<Vec<AuditedEntry>, R::Error> {
     let views = views(rows, room, reaches)?;
     let look = ScopedReader { rows, room, views: &views, at_us: i64::MAX, as_written: true };
     let mut found = Vec::new();

@@ -56,7 +56,7 @@ pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views
 }
 
 /// An entry, and what had become of its content.
-pub type Shown = (Entry, ContentState);
+pub type AuditedEntry = (Entry, ContentState);
 
 /// Which page of a talk.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -77,7 +77,7 @@ pub struct TalkRequest {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct TalkPage {
     /// Ascending, each with what had become of it.
-    pub entries: Vec<Shown>,
+    pub entries: Vec<AuditedEntry>,
     /// Ascending.
     pub gaps: Vec<Gap>,
     /// The first seq that the page speaks of; 0 if it is empty.
@@ -206,7 +206,7 @@ impl<R: Rows> ScopedReader<'_, R> {
         row.time_us <= self.at_us && in_scope(self.views, seq, row)
     }
 
-    fn show(&self, seq: u64, row: &EventRow) -> Result<Result<Shown, GapReason>, R::Error> {
+    fn show(&self, seq: u64, row: &EventRow) -> Result<Result<AuditedEntry, GapReason>, R::Error> {
         if !self.covers(seq, row) {
             return Ok(Err(GapReason::Withheld));
         }
@@ -281,7 +281,7 @@ pub fn shown_versions<R: Rows>(
     room: RoomId,
     reaches: &[Reach],
     seq: u64,
-) -> Result<Result<Vec<Shown>, Refusal>, R::Error> {
+) -> Result<Result<Vec<AuditedEntry>, Refusal>, R::Error> {
     let views = views(rows, room, reaches)?;
     let Some(row) = events::event(rows, room, seq)?.filter(|row| row.kind.is_message() && in_scope(&views, seq, row))
     else {
@@ -361,7 +361,7 @@ impl Presence {
 }
 
 /// A room that reaches speak of, with the two people of a direct one.
-pub type Found = (RoomView, Option<[PersonId; 2]>);
+pub type RoomInScope = (RoomView, Option<[PersonId; 2]>);
 
 /// Rooms of this shard above `after` in which the reaches show something: at most `limit`, of a bounded number that are
 /// looked at. With where to go on, if there may be more.
@@ -370,7 +370,7 @@ pub fn rooms<R: Rows>(
     reaches: &[Reach],
     after: Option<RoomId>,
     limit: usize,
-) -> Result<(Vec<Found>, Option<RoomId>), R::Error> {
+) -> Result<(Vec<RoomInScope>, Option<RoomId>), R::Error> {
     let rows_of_room = |reach: &Reach| match &reach.people {
         Some(people) => 1 + people.len(),
         None if reach.until_us == i64::MAX => 1,

@@ -9,20 +9,20 @@ use futures_util::{Stream, StreamExt};
 /// writer is rarely the only one with something to write, and each frame costs both ends a system call, a TLS record and a
 /// few wake-ups.
 #[derive(Debug)]
-pub struct Together<S> {
+pub struct Coalesced<S> {
     items: S,
     /// There was nothing when it was read last.
     waited: bool,
 }
 
-impl<S> Together<S> {
+impl<S> Coalesced<S> {
     /// The same items.
-    pub fn new(items: S) -> Together<S> {
-        Together { items, waited: false }
+    pub fn new(items: S) -> Coalesced<S> {
+        Coalesced { items, waited: false }
     }
 }
 
-impl<S: Stream + Unpin> Stream for Together<S> {
+impl<S: Stream + Unpin> Stream for Coalesced<S> {
     type Item = S::Item;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<S::Item>> {
@@ -47,7 +47,7 @@ mod tests {
     #[tokio::test]
     async fn what_tasks_write_that_are_ready_at_the_same_time_leaves_together() {
         let (sender, items) = mpsc::channel(8);
-        let mut chunks: ReadyChunks<_> = Together::new(ReceiverStream::new(items)).ready_chunks(8);
+        let mut chunks: ReadyChunks<_> = Coalesced::new(ReceiverStream::new(items)).ready_chunks(8);
         let reader = tokio::spawn(async move {
             let mut read = Vec::new();
             while let Some(chunk) = chunks.next().await {

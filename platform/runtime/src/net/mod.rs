@@ -17,7 +17,7 @@ use std::fmt;
 use std::io;
 
 pub use channel::{LINK_FRAME, channel};
-pub use coalesce::Together;
+pub use coalesce::Coalesced;
 pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};
 pub use incoming::{HANDSHAKE_TIMEOUT, Incoming, PeerInfo, PeerIo, incoming, public_incoming};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::{Account, Attribute};
-use hansard_ldap::{DirectoryError, KnownGroups, Look, Marks, Person, There};
+use hansard_ldap::{DirectoryError, DirectorySnapshot, KnownGroups, Marks, Person, PersonEntry};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -74,7 +74,7 @@ struct SyncedPerson {
     ends_s: Option<i64>,
     /// The directory has locked the person out.
     is_out: bool,
-    /// When the entry was changed that was taken over last, as [`There::changed`]; empty if no look has shown it.
+    /// When the entry was changed that was taken over last, as [`PersonEntry::changed`]; empty if no look has shown it.
     changed: String,
 }
 
@@ -180,7 +180,7 @@ impl Ldap {
         identity: &Identity,
         keeper: &Principal,
         known: &mut SyncState,
-        look: &Look,
+        look: &DirectorySnapshot,
         left: Vec<String>,
     ) -> Result<Option<usize>, SyncError> {
         let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
@@ -203,7 +203,7 @@ impl Ldap {
 
 impl SyncState {
     /// Who is not there any more. `since`: what was changed later need not have come to all servers.
-    fn missing(&self, look: &Look, since: &str) -> Missing {
+    fn missing(&self, look: &DirectorySnapshot, since: &str) -> Missing {
         let there: HashSet<&str> = look.there.iter().map(|there| there.id.as_str()).collect();
         let shown = self.marks.get(&look.server);
         let mut missing = Missing::default();
@@ -219,7 +219,7 @@ impl SyncState {
     }
 
     /// Whether a server would let somebody in whom another one has locked out since.
-    fn is_behind(&self, person: &Person, there: &There, since: &str) -> bool {
+    fn is_behind(&self, person: &Person, there: &PersonEntry, since: &str) -> bool {
         let kept = self.people.get(&person.id).filter(|kept| kept.is_out && !person.inactive);
         kept.is_some_and(|kept| there.changed < kept.changed && kept.changed.as_str() > since)
     }
@@ -235,10 +235,10 @@ async fn take_over_changed(
     identity: &Identity,
     keeper: &Principal,
     known: &mut SyncState,
-    look: &Look,
+    look: &DirectorySnapshot,
     since: &str,
 ) -> usize {
-    let there: HashMap<&str, &There> = look.there.iter().map(|there| (there.id.as_str(), there)).collect();
+    let there: HashMap<&str, &PersonEntry> = look.there.iter().map(|there| (there.id.as_str(), there)).collect();
     let changed = look.changed.iter().filter_map(|person| Some((person, *there.get(person.id.as_str())?)));
     let changed: Vec<_> = changed.filter(|(person, there)| !known.is_behind(person, there, since)).collect();
     let (mut came, mut failed, mut why) = (0, 0_u64, String::new());
@@ -314,12 +314,12 @@ mod tests {
 
     const NOW_S: i64 = 1_800_000_000;
 
-    fn there(id: &str, changed_s: i64) -> There {
-        There { id: id.to_owned(), changed: digits(changed_s), ..There::default() }
+    fn there(id: &str, changed_s: i64) -> PersonEntry {
+        PersonEntry { id: id.to_owned(), changed: digits(changed_s), ..PersonEntry::default() }
     }
 
-    fn look(server: &str, there: Vec<There>) -> Look {
-        Look { server: server.to_owned(), there, changed: vec![] }
+    fn look(server: &str, there: Vec<PersonEntry>) -> DirectorySnapshot {
+        DirectorySnapshot { server: server.to_owned(), there, changed: vec![] }
     }
 
     /// Ann and Ben, as a controller has shown them: Ann was changed an hour ago, and Ben long ago.

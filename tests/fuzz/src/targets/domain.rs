@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use hansard_domain::meta::accounts::Deed;
-use hansard_domain::meta::accounts::audit::{Kept, RecordDeed};
+use hansard_domain::meta::accounts::audit::{RecordDeed, RetentionTarget};
 use hansard_domain::meta::{MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::{Batch, CodecError, Content, Header, HoldId, Outcome, file};
@@ -106,7 +106,7 @@ fn record_entry(input: &[u8]) -> Verdict {
 }
 
 fn record_deeds() -> Vec<Vec<u8>> {
-    let less = Deed::KeepLess { of: Kept::Everything, rule: Some(86_400) };
+    let less = Deed::KeepLess { of: RetentionTarget::Everything, rule: Some(86_400) };
     let acts = [None, Some(Deed::LiftHold(HoldId::from_bytes([7; 16]))), Some(less)].into_iter().cycle();
     let entries = record_entries().into_iter().map(|entry| RecordEntry::decode(&entry.into()).expect("golden"));
     let deeds = entries.zip(acts).map(|(entry, act)| RecordDeed { case: "2026-14".to_owned(), act, entry });

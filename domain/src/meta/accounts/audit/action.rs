@@ -121,7 +121,7 @@ wanted! {
     /// Says how long contents are kept. To keep them for less time waits for a second person.
     SetRetention {
         /// What it is for.
-        of: Kept,
+        of: RetentionTarget,
         /// Seconds; 0: for ever. None: the rule is taken away.
         rule: Option<u64>,
     } makes RetentionSet;
@@ -130,7 +130,7 @@ wanted! {
     /// second person.
     SetLeast {
         /// What it is for: not everything.
-        of: Kept,
+        of: RetentionTarget,
         /// None: the rule is taken away.
         least: Option<LeastTime>,
     } makes LeastSet;
@@ -240,7 +240,7 @@ impl AuditAction {
 
 /// What a rule of retention is for.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Kept {
+pub enum RetentionTarget {
     /// All that no other rule is for.
     Everything,
     /// A room.
@@ -249,7 +249,7 @@ pub enum Kept {
     Group(GroupId),
 }
 
-impl Field for Kept {
+impl Field for RetentionTarget {
     const EXAMPLE: Self = Self::Everything;
 
     fn put(&self, out: &mut Vec<u8>) {

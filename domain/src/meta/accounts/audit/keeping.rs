@@ -5,7 +5,7 @@
 
 use super::cases::{check_open, get};
 use super::rows::{Acceptance, Hold, Notice, encode};
-use super::{Extent, Kept};
+use super::{Extent, RetentionTarget};
 use crate::base::ids::{HoldId, PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::limits::{MAX_HOLDS, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_REASON_BYTES};
@@ -63,11 +63,11 @@ pub(crate) fn marks_key() -> [u8; 17] {
     key(what::MARKS, &[0; 16])
 }
 
-pub(super) fn kept_key(of: Kept) -> [u8; 17] {
+pub(super) fn kept_key(of: RetentionTarget) -> [u8; 17] {
     match of {
-        Kept::Everything => key(what::EVERYTHING, &[0; 16]),
-        Kept::Room(room) => key(what::ROOM, room.as_bytes()),
-        Kept::Group(group) => key(what::GROUP, group.as_bytes()),
+        RetentionTarget::Everything => key(what::EVERYTHING, &[0; 16]),
+        RetentionTarget::Room(room) => key(what::ROOM, room.as_bytes()),
+        RetentionTarget::Group(group) => key(what::GROUP, group.as_bytes()),
     }
 }
 
@@ -153,7 +153,7 @@ pub(super) fn lift(cx: &mut Cx<'_, '_>, id: HoldId) -> Checked {
 }
 
 /// Sets a rule at once if nothing is kept for less time by it; else a second person is asked.
-pub(super) fn retain(cx: &mut Cx<'_, '_>, of: Kept, rule: Option<u64>) -> Checked {
+pub(super) fn retain(cx: &mut Cx<'_, '_>, of: RetentionTarget, rule: Option<u64>) -> Checked {
     let before = get::<u64>(cx.stage, Table::Keeping, &kept_key(of))?;
     let longer = match (before, rule) {
         // Nothing is kept longer than for ever.
@@ -169,7 +169,7 @@ pub(super) fn retain(cx: &mut Cx<'_, '_>, of: Kept, rule: Option<u64>) -> Checke
     Ok(Ok(()))
 }
 
-pub(super) fn set(stage: &mut Stage<'_>, of: Kept, rule: Option<u64>) {
+pub(super) fn set(stage: &mut Stage<'_>, of: RetentionTarget, rule: Option<u64>) {
     stage.put(Table::Keeping, &kept_key(of), rule.map(|seconds| encode(&seconds)));
 }
 

@@ -2,7 +2,7 @@
 //! two people or, where the law demands it, is refused until the time has passed. There is no minimum for everything at
 //! once, since most laws do not allow making all contents unerasable.
 
-use super::Kept;
+use super::RetentionTarget;
 use super::cases::{check_open, get};
 use super::keeping::{holds_row, key, put_holds_row, reasoned, what};
 use super::rows::{ScopeState, coded, decode, encode};
@@ -61,16 +61,16 @@ impl LeastTime {
     }
 }
 
-fn least_key(of: Kept) -> Option<[u8; 17]> {
+fn least_key(of: RetentionTarget) -> Option<[u8; 17]> {
     match of {
-        Kept::Everything => None,
-        Kept::Room(room) => Some(key(what::LEAST_OF_ROOM, room.as_bytes())),
-        Kept::Group(group) => Some(key(what::LEAST_OF_GROUP, group.as_bytes())),
+        RetentionTarget::Everything => None,
+        RetentionTarget::Room(room) => Some(key(what::LEAST_OF_ROOM, room.as_bytes())),
+        RetentionTarget::Group(group) => Some(key(what::LEAST_OF_GROUP, group.as_bytes())),
     }
 }
 
 /// Sets a rule at once if more is kept by it and it can be taken back; else a second person is asked.
-pub(super) fn set(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Checked {
+pub(super) fn set(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     match judge(cx, of, least)? {
         Ok(true) => put(cx, of, least),
         Ok(false) => acts::enter(cx, Deed::SetLeast { of, least }),
@@ -79,7 +79,7 @@ pub(super) fn set(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Ch
 }
 
 /// The second person says yes. The rule may have become another one meanwhile.
-pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Checked {
+pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     match judge(cx, of, least)? {
         Ok(_) => put(cx, of, least),
         Err(refusal) => Ok(Err(refusal)),
@@ -87,7 +87,7 @@ pub(super) fn settle_rule(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime
 }
 
 /// Whether one person is enough for a rule.
-fn judge(cx: &Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, ReadFailed> {
+fn judge(cx: &Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Result<Result<bool, Refusal>, ReadFailed> {
     let Some(key) = least_key(of).filter(|_| least.is_none_or(|least| least.seconds > 0)) else {
         return Ok(Err(Refusal::InvalidAction));
     };
@@ -100,7 +100,7 @@ fn judge(cx: &Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Result<Result<b
     Ok(Ok(!is_strict && before.is_none_or(kept)))
 }
 
-fn put(cx: &mut Cx<'_, '_>, of: Kept, least: Option<LeastTime>) -> Checked {
+fn put(cx: &mut Cx<'_, '_>, of: RetentionTarget, least: Option<LeastTime>) -> Checked {
     let key = least_key(of).expect("it was judged");
     cx.stage.put(Table::Keeping, &key, least.map(|least| encode(&least)));
     // As for a hold: no shard erases anything by earlier rules once it has heard of this.
@@ -173,7 +173,7 @@ fn erasure_key(id: ErasureId) -> [u8; 17] {
 }
 
 /// All least times, those of rooms first.
-pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(Kept, LeastTime)>, R::Error> {
+pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, LeastTime)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Keeping, &[what::LEAST_OF_ROOM], &[what::LEFT_GROUP], false, &mut |key, value| {
         found.extend(read_least(key, value));
@@ -183,11 +183,11 @@ pub fn least_times<R: Rows>(rows: &R) -> Result<Vec<(Kept, LeastTime)>, R::Error
 }
 
 /// A rule by its row.
-pub fn read_least(key: &[u8], row: &[u8]) -> Option<(Kept, LeastTime)> {
+pub fn read_least(key: &[u8], row: &[u8]) -> Option<(RetentionTarget, LeastTime)> {
     let id = *key.get(1..)?.first_chunk()?;
     let of = match key[0] {
-        what::LEAST_OF_ROOM => Kept::Room(RoomId::from_bytes(id)),
-        what::LEAST_OF_GROUP => Kept::Group(GroupId::from_bytes(id)),
+        what::LEAST_OF_ROOM => RetentionTarget::Room(RoomId::from_bytes(id)),
+        what::LEAST_OF_GROUP => RetentionTarget::Group(GroupId::from_bytes(id)),
         _ => return None,
     };
     Some((of, decode(row).ok()?))

@@ -16,7 +16,7 @@ mod rows;
 mod tests;
 mod time;
 
-pub use action::{AuditAction, Kept};
+pub use action::{AuditAction, RetentionTarget};
 pub use cases::may_look;
 pub use collections::{Collected, Collection, MessageAt};
 pub use deeds::RecordDeed;

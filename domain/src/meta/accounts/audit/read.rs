@@ -1,6 +1,6 @@
 //! Looks up and lists cases, scopes, holds, retention and the notice.
 
-use super::action::{AuditAction, Kept};
+use super::action::{AuditAction, RetentionTarget};
 use super::cases::key;
 use super::collections::{Collection, collected_key, collection_key};
 use super::deeds::RecordDeed;
@@ -35,7 +35,7 @@ pub enum Listed {
     Scopes = 2,
     /// [`Hold`]s, by id.
     Holds = 3,
-    /// Seconds for which contents are kept, by [`Kept`].
+    /// Seconds for which contents are kept, by [`RetentionTarget`].
     Retention = 4,
     /// [`Notice`]s, the newest first.
     Notices = 5,
@@ -47,7 +47,7 @@ pub enum Listed {
     Collections = 8,
     /// What is in the collection with the id that is wanted, by room and seq: [`Collected`](super::Collected)s.
     Collected = 9,
-    /// For how long contents must be kept: [`LeastTime`](super::LeastTime)s, by [`Kept`].
+    /// For how long contents must be kept: [`LeastTime`](super::LeastTime)s, by [`RetentionTarget`].
     LeastTimes = 10,
 }
 
@@ -338,7 +338,7 @@ pub fn holds<R: Rows>(rows: &R) -> Result<(u64, Vec<Reach>), R::Error> {
 }
 
 /// For how long contents are kept, seconds; 0: for ever.
-pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(Kept, u64)>, R::Error> {
+pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(RetentionTarget, u64)>, R::Error> {
     let mut found = Vec::new();
     rows.scan(Table::Keeping, &[what::EVERYTHING], &[what::NOTICE], false, &mut |key, value| {
         found.push((kept_of(key), expect_intact(decode(value), Table::Keeping)));
@@ -347,16 +347,16 @@ pub fn retention<R: Rows>(rows: &R) -> Result<Vec<(Kept, u64)>, R::Error> {
     Ok(found)
 }
 
-fn kept_of(key: &[u8]) -> Kept {
+fn kept_of(key: &[u8]) -> RetentionTarget {
     let id = *key.last_chunk().expect("keys of this table end with an id");
     match key[0] {
-        what::ROOM => Kept::Room(RoomId::from_bytes(id)),
-        what::GROUP => Kept::Group(GroupId::from_bytes(id)),
-        _ => Kept::Everything,
+        what::ROOM => RetentionTarget::Room(RoomId::from_bytes(id)),
+        what::GROUP => RetentionTarget::Group(GroupId::from_bytes(id)),
+        _ => RetentionTarget::Everything,
     }
 }
 
-impl Kept {
+impl RetentionTarget {
     /// What a row of [`Listed::Retention`] is for, by its key, and for how many seconds.
     pub fn read(key: &[u8], row: &[u8]) -> Option<(Self, u64)> {
         (key.len() == 17).then(|| kept_of(key)).zip(decode(row).ok())

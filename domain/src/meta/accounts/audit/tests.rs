@@ -148,7 +148,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
         world.ok(ANN, OFFICER, AccountAction::AskAct(Deed::LiftHold(HOLD)));
         world.ok(OLGA, OPERATOR, settle);
     }
-    world.ok(ANN, OFFICER, audit(AuditAction::SetRetention { of: Kept::Everything, rule: Some(100) }));
+    world.ok(ANN, OFFICER, audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule: Some(100) }));
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(5));
 
     let told = |case: &str| {
@@ -170,7 +170,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
         (Kind::CaseSaved, ANN, None),
     ];
     assert_eq!(told("2026-17"), of_case);
-    let less = Deed::KeepLess { of: Kept::Everything, rule: Some(100) };
+    let less = Deed::KeepLess { of: RetentionTarget::Everything, rule: Some(100) };
     assert_eq!(told("")[..2], [(Kind::ActConfirmed, OLGA, Some(less)), (Kind::RetentionSet, ANN, None)]);
     assert_eq!(told("").len(), of_case.len() + 2, "who became an officer is no deed of the record's");
 }
@@ -315,20 +315,20 @@ fn a_hold_counts_at_once_and_two_people_lift_it() {
 #[test]
 fn contents_are_kept_longer_by_one_person_and_less_long_by_two() {
     let mut world = office();
-    let set = |rule| audit(AuditAction::SetRetention { of: Kept::Everything, rule });
+    let set = |rule| audit(AuditAction::SetRetention { of: RetentionTarget::Everything, rule });
     let rules = |world: &World| retention(&world.rows).unwrap_or_default();
     world.ok(ANN, OFFICER, set(Some(100)));
     assert_eq!(rules(&world), [], "until now it was for ever");
     world.ok(OLGA, OPERATOR, AccountAction::ConfirmAct(2));
-    assert_eq!(rules(&world), [(Kept::Everything, 100)]);
+    assert_eq!(rules(&world), [(RetentionTarget::Everything, 100)]);
     world.ok(ANN, OFFICER, set(Some(200)));
-    assert_eq!(rules(&world), [(Kept::Everything, 200)], "at once");
+    assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)], "at once");
     world.ok(ANN, OFFICER, set(Some(150)));
-    assert_eq!(rules(&world), [(Kept::Everything, 200)]);
+    assert_eq!(rules(&world), [(RetentionTarget::Everything, 200)]);
     world.ok(OLGA, OPERATOR, AccountAction::RefuseAct(3));
     world.ok(ANN, OFFICER, set(Some(0)));
-    assert_eq!(rules(&world), [(Kept::Everything, 0)]);
-    let room = audit(AuditAction::SetRetention { of: Kept::Room(ROOM), rule: Some(0) });
+    assert_eq!(rules(&world), [(RetentionTarget::Everything, 0)]);
+    let room = audit(AuditAction::SetRetention { of: RetentionTarget::Room(ROOM), rule: Some(0) });
     world.ok(ANN, OFFICER, room);
     let rows = listed(&world, Listed::Retention, &RecordFilter::default());
     assert_eq!(rows.len(), 2);
@@ -375,11 +375,11 @@ fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     let mut world = office();
     let least = |seconds: Option<u64>, strict| {
         let least = seconds.map(|seconds| LeastTime { seconds, strict });
-        audit(AuditAction::SetLeast { of: Kept::Room(ROOM), least })
+        audit(AuditAction::SetLeast { of: RetentionTarget::Room(ROOM), least })
     };
     let rules = |world: &World| least_times(&world.rows).unwrap_or_default();
-    let rule = |seconds, strict| vec![(Kept::Room(ROOM), LeastTime { seconds, strict })];
-    let everything = AuditAction::SetLeast { of: Kept::Everything, least: Some(LeastTime::default()) };
+    let rule = |seconds, strict| vec![(RetentionTarget::Room(ROOM), LeastTime { seconds, strict })];
+    let everything = AuditAction::SetLeast { of: RetentionTarget::Everything, least: Some(LeastTime::default()) };
     assert_eq!(world.refused(ANN, OFFICER, audit(everything)), Refusal::InvalidAction);
     let revision = heeded(&world.rows);
     world.ok(ANN, OFFICER, least(Some(100), false));
@@ -422,7 +422,7 @@ fn what_somebody_wrote_in_a_group_is_kept_when_they_have_left_it() {
     world.ok(OLGA, OPERATOR, change(vec![BEN, CID], vec![]));
     world.ok(OLGA, OPERATOR, change(vec![], vec![CID]));
     let least = LeastTime { seconds: 100, strict: false };
-    world.ok(ANN, OFFICER, audit(AuditAction::SetLeast { of: Kept::Group(group), least: Some(least) }));
+    world.ok(ANN, OFFICER, audit(AuditAction::SetLeast { of: RetentionTarget::Group(group), least: Some(least) }));
     world.ok(OLGA, OPERATOR, change(vec![], vec![BEN]));
     assert_eq!(left_group(&world.rows, BEN), Ok(Some(LeftGroup { until_us: world.now_us, least })));
     assert_eq!(left_group(&world.rows, CID), Ok(None), "there was no rule then");

@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::level::{OPERATORS_TOLD, REVIEWS_ALONE};
-use crate::meta::book::{Answer, Book, Chapters, ContentRule, unreviewed};
+use crate::meta::book::{Book, Chapters, ContentAction, ContentRule, unreviewed};
 
 #[test]
 fn how_much_is_said_is_counted_once_two_people_let_it_and_by_that_nobody_reads() {
@@ -49,7 +49,7 @@ fn who_has_a_scope_for_reviews_alone_reads_nothing_else() {
     let ask = AuditAction::AskScope { scope: SCOPE, case, auditor: BEN, extent: of_room(), ends_us, grant };
     assert_eq!(audit(ask.clone()).since(), REVIEWS_ALONE, "no earlier release can read it");
     let words = vec!["falcon".to_owned()];
-    let rule = ContentRule { name: "falcon".into(), words, answer: Answer::Hold, ..ContentRule::default() };
+    let rule = ContentRule { name: "falcon".into(), words, answer: ContentAction::Hold, ..ContentRule::default() };
     let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a book");
     let unreviewed = |world: &World| unreviewed(&world.rows, &book, world.now_us).unwrap_or_default();
     assert!(unreviewed(&world)[0].people > 1, "nobody could release anything");

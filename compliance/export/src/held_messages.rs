@@ -57,14 +57,14 @@ pub(crate) fn read(folder: Folder<'_>) -> Result<Vec<HeldMessage>> {
 
 #[cfg(test)]
 mod tests {
-    use hansard_domain::{Action, PersonId, RoomId, Why};
+    use hansard_domain::{Action, PersonId, ReviewReason, RoomId};
 
     use super::*;
 
     #[test]
     fn what_was_never_said_is_read_as_it_was_written() {
         let item = ReviewItem {
-            why: Why::Held,
+            why: ReviewReason::Held,
             action: Action::SendMessage { room: RoomId::from_bytes([1; 16]) },
             writer: PersonId::from_bytes([2; 16]),
             written_us: 0,
