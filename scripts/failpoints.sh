@@ -1,5 +1,11 @@
 #!/usr/bin/env bash
 # Fires all fail points. Expects scripts/env.sh.
+#
+# Promise damage-is-never-served.
+# Promise acked-is-durable: Nothing acknowledged is lost when real processes crash, fail or are late at each durable
+# step and before each ack.
+# Promise retries-are-safe.
+# Promise heals-itself.
 set -euo pipefail
 
 scripts/for_tests.sh build --bin hansard --bin hansard-chaos --bin hansard-failpoints

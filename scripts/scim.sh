@@ -1,5 +1,7 @@
 #!/usr/bin/env bash
 # scripts/scim.sh HANSARD: has two conformance suites of SCIM 2.0 keep people and groups in a cluster of this program, by a token of an operator's.
+#
+# Promise directory-is-followed: SCIM 2.0 works as conformance suites, Entra ID and Okta speak it.
 set -euo pipefail
 
 hansard=$(realpath "$1")

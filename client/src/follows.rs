@@ -320,6 +320,7 @@ mod tests {
         follow.after_seq
     }
 
+    // Promise delivered-once: Whatever ends a follow hides nothing from a reader who is behind.
     #[test]
     fn what_ends_a_follow_while_it_pauses_hides_nothing_from_a_slow_reader() {
         let removed = status::new(Code::PermissionDenied, "MEMBERSHIP_ENDED", "removed");

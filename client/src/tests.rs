@@ -126,6 +126,7 @@ async fn nobody_there_is_unreachable() {
     assert!(matches!(error, ClientError::Invalid(_)));
 }
 
+// Promise protocol-is-enough.
 #[tokio::test]
 async fn addresses_where_nobody_listens_are_told_long_before_the_deadline() {
     let mut config = Config::new(["http://127.0.0.1:1", "http://127.0.0.1:2"], "token");
@@ -148,6 +149,8 @@ async fn a_router_that_falls_silent_in_the_handshake_is_given_up() {
     assert!(matches!(&error, ClientError::Unreachable(why) if why.contains("not secured")), "{error}");
 }
 
+// Promise protocol-is-enough: What a proxy says is no final answer; an address where nothing listens is reported at
+// once.
 /// A proxy that is being configured answers in the place of the router, in HTTP; gRPC makes codes of that which are final from a router.
 #[tokio::test]
 async fn what_a_proxy_says_is_no_answer_of_a_routers() {

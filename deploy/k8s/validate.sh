@@ -1,6 +1,8 @@
 #!/bin/sh
 # Builds every overlay and component, validates them strictly for three Kubernetes versions, tests the alert rules, and lints
 # the Dockerfile.
+#
+# Promise faults-are-visible.
 set -eu
 
 KUBERNETES=1.32,1.34,1.37

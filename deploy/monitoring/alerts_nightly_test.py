@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Promise faults-are-visible.
 """The alerts that alerts_test.py leaves out fire over real processes that have their fault, and are silent without it.
 
     unshare --mount deploy/monitoring/alerts_nightly_test.py HANSARD OLDER PROMETHEUS SCANNERS SLAPD [STEP…]

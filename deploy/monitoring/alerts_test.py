@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Promise faults-are-visible: Each alert fires when it should, also where series are missing.
 """Alerts fire over real processes that have their fault, and are silent over the same processes without it.
 
     unshare --mount deploy/monitoring/alerts_test.py HANSARD PROMETHEUS SCANNERS

@@ -1,4 +1,5 @@
 #!/usr/bin/env python3
+# Promise faults-are-visible: Each panel of the dashboards shows something of a real cluster.
 """Every panel of the dashboards shows something of a real cluster, and every alert rule can be evaluated on it.
 
     deploy/monitoring/live_test.py HANSARD PROMETHEUS [--save FILE]

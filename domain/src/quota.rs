@@ -93,6 +93,8 @@ mod tests {
         Command { level, ..command(number, person, CLAIM, &Content::default()) }
     }
 
+    // Promise resources-are-bounded: What one person creates in a day is bounded, and whoever is refused is told until
+    // when.
     #[test]
     fn the_room_after_the_last_of_a_day_is_refused_until_the_next_day_to_this_person_alone() {
         let mut world = World::empty();
@@ -108,6 +110,7 @@ mod tests {
         assert!(outcomes[1..].iter().all(|outcome| matches!(outcome, Outcome::Committed { repeated: false, .. })));
     }
 
+    // Promise resources-are-bounded.
     #[test]
     fn who_has_invited_as_many_as_one_may_begins_no_direct_talk_either_and_still_speaks() {
         let mut world = World::with_bob(Role::Member);

@@ -174,6 +174,7 @@ mod tests {
         FrameIds { request_id: request_id.to_owned(), room: room.to_owned(), call }
     }
 
+    // Promise protocol-is-enough.
     #[test]
     fn are_found_in_json_that_is_no_frame() {
         for (text, wanted) in [
@@ -195,6 +196,7 @@ mod tests {
         assert_eq!(FrameIds::of_json(&long), FrameIds::default());
     }
 
+    // Promise protocol-is-enough.
     #[test]
     fn are_found_in_bytes_that_are_no_frame() {
         let bytes = |frame| ConnectRequest { frame: Some(frame) }.encode_to_vec();

@@ -23,6 +23,7 @@ const FILES: &[&str] = &[
     "google/rpc/error_details.proto",
 ];
 
+// Promise rolling-upgrades.
 #[test]
 fn generated_code_is_up_to_date() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));

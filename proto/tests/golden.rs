@@ -1,6 +1,8 @@
 //! The wire format does not change under its users: known messages have known bytes and known JSON. `HANSARD_GEN=1`
 //! writes the files anew; a change of a file that was released is a change of the contract.
 
+// Promise rolling-upgrades.
+
 use std::{fmt::Debug, fs, path::Path};
 
 use hansard_proto::{any, json, reason, rpc, status, v1};

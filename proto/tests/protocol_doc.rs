@@ -18,6 +18,7 @@ fn row<'a>(page: &'a str, reason: &str) -> Option<&'a str> {
     page.lines().find(|line| line.starts_with(&format!("| `{reason}` |")))
 }
 
+// Promise protocol-is-enough.
 #[test]
 fn every_frame_is_shown_as_it_is_typed() {
     let page = read(MANUAL);

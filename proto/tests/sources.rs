@@ -6,6 +6,8 @@ use hansard_proto::{SOURCES, pool};
 use prost::Message;
 use prost_types::{FileDescriptorProto, FileDescriptorSet};
 
+// Promise protocol-is-enough: The protocol's definitions can be copied out whole, and a router serves them where it is
+// set to.
 #[test]
 fn what_is_taken_along_compiles_alone_and_is_what_the_router_speaks() {
     let folder = tempfile::tempdir().unwrap();

@@ -224,6 +224,7 @@ fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String
 mod tests {
     use super::*;
 
+    // Promise protocol-is-enough.
     #[test]
     fn clients_are_told_addresses_that_they_can_dial() {
         let url = |listens: &str| advertised(&None, listens, || format!("ws://{listens}/v1/connect"));

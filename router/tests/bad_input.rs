@@ -62,6 +62,7 @@ async fn tokens_expire_and_are_revoked_in_mid_session() {
     assert_eq!(carol.end().await, "TOKEN_REVOKED");
 }
 
+// Promise bad-input-is-refused.
 #[tokio::test(flavor = "multi_thread")]
 async fn malformed_and_oversized_frames() {
     let stage = Stage::new().await;

@@ -44,6 +44,8 @@ async fn two_people_talk() {
     }
 }
 
+// Promise protocol-is-enough: Clients are told of other routers by addresses that they can dial, and a listener agrees
+// only to the protocol that it speaks.
 /// A browser cannot dial gRPC.
 #[tokio::test(flavor = "multi_thread")]
 async fn alternates_are_of_the_carrier_that_asks() {
@@ -64,6 +66,7 @@ async fn alternates_are_of_the_carrier_that_asks() {
     }
 }
 
+// Promise protocol-is-enough.
 /// As `JSON.stringify()` writes a text that was cut by its length, and a call with a misspelt value.
 #[tokio::test(flavor = "multi_thread")]
 async fn whoever_sent_something_malformed_learns_which() {
@@ -80,6 +83,7 @@ async fn whoever_sent_something_malformed_learns_which() {
     assert!(matches!(alice.frame().await, Frame::Reply(reply) if reply.id == 77));
 }
 
+// Promise one-person-one-account.
 #[tokio::test(flavor = "multi_thread")]
 async fn who_is_only_looked_up_gets_no_id() {
     let stage = Stage::new().await;
@@ -242,6 +246,7 @@ async fn typing_presence_and_read_marks_reach_others() {
     assert_eq!(bob.wait(presence).await.availability(), Availability::Offline);
 }
 
+// Promise presence-is-current.
 /// Presence is told when it changes: who is seen in a room only later, on a page or live, is told of then.
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_from_before_somebody_was_seen_in_the_room_is_told() {
@@ -266,6 +271,7 @@ async fn presence_from_before_somebody_was_seen_in_the_room_is_told() {
     assert_eq!(carol.wait(of_bob).await, Availability::Busy, "seen on a page");
 }
 
+// Promise presence-is-current.
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
     let stage = Stage::new().await;
@@ -305,6 +311,7 @@ async fn presence_that_changes_all_the_time_is_passed_on_once_a_second() {
     other.shutdown().await;
 }
 
+// Promise resources-are-bounded.
 /// Whoever calls for 60 MiB and reads nothing makes the router hold a few of them.
 #[tokio::test(flavor = "multi_thread")]
 async fn calls_whose_answers_are_not_read_wait_and_are_answered_later() {
@@ -345,6 +352,7 @@ async fn calls_whose_answers_are_not_read_wait_and_are_answered_later() {
     }
 }
 
+// Promise bad-input-is-refused: A page that is large in JSON is read, and one that is too large is refused by name.
 /// JSON writes each control character in six bytes.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_page_of_control_characters_is_read_over_every_carrier() {
@@ -417,6 +425,7 @@ async fn unary_calls_work_over_plain_grpc() {
     assert_eq!(names, ["one", "three", "two"]);
 }
 
+// Promise status-is-true.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_status_is_confirmed_by_metas_leader_or_says_that_it_is_not() {
     use hansard_proto::v1::cluster_service_client::ClusterServiceClient;

@@ -25,6 +25,7 @@ async fn followed(client: &mut Client) -> String {
     client.wait(|frame| if let Frame::Followed(followed) = frame { Some(followed.room) } else { None }).await
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_person_has_only_a_part_of_a_shards_pages_under_way() {
     let stage = Stage::new().await;
@@ -77,6 +78,7 @@ async fn following_a_room_over_and_over_asks_a_node_for_one_page_at_a_time() {
     assert_eq!(stage.node.pages.load(Ordering::SeqCst), 2, "one for the first follow and one for the last");
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
 async fn who_comes_back_with_more_rooms_than_the_rate_allows_gets_them_all() {
     let stage = Stage::with(Rates { session_per_second: 200, session_burst: 50, ..Rates::default() }).await;
@@ -101,6 +103,7 @@ async fn who_comes_back_with_more_rooms_than_the_rate_allows_gets_them_all() {
     assert_eq!(got, rooms);
 }
 
+// Promise resources-are-bounded.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_that_the_rings_have_no_room_for_misses_nothing() {
     // Whatever is pushed is dropped again at once: all of it comes by pages.

@@ -34,6 +34,8 @@ async fn invite(owner: &mut Client, room: &str, subject: &str) -> u64 {
     invited.commit.unwrap().seq
 }
 
+// Promise presence-is-current: Presence reaches the members at every router, whether the person has ever said anything
+// or not.
 #[tokio::test(flavor = "multi_thread")]
 async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() {
     let stage = Stage::new().await;
@@ -64,6 +66,7 @@ async fn members_at_other_routers_hear_of_people_who_have_never_said_anything() 
     denver.shutdown().await;
 }
 
+// Promise presence-is-current: A person whose router is gone does not stay present for ever.
 /// As after the crash of a router of which no node knew any more.
 #[tokio::test(flavor = "multi_thread")]
 async fn presence_that_is_not_said_again_ends() {
@@ -92,6 +95,7 @@ async fn presence_that_is_not_said_again_ends() {
     assert!(began.elapsed() > Duration::from_secs(2), "it was said again until then");
 }
 
+// Promise presence-is-current.
 #[tokio::test(flavor = "multi_thread")]
 async fn nodes_that_may_know_nothing_are_told_again() {
     let stage = Stage::new().await;
@@ -113,6 +117,8 @@ async fn nodes_that_may_know_nothing_are_told_again() {
     denver.shutdown().await;
 }
 
+// Promise presence-is-current: Once a person has left a room or was removed, neither those who stay nor those who come
+// later hear of their presence.
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_hears_of_who_was_removed_or_has_left() {
     let stage = Stage::new().await;

@@ -16,6 +16,7 @@ async fn ask(address: &str, message: MessageRequest) -> Result<MessageResponse, 
     Ok(answers.into_inner().message().await?.unwrap().message_response.unwrap())
 }
 
+// Promise protocol-is-enough.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_router_tells_its_services_where_it_is_asked_to_and_nothing_of_the_clusters() {
     let stage = Stage::new().await;

@@ -44,6 +44,7 @@ fn whole() -> impl Stream<Item = Bytes> {
     stream::iter([Bytes::new()])
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_body_that_never_ends_is_refused_in_time() {
     let stage = Stage::new().await;
@@ -55,6 +56,7 @@ async fn a_body_that_never_ends_is_refused_in_time() {
     list(&channel, &token, whole()).await.unwrap();
 }
 
+// Promise clients-are-isolated: Calls whose bodies never end keep out nobody but their sender, and not for long.
 #[tokio::test(flavor = "multi_thread")]
 async fn bodies_that_never_end_keep_out_nobody_but_their_sender() {
     let stage = Stage::new().await;

@@ -70,6 +70,7 @@ pub fn put_in_place(made: &Path, dir: &Path) -> Result<(), OpenError> {
 mod tests {
     use super::*;
 
+    // Promise stale-nodes-stay-out.
     #[test]
     fn only_the_named_nodes_files_go_aside_and_all_of_them_are_kept() {
         let dir = tempfile::tempdir().unwrap();

@@ -190,6 +190,8 @@ mod tests {
         assert_eq!(Identity::decode(&raised.encode()), Ok(raised));
     }
 
+    // Promise rolling-upgrades: Data of a feature level that a program cannot serve is refused before anything of it is
+    // read.
     #[test]
     fn a_directory_of_a_later_level_is_refused_and_names_the_release() {
         let disk = SimDisk::new(1);

@@ -1,5 +1,7 @@
 //! The damage table: what was acked is there, or the store refuses to open and changes nothing.
 
+// Promise damage-is-never-served: Damage to the log or the state is found.
+
 mod common;
 
 use common::*;
@@ -177,6 +179,8 @@ fn the_state_deleted_before_any_purge_is_replayed() {
     assert_eq!((shard.rows().applied(), indexes(&shard).len()), (None, 30));
 }
 
+// Promise damage-is-never-served: An older copy of the log is found, also where no state contradicts it, and so is a
+// log that was cut after its last mark.
 #[test]
 fn an_old_copy_of_the_log() {
     let rig = filled();
@@ -195,6 +199,7 @@ fn an_old_copy_of_the_log() {
     assert!(refused(&rig).contains("but had entry 40"));
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn an_old_copy_of_the_log_that_no_state_contradicts() {
     let rig = filled();
@@ -217,6 +222,7 @@ fn unmarked() -> Rig {
     rig
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn a_killed_process_has_told_the_witness_of_its_last_batch() {
     let rig = unmarked();
@@ -328,6 +334,7 @@ fn an_old_identity_from_before_the_cluster() {
     assert!(refused(&rig).contains("IDENTITY is older"));
 }
 
+// Promise stale-nodes-stay-out.
 #[test]
 fn another_cluster_is_refused() {
     let mut rig = filled();
@@ -373,6 +380,7 @@ fn a_record_in_a_message_is_none_as_long_as_nobody_knows_the_id_of_the_store() {
     assert!(refused(&left_over(&later_record(FRESH.store))).contains("later batch"));
 }
 
+// Promise rolling-upgrades.
 #[test]
 fn a_format_that_is_newer_or_too_old_is_refused() {
     let rig = filled();

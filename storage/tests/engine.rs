@@ -263,6 +263,7 @@ fn is_damaged(engine: &dyn Engine, rows: &Rows) -> bool {
     refused
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn damage_is_an_error_in_the_simulated_engine() {
     let engine = SimEngine::new();
@@ -273,6 +274,7 @@ fn damage_is_an_error_in_the_simulated_engine() {
     assert!(is_damaged(&engine.crash(0), &rows), "damage outlives the process");
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn damage_is_an_error_in_rocksdb() {
     let dir = tempfile::tempdir().unwrap();

@@ -56,6 +56,8 @@ fn forget(store: &Store) {
     }
 }
 
+// Promise erased-is-gone: Without a cluster key, too, what was erased leaves state, log and spare segments, also over a
+// restart.
 #[test]
 fn nothing_on_the_disk_holds_what_was_erased() {
     let dir = tempfile::tempdir().unwrap();
@@ -96,6 +98,7 @@ fn nothing_on_the_disk_holds_what_was_erased() {
     assert_eq!((row(1, 1), row(1, 899), row(2, 1)), (6, 4_000, 5_000));
 }
 
+// Promise erased-is-gone.
 #[test]
 fn a_start_knows_what_the_disk_is_to_forget() {
     let dir = tempfile::tempdir().unwrap();

@@ -36,6 +36,8 @@ fn write_on(dir: &Path) {
 
 const NAME: &str = "a_node_ends_before_its_state_meets_a_full_disk_and_starts_when_there_is_room";
 
+// Promise full-disk-loses-nothing: A node ends before its state's own bookkeeping can meet a full disk, and starts when
+// there is room.
 #[test]
 fn a_node_ends_before_its_state_meets_a_full_disk_and_starts_when_there_is_room() {
     if let Some(dir) = std::env::var_os("HANSARD_TEST_DIR") {

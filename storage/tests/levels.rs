@@ -66,6 +66,7 @@ fn scanned(view: &dyn View, reverse: bool) -> Result<usize, String> {
     view.scan(&[], &[0xff; 9], reverse, visit).map(|()| rows).map_err(|error| error.to_string())
 }
 
+// Promise damage-is-never-served: A scan that meets damage says so instead of serving it, and the process ends.
 #[test]
 fn a_scan_that_lacks_a_file_of_a_lower_level_fails_forwards_backwards_and_in_a_view() {
     const ROWS: u32 = 20_000;
@@ -101,6 +102,7 @@ fn open(dir: &Path, fatal: &Arc<Mutex<Vec<String>>>) -> Store {
     Store::open(Options::small(dir, FRESH), seams).unwrap()
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn no_snapshot_is_made_of_rows_of_which_a_file_is_missing() {
     for harm in HARMS {

@@ -10,6 +10,7 @@ use common::*;
 use hansard_storage::disk::{SimDisk, SimDiskFaults};
 use hansard_storage::{LogBounds, LogEntry, Vote, WriterMode};
 
+// Promise acked-is-durable.
 #[test]
 fn entries_are_readable_on_return_and_called_back_only_after_the_sync() {
     let rig = Rig::new(WriterMode::Manual);
@@ -182,6 +183,7 @@ fn a_long_log_rotates_purges_and_gives_segments_back() {
     }
 }
 
+// Promise resources-are-bounded.
 #[test]
 fn who_keeps_the_log_too_long_is_named_and_purging_that_makes_it_short() {
     let rig = Rig::new(WriterMode::Inline);

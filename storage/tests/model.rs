@@ -280,6 +280,7 @@ fn check(store: &Store, models: &mut BTreeMap<u8, Model>) {
 }
 
 proptest! {
+    // Promise acked-is-durable: What is acknowledged is fsynced on a quorum and applied.
     #[test]
     fn acked_survives(steps in prop::collection::vec(step(), 1..150), seed in any::<u64>()) {
         run(steps, seed);

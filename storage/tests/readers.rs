@@ -96,6 +96,7 @@ fn a_commit_waits_for_no_scan(store: &Store) {
     assert_eq!(scan.end(), ["a", "b"], "a scan shows one moment");
 }
 
+// Promise clients-are-isolated.
 #[test]
 fn a_commit_waits_for_no_scan_in_the_simulated_engine() {
     let rig = Rig::new(WriterMode::Inline);
@@ -103,12 +104,15 @@ fn a_commit_waits_for_no_scan_in_the_simulated_engine() {
     assert_eq!(rig.fatals(), 0);
 }
 
+// Promise clients-are-isolated: A commit waits for no reader of its shard; the install of a snapshot and the removal of
+// a replica do.
 #[test]
 fn a_commit_waits_for_no_scan_in_rocksdb() {
     let dir = tempfile::tempdir().unwrap();
     a_commit_waits_for_no_scan(&open_real(dir.path()).unwrap());
 }
 
+// Promise clients-are-isolated.
 #[test]
 fn an_install_waits_for_readers_who_see_one_generation() {
     let (from, to) = (Rig::new(WriterMode::Inline), Rig::new(WriterMode::Inline));
@@ -132,6 +136,7 @@ fn an_install_waits_for_readers_who_see_one_generation() {
     assert_eq!((keys(&shard.rows()), shard.rows().applied()), (vec!["x".into(), "y".into()], Some(mark(1, 5))));
 }
 
+// Promise clients-are-isolated.
 #[test]
 fn a_removal_waits_for_readers() {
     let rig = Rig::new(WriterMode::Inline);

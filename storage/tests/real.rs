@@ -54,6 +54,8 @@ fn many_threads_append_reopen_and_find_everything() {
     }
 }
 
+// Promise secrets-stay-secret: What a node keeps on disk is for its own user, whoever made the folder; a folder that a
+// group shares on purpose stays shared.
 #[test]
 fn a_folder_that_was_there_before_is_closed_to_others_with_all_that_is_in_it() {
     use std::os::unix::fs::PermissionsExt;
@@ -158,6 +160,8 @@ fn flushed_twice(dir: &Path, purge: bool) -> u64 {
     length
 }
 
+// Promise damage-is-never-served: A state that is older, or without its `CURRENT`, is refused without a change, or
+// replayed where the log has all it lacks.
 #[test]
 fn an_older_manifest_is_refused_where_the_log_was_purged_and_no_file_goes() {
     let dir = tempfile::tempdir().unwrap();
@@ -173,6 +177,7 @@ fn an_older_manifest_is_refused_where_the_log_was_purged_and_no_file_goes() {
     assert_eq!(open_real(dir.path()).unwrap().shard(id(1)).unwrap().rows().applied(), Some(mark(1, 90)));
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn an_older_manifest_is_replayed_where_the_log_has_it_all() {
     let dir = tempfile::tempdir().unwrap();
@@ -183,6 +188,7 @@ fn an_older_manifest_is_replayed_where_the_log_has_it_all() {
     assert_eq!((shard.rows().applied(), indexes(&shard).len()), (Some(mark(1, 10)), 100));
 }
 
+// Promise damage-is-never-served.
 #[test]
 fn a_state_without_current_is_refused_and_no_file_goes() {
     let dir = tempfile::tempdir().unwrap();

@@ -25,6 +25,8 @@ fn shared(round: u8) -> Vec<WriteOp> {
     (0..40).map(|n| WriteOp::Put(vec![n % 2, round, n].into(), vec![n; 8_000].into())).collect()
 }
 
+// Promise resources-are-bounded: What deleted rows take on the disk is given back, and nothing else is written anew for
+// it.
 #[test]
 fn rocksdb_writes_blob_files_anew_only_where_much_is_dead() {
     let dir = tempfile::tempdir().unwrap();
@@ -96,6 +98,8 @@ fn small() -> RocksOptions {
     RocksOptions { write_buffer_bytes: 1 << 20, dead_bytes: 100_000, ..RocksOptions::default() }
 }
 
+// Promise resources-are-bounded: The space of a replica that moved away comes back, also where nothing is written any
+// more.
 /// Less than a third of the blob files is dead: nothing but the drop itself is a reason to write them anew.
 #[test]
 fn what_was_dropped_gives_its_space_back_where_nothing_is_written() {
@@ -107,6 +111,7 @@ fn what_was_dropped_gives_its_space_back_where_nothing_is_written() {
     assert_eq!([0, 1, 2, 3].map(|keyspace| rows(&engine, keyspace)), [250, 0, 250, 250]);
 }
 
+// Promise resources-are-bounded.
 #[test]
 fn an_older_view_keeps_what_was_dropped_until_it_goes() {
     let dir = tempfile::tempdir().unwrap();
@@ -123,6 +128,7 @@ fn an_older_view_keeps_what_was_dropped_until_it_goes() {
     shrinks(&engine, dir.path(), taken * 3 / 5);
 }
 
+// Promise resources-are-bounded.
 #[test]
 fn a_start_goes_on_with_the_space_of_a_shard_that_left() {
     let dir = tempfile::tempdir().unwrap();
@@ -149,6 +155,7 @@ fn a_start_goes_on_with_the_space_of_a_shard_that_left() {
     assert_eq!(store.shards(), [id(1), id(3), id(4)]);
 }
 
+// Promise full-disk-loses-nothing.
 #[test]
 fn no_compaction_begins_while_the_disk_has_no_room_for_it() {
     let dir = tempfile::tempdir().unwrap();

@@ -6,6 +6,8 @@ use bytes::Bytes;
 use common::*;
 use hansard_storage::{Engine, Vote, WriteBatch, WriteOp, WriterMode};
 
+// Promise acked-is-durable: A replica that left a node and came back keeps its vote, and elects no node that lacks what
+// it had, whenever the power goes.
 #[test]
 fn a_shard_that_is_made_again_keeps_the_vote_and_the_end_of_the_log_that_it_had() {
     let mut rig = Rig::new(WriterMode::Inline);
@@ -41,6 +43,7 @@ fn removed_once(rig: &Rig) {
     rig.engine.write(WriteBatch { ops }).unwrap();
 }
 
+// Promise acked-is-durable.
 #[test]
 fn a_replica_that_came_back_is_not_taken_for_the_one_that_was_removed() {
     let rig = Rig::new(WriterMode::Inline);

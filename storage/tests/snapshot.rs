@@ -146,6 +146,8 @@ fn damaged_missing_swapped_and_foreign_chunks_are_refused() {
     assert!(matches!(target.shard(id(8)).unwrap().snapshot(), Err(SnapshotError::Empty)));
 }
 
+// Promise heals-itself: A snapshot that is cut off at any point leaves the old rows or the new, and what is kept of it
+// is deleted once it is of no use.
 /// Cuts the power at every write of the log and at every possible remainder of the state.
 #[test]
 fn an_interrupted_install_leaves_the_old_or_the_new() {
@@ -215,6 +217,8 @@ fn begin(shard: &ShardStore, chunks: &[Bytes]) -> Partial {
     partial
 }
 
+// Promise heals-itself: An interrupted snapshot goes on where it stopped, also after a power cut, and the log that
+// follows it waits.
 #[test]
 fn an_interrupted_snapshot_goes_on_where_it_stopped() {
     let (_from, source, chunks, _to, target) = two();
@@ -249,6 +253,7 @@ fn an_interrupted_snapshot_goes_on_where_it_stopped() {
     assert_eq!(other.source().reader_after(reader.taken()).taken(), first);
 }
 
+// Promise heals-itself.
 #[test]
 fn what_is_kept_of_a_snapshot_goes_with_its_use() {
     let (_from, _source, chunks, to, target) = two();
@@ -320,6 +325,7 @@ fn take(from: &ShardStore, to: &ShardStore, most: u32) -> u32 {
     came
 }
 
+// Promise heals-itself.
 #[test]
 fn chunks_whose_rows_are_here_need_not_come_again() {
     let (_from, source, _, _, _) = two();

@@ -15,6 +15,7 @@ fn outcome() -> (Arc<Mutex<Option<bool>>>, hansard_storage::Done) {
     (seen, Box::new(move |outcome| *theirs.lock().unwrap() = Some(outcome.is_ok())))
 }
 
+// Promise damage-is-never-served: A failed fsync is never retried, ends the process, and loses nothing acked.
 #[test]
 fn a_failed_sync_is_reported_is_fatal_and_is_not_retried() {
     for faults in [
@@ -43,6 +44,7 @@ fn a_failed_sync_is_reported_is_fatal_and_is_not_retried() {
     }
 }
 
+// Promise damage-is-never-served.
 /// After a failed sync the kernel holds what was not written as if it were: a node that starts again must not believe it.
 #[test]
 fn what_a_failed_sync_left_in_memory_is_on_the_disk_after_a_restart() {
@@ -77,6 +79,7 @@ fn tight() -> Rig {
     rig
 }
 
+// Promise full-disk-loses-nothing.
 #[test]
 fn a_filling_disk_stops_proposals_first_then_frees_the_ballast() {
     let rig = tight();
@@ -110,6 +113,7 @@ fn a_filling_disk_stops_proposals_first_then_frees_the_ballast() {
     assert!(store.accepting());
 }
 
+// Promise full-disk-loses-nothing.
 #[test]
 fn a_node_ends_when_next_to_nothing_is_left_and_does_not_start_so() {
     let mut rig = tight();
@@ -134,6 +138,7 @@ fn a_node_ends_when_next_to_nothing_is_left_and_does_not_start_so() {
     rig.try_open().unwrap();
 }
 
+// Promise full-disk-loses-nothing.
 #[test]
 fn a_full_disk_is_fatal_and_loses_nothing_acked() {
     let mut rig = tight();
@@ -157,6 +162,7 @@ fn a_full_disk_is_fatal_and_loses_nothing_acked() {
     assert_eq!(indexes(&store.shard(id(1)).unwrap()).len() as u64, acked);
 }
 
+// Promise damage-is-never-served.
 /// A replica that cannot read its own state or log is none: it must not stay and answer errors.
 #[test]
 fn damage_that_is_read_is_fatal() {

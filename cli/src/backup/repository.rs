@@ -426,6 +426,7 @@ mod tests {
         assert_eq!(repository.first_missing_object(&newest).await.unwrap(), Some(Manifest::path(&one, &two)));
     }
 
+    // Promise backups-restore.
     #[tokio::test]
     async fn no_backup_is_deleted_by_the_clock_of_the_machine_that_has_them() {
         let (now, day) = (Utc::now(), Duration::from_secs(86_400));

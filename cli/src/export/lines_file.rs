@@ -62,6 +62,7 @@ impl LinesFile {
 mod tests {
     use super::*;
 
+    // Promise exports-are-whole.
     #[test]
     fn a_file_goes_on_after_its_last_whole_line() {
         let folder = tempfile::tempdir().unwrap();

@@ -111,6 +111,7 @@ mod tests {
 
     use super::*;
 
+    // Promise faults-are-visible.
     #[test]
     fn what_is_secret_is_neither_printed_nor_logged() {
         let keys = [

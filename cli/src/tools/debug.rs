@@ -133,6 +133,7 @@ fn without_secrets(line: &str) -> String {
 mod tests {
     use super::*;
 
+    // Promise status-is-true.
     #[test]
     fn tokens_in_logs_are_left_out_and_nothing_else() {
         let token = format!("eyJ{}.{}", "a".repeat(40), "b_-".repeat(9));

@@ -222,6 +222,7 @@ fn unlock(copy: &str, passphrase: &[u8]) -> Result<Keyring> {
 mod tests {
     use super::*;
 
+    // Promise secrets-stay-secret.
     #[test]
     fn a_copy_opens_with_its_passphrase_alone() {
         let ring = Keyring::new(ClusterKey::new([7; 32])).with(ClusterKey::new([8; 32])).unwrap();

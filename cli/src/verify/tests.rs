@@ -114,6 +114,7 @@ fn edit(folder: &Path, change: impl FnOnce(Vec<String>) -> Vec<String>) {
     fs::write(path, change(lines).concat()).unwrap();
 }
 
+// Promise tampering-is-found: Whatever was done to an export is found where it was done.
 #[test]
 fn each_way_to_tamper_with_an_export_is_found_where_it_was_done() {
     let none = TrustedState::default();
@@ -184,6 +185,7 @@ fn what_was_neither_hashed_nor_signed_is_found_beside_what_was() {
     );
 }
 
+// Promise tampering-is-found.
 #[test]
 fn an_export_whose_end_is_gone_is_not_what_was_signed() {
     let folder = tempfile::tempdir().unwrap();
@@ -196,6 +198,8 @@ fn an_export_whose_end_is_gone_is_not_what_was_signed() {
     assert!(found.contains("entries were left out at the end"), "{found}");
 }
 
+// Promise tampering-is-found: A history that was written anew, hashes and signatures included, is found out by whoever
+// keeps an earlier checkpoint.
 #[test]
 fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpoint() {
     let (before, now, other) =
@@ -210,6 +214,7 @@ fn a_history_that_was_written_anew_and_signed_is_found_out_by_an_earlier_checkpo
     assert!(found.contains("entries 0 to 2") && found.contains("written anew"), "{found}");
 }
 
+// Promise tampering-is-found.
 #[test]
 fn strangers_keys_and_strangers_checkpoints_are_named() {
     let (ours, theirs) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
@@ -262,6 +267,8 @@ fn restored(cluster: ClusterId, texts: &[&str], kept: usize) -> Records {
     [(ShardId::META, meta), (SHARD, said)]
 }
 
+// Promise tampering-is-found: A restored record is accepted as far as it goes on from what was signed before, and what
+// is gone is said.
 #[test]
 fn a_restored_record_goes_on_from_what_was_known_and_says_what_is_gone() {
     let (now, after) = (tempfile::tempdir().unwrap(), ClusterId::from_bytes([9; 16]));

@@ -133,6 +133,7 @@ mod tests {
         ticket
     }
 
+    // Promise files-stay-whole.
     /// The bug `note-deletes-file` makes it fail; see docs/testing.md.
     #[tokio::test]
     async fn no_file_of_a_message_goes_by_what_a_copied_store_notes() {
@@ -160,6 +161,7 @@ mod tests {
         assert_eq!(files.erase(&ROOM, 3).await.unwrap(), 2, "they go with the message");
     }
 
+    // Promise files-stay-whole.
     #[tokio::test]
     async fn no_file_goes_by_the_clock_of_its_keeper_alone() {
         let folder = tempfile::tempdir().unwrap();

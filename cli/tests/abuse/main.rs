@@ -70,6 +70,8 @@ macro_rules! patterns {
     };
 }
 
+// Promise clients-are-isolated: 31 patterns of abuse crash nothing and cost bounded memory, and honest clients are
+// served beside them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn abuse_harms_nobody_and_costs_bounded_memory() {
     let patterns = patterns! {

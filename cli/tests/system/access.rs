@@ -210,6 +210,7 @@ enum Standing {
     Outside,
 }
 
+// Promise members-only: What each kind of person learns is stated for each method, so that none is forgotten.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_method_says_who_learns_what() {
     let new: Vec<&String> = METHODS.keys().filter(|method| CALLS.iter().all(|(known, _)| known != method)).collect();

@@ -22,6 +22,8 @@ fn waiting(who: &Caller, deed: &str) -> Value {
     json!({"id": act["id"]})
 }
 
+// Promise two-person-rule: A directory's token lets nobody in as somebody else, and locks no operator out, without a
+// second person.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operator_out() {
     let cluster = cluster();
@@ -63,6 +65,8 @@ async fn a_directorys_token_lets_nobody_in_as_somebody_else_and_locks_no_operato
     assert_eq!(patch(&otto, json!({"active": false})).0, 200);
 }
 
+// Promise two-person-rule: One operator alone sees only a day of where somebody has sent something, and whoever agrees
+// to their own role is told that it is done.
 #[test]
 fn no_operator_looks_far_back_or_decides_about_themselves() {
     let cluster = cluster();

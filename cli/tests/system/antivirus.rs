@@ -138,6 +138,8 @@ fn cluster(scanner: &str) -> (Cluster, String) {
     (cluster, room)
 }
 
+// Promise files-are-scanned: No virus is opened, however it is named or sent. Nor is what the scanner can't look into,
+// until a records officer who has not sent it releases it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_opens_a_virus_however_it_is_dressed_up() {
     let clamd = Clamd::start(SAFE);
@@ -169,6 +171,9 @@ async fn nobody_opens_a_virus_however_it_is_dressed_up() {
     }
 }
 
+// Promise audits-are-scoped.
+// Promise files-are-scanned: Files wait for a scanner that is away, messages go on, and new signatures find what is
+// there already.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn files_wait_for_their_scanner_and_are_judged_again_by_new_signatures() {
     let mut clamd = Clamd::start(SAFE);

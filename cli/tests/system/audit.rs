@@ -62,6 +62,9 @@ pub fn reason<T: std::fmt::Debug>(result: Result<T, ClientError>) -> String {
     result.expect_err("it is refused").reason().unwrap_or_default().to_owned()
 }
 
+// Promise two-person-rule.
+// Promise audits-are-scoped: An auditor sees what a scope that two people agreed to covers, for a case and with a
+// reason, and each look is on record first.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_record() {
     let cluster = shared();
@@ -127,6 +130,8 @@ async fn an_auditor_sees_the_scope_and_not_an_inch_more_and_each_look_is_on_reco
     assert!(!reset().status.success(), "and not again");
 }
 
+// Promise audits-are-scoped: Within the scope an auditor finds, collects and exports messages, and anybody can verify
+// the export.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_auditor_finds_collects_and_exports_what_is_in_scope_and_anybody_can_verify_it() {
     let cluster = shared();
@@ -297,6 +302,7 @@ async fn who_is_handed_all_that_is_kept_of_them_gets_their_files_as_well() {
     assert_eq!(gus.history(&direct, 0, 0, 10).await.expect("a page").events.last().unwrap().text, "the other half");
 }
 
+// Promise holds-keep: A hold is stronger than retention and erasure.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_export() {
     let cluster = shared();
@@ -337,6 +343,8 @@ async fn a_hold_beats_an_erasure_and_what_is_erased_is_in_no_history_and_no_expo
     assert!(exported.contains("lunch") && exported.contains("\"erased\"") && !exported.contains("diagnosis"));
 }
 
+// Promise erased-is-gone.
+// Promise holds-keep.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -386,6 +394,7 @@ async fn what_is_older_than_its_time_is_gone_unless_a_hold_keeps_it() {
     assert!(String::from_utf8_lossy(&locked.stdout).contains("by law nobody may erase"), "{locked:?}");
 }
 
+// Promise people-are-told: Whoever has not accepted the notice is told where to.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_has_not_accepted_the_notice_is_told_where_accepts_it_and_writes() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1"]);

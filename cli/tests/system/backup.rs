@@ -125,6 +125,8 @@ async fn all_that_is_seen(cluster: &Cluster) -> BTreeMap<(String, String), Vec<E
     seen
 }
 
+// Promise backups-restore: A backup is taken while people talk, and a destroyed cluster comes back from it elsewhere:
+// nothing that was acked before is missing, doubled or reordered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
     let folders = tempfile::tempdir().unwrap();
@@ -200,6 +202,8 @@ async fn a_destroyed_cluster_comes_back_from_its_backup_at_other_addresses() {
     .await;
 }
 
+// Promise backups-restore: A cluster can be restored to any moment between two backups; damaged and cut backups are
+// refused by name.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     let folders = tempfile::tempdir().unwrap();
@@ -280,6 +284,7 @@ async fn a_cluster_goes_back_to_a_moment_between_backups_and_damage_is_named() {
     assert!(code == 2 && why.contains("two operators"), "{why}");
 }
 
+// Promise backups-restore.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn backups_go_on_where_old_ones_cannot_be_deleted() {
     let folders = tempfile::tempdir().unwrap();
@@ -300,6 +305,8 @@ async fn backups_go_on_where_old_ones_cannot_be_deleted() {
     assert!(!said().contains("no backup was taken"), "{}", said());
 }
 
+// Promise backups-restore: Where a chain of backups has lost an object, backups go on with a full one; none is deleted
+// by a wrong clock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_backup() {
     let folders = tempfile::tempdir().unwrap();
@@ -322,6 +329,8 @@ async fn a_schedule_whose_chain_has_lost_an_object_says_so_and_takes_a_full_back
     verify(&store, folders.path()).expect("the newest is good");
 }
 
+// Promise erased-is-gone: What was erased stays erased after a restore to a moment before, and so do erased texts that
+// were held for review.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     let folders = tempfile::tempdir().unwrap();
@@ -386,6 +395,8 @@ async fn what_was_erased_stays_erased_in_a_restore_to_a_moment_before() {
     assert!(code == 3 && mixed.contains("a place of its own"), "{mixed}");
 }
 
+// Promise backups-restore: Where a quorum is lost for good, the cluster goes on from what is left, once an operator
+// accepts what is missing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_goes_on_from_the_one_folder_that_is_left() {
     let folders = tempfile::tempdir().unwrap();

@@ -12,12 +12,19 @@ use crate::{
 };
 
 both! {
+    // Promise bad-input-is-refused: Frames out of order are refused.
     a_session_starts_with_hello_and_has_only_one,
+    // Promise bad-input-is-refused.
     texts_over_the_limit_and_empty_ones_are_refused_by_name,
+    // Promise bad-input-is-refused: Bad ids and names, and names that look like others, are refused.
     bad_ids_and_names_are_refused_by_name,
+    // Promise bad-input-is-refused.
     an_unknown_room_is_refused_on_every_call,
+    // Promise bad-input-is-refused.
     an_unknown_method_is_refused,
+    // Promise clients-are-isolated.
     ten_thousand_follows_are_bounded_and_harm_nobody,
+    // Promise bad-input-is-refused.
     an_oversized_frame_ends_only_its_session,
 }
 
@@ -132,6 +139,7 @@ async fn an_oversized_frame_ends_only_its_session(over: Over) {
     alice.say(&room, "unharmed").await;
 }
 
+// Promise bad-input-is-refused: Malformed and truncated frames, and invalid UTF-8, are refused by name.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_and_truncated_websocket_messages_are_named() {
     // No JSON, an unknown field; a truncated length-delimited field, invalid UTF-8 in a string field.
@@ -154,6 +162,7 @@ async fn malformed_and_truncated_websocket_messages_are_named() {
     }
 }
 
+// Promise faults-are-visible.
 #[test]
 fn refusals_are_counted_in_metrics() {
     let cluster = shared();
@@ -164,6 +173,7 @@ fn refusals_are_counted_in_metrics() {
     assert!(counted > 0, "no refusal was counted");
 }
 
+// Promise stale-nodes-stay-out.
 #[test]
 fn a_data_directory_serves_one_node_at_a_time() {
     let cluster = crate::harness::Cluster::start(&["--nodes", "1", "--routers", "1"]);
@@ -190,6 +200,7 @@ fn a_data_directory_serves_one_node_at_a_time() {
     assert!(!second.status.success(), "two dev clusters on one directory");
 }
 
+// Promise stale-nodes-stay-out.
 #[test]
 fn a_directory_of_another_cluster_is_refused() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);

@@ -59,6 +59,8 @@ fn lines(json: &str) -> Vec<Value> {
     json.lines().map(|line| serde_json::from_str(line).expect("an object a line")).collect()
 }
 
+// Promise brake-stops-spread: What one account suddenly sends to many reaches 20 talks at most, over all routers and
+// connections; operators see it, and can let it go on.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_link_that_one_account_sends_to_two_thousand_contacts_reaches_twenty_at_most() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
@@ -93,6 +95,9 @@ async fn a_link_that_one_account_sends_to_two_thousand_contacts_reaches_twenty_a
     assert_eq!((all.0.len(), all.1), (200, Vec::new()));
 }
 
+// Promise brake-stops-spread: A person whom an operator cuts off is out within a second, whatever the directory says,
+// and what they sent can be undone at once.
+// Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent_is_redacted() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2"]);
@@ -139,6 +144,7 @@ async fn whom_an_operator_cuts_off_is_out_within_a_second_and_all_that_they_sent
         .await;
 }
 
+// Promise brake-stops-spread.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_same_file_reaches_twenty_talks_at_most_whatever_it_is_called() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
@@ -155,6 +161,8 @@ async fn the_same_file_reaches_twenty_talks_at_most_whatever_it_is_called() {
     assert!((1..=20).contains(&got) && refused.iter().all(|why| why == "SENDING_STOPPED"), "{got} {refused:?}");
 }
 
+// Promise brake-stops-spread: Whoever writes more in a browser than people can type is slowed down, and is refused
+// nothing; operators see who it is.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_floods_from_a_browser_is_slowed_and_named_to_operators() {
     let cluster = shared();

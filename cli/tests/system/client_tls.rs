@@ -29,6 +29,7 @@ fn command(router: &TlsRouter, args: &[&str]) -> Command {
     command
 }
 
+// Promise links-are-encrypted: Clients get TLS, over gRPC and over WebSocket.
 #[test]
 fn commands_talk_to_a_router_over_tls() {
     let router = TlsRouter::start(shared());
@@ -68,6 +69,7 @@ async fn connect(router: &TlsRouter, url: &str, speaks: &[&[u8]]) -> TlsStream<T
     TlsConnector::from(Arc::new(config)).connect(name, tcp).await.unwrap()
 }
 
+// Promise protocol-is-enough.
 /// What is agreed on is what is then spoken: a browser that opens the WebSocket's address offers both.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_listener_agrees_to_the_http_that_it_speaks() {
@@ -78,6 +80,7 @@ async fn each_listener_agrees_to_the_http_that_it_speaks() {
     }
 }
 
+// Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_websocket_talks_to_a_router_over_tls() {
     let router = TlsRouter::start(shared());
@@ -94,6 +97,7 @@ async fn a_websocket_talks_to_a_router_over_tls() {
     assert!(matches!(answer.frame, Some(Down::Welcome(_))), "{answer:?}");
 }
 
+// Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_router_with_a_certificate_answers_nobody_in_plaintext() {
     let router = TlsRouter::start(shared());
@@ -106,6 +110,7 @@ async fn a_router_with_a_certificate_answers_nobody_in_plaintext() {
     assert!(tokio_tungstenite::connect_async(plain).await.is_err());
 }
 
+// Promise links-are-encrypted.
 #[test]
 fn plaintext_beyond_loopback_is_refused_unless_it_is_asked_for_by_name() {
     let cluster = shared();

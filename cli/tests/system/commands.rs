@@ -81,6 +81,7 @@ fn every_command_for_rooms_and_messages_works() {
     assert_eq!(status["nodes"].as_array().unwrap().len(), 3);
 }
 
+// Promise retries-are-safe.
 #[test]
 fn a_command_that_is_repeated_with_its_request_id_has_one_effect() {
     let cluster = shared();
@@ -104,6 +105,7 @@ fn a_command_that_is_repeated_with_its_request_id_has_one_effect() {
     assert_eq!(cluster.try_run("alice", 0, &["send", &room, "x", "--request-id", "y"]).status.code(), Some(2));
 }
 
+// Promise one-person-one-account: A misspelt name creates no person.
 #[test]
 fn nobody_gets_an_id_by_being_misspelt() {
     let cluster = shared();

@@ -72,6 +72,8 @@ async fn said(who: &Client, room: &str) -> Vec<Event> {
     page.events.into_iter().filter(|event| !event.text.is_empty() && !event.text.contains("ORD-1")).collect()
 }
 
+// Promise content-is-judged-first: What a content rule looks for is judged before anybody sees it, by every protocol,
+// and the writer is told the rule's note and not the text.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -124,6 +126,8 @@ async fn a_text_has_its_rules_answer_by_whatever_way_it_comes() {
     );
 }
 
+// Promise content-is-judged-first: Only reviewers see what is held, and none judges their own words or their bots'. It
+// is said once when one of them releases it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -186,6 +190,8 @@ async fn what_is_held_is_said_once_when_a_reviewer_releases_it() {
     assert_eq!(reason(decide(RequestId::fresh(), &theirs[0], ReviewDecision::Released).await), "REVIEW_UNKNOWN");
 }
 
+// Promise erased-is-gone: What was held and never said follows holds, retention and erasure like messages, and its
+// files with it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_held_and_never_said_is_erased_like_messages() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);

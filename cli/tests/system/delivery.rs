@@ -10,10 +10,15 @@ use crate::{
 };
 
 both! {
+    // Promise delivered-once.
     a_message_reaches_members_on_the_other_router,
+    // Promise delivered-once: A client that returns gets each missed event once, in order, then the live stream.
     a_client_that_returns_gets_each_missed_event_once_then_the_live_stream,
+    // Promise delivered-once: No event is missed between the pages that a returning client reads and the live stream.
     cursors_splice_without_a_window_under_load,
+    // Promise clients-are-isolated.
     a_slow_reader_harms_nobody_and_misses_nothing,
+    // Promise one-order: Sends that one session pipelines are stored in their order, unless the leader changes.
     pipelined_sends_keep_their_order,
 }
 

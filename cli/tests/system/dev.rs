@@ -2,6 +2,7 @@
 
 use crate::harness::{Cluster, get, hansard, metric};
 
+// Promise acked-is-durable.
 #[test]
 fn a_cluster_stops_on_interrupt_and_starts_again_with_everything_kept() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
@@ -72,6 +73,8 @@ fn end(cluster: &Cluster, name: &str) {
     }
 }
 
+// Promise stale-nodes-stay-out: A node with an older copy of its data says how it can join again, and that way deletes
+// nothing.
 #[test]
 fn a_node_with_an_older_copy_of_its_data_says_so_and_begins_anew_when_it_is_told_to() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);

@@ -70,6 +70,8 @@ impl Drop for Writer {
     }
 }
 
+// Promise people-are-told: Whoever is away for long is told by e-mail once, without texts, also when the process that
+// writes it is killed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
@@ -160,6 +162,7 @@ fn come_by(site: &str, link: &str) -> Browser {
     other
 }
 
+// Promise sign-in-is-safe: Whoever signed in with an earlier password is out once a link has set a new one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_has_lost_a_password_gets_a_link_that_no_operator_sees_or_two_operators_agree() {
     let mut cluster =

@@ -73,6 +73,8 @@ async fn signs(cluster: &Cluster, nodes: usize) {
     eventually("all nodes sign", || keys() == nodes).await;
 }
 
+// Promise tampering-is-found: An export proves on any machine, to two readers that share no code, that each line is
+// what was recorded, that none is missing, and that most of the nodes have signed it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_export_is_verified_on_its_own_by_two_readers_that_share_no_code() {
     let cluster = shared();
@@ -110,6 +112,7 @@ async fn an_export_is_verified_on_its_own_by_two_readers_that_share_no_code() {
     }
 }
 
+// Promise all-is-recorded: Each record that an export reads has an entry that says so.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_record_that_an_export_reads_says_so_however_short_it_is() {
     let cluster = shared();
@@ -151,6 +154,7 @@ async fn each_record_that_an_export_reads_says_so_however_short_it_is() {
     assert_eq!(told, read);
 }
 
+// Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
     let cluster = shared();
@@ -196,6 +200,7 @@ async fn witnesses_and_watchers_keep_what_was_signed_and_verify_what_comes() {
     assert!(!refused.status.success() && said(&refused).contains("make room"), "{}", said(&refused));
 }
 
+// Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -249,6 +254,7 @@ async fn another_cluster_is_a_witness_and_keeps_checkpoints_in_a_room() {
     assert!(!found.status.success() && said(&found).contains("was written anew"), "{}", said(&found));
 }
 
+// Promise tampering-is-found: A watcher names a shard that shows no checkpoint.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_watcher_names_a_shard_that_has_gone_silent() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
@@ -312,6 +318,7 @@ async fn a_program_that_remembers_the_history_is_shown_no_other() {
     assert!(refused.contains(&absent) && refused.contains("were there before"), "{refused}");
 }
 
+// Promise tampering-is-found.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_stopped_nodes_folder_shows_what_was_changed_in_it() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);

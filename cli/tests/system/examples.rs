@@ -12,6 +12,7 @@ use hansard_proto::v1::{Role, Visibility};
 
 use crate::harness::{ExtraRouter, Over, PATIENCE, Person, shared};
 
+// Promise protocol-is-enough: What the manual says suffices: a client of 100 lines loses its router and misses nothing.
 /// Bob's client is written from the page alone. Its router is killed while both talk.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_of_a_hundred_lines_loses_its_router_and_misses_nothing() {

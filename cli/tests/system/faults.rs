@@ -22,6 +22,8 @@ async fn busiest(cluster: &Cluster) -> usize {
     (0..nodes.len()).max_by_key(|n| leads(nodes[*n].id)).expect("nodes")
 }
 
+// Promise acked-is-durable.
+// Promise fast-failover: Killing any one process loses nothing, and holds up no message for more than 3 s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killing_any_node_during_ten_thousand_sends_loses_and_doubles_none() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
@@ -46,6 +48,7 @@ async fn serves_whole(cluster: &Cluster) {
     }
 }
 
+// Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killing_a_router_sends_its_clients_to_the_other() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
@@ -61,6 +64,8 @@ async fn killing_a_router_sends_its_clients_to_the_other() {
     assert!(outcome.stall <= within(STALL), "a message took {:?}", outcome.stall);
 }
 
+// Promise reads-are-fresh: A node that is cut off or frozen serves nothing stale, and is replaced within 3 s.
+// Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_frozen_leader_is_replaced_and_serves_nothing_stale_when_it_wakes() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
@@ -75,6 +80,8 @@ async fn a_frozen_leader_is_replaced_and_serves_nothing_stale_when_it_wakes() {
     assert!(outcome.stall <= within(STALL), "a message took {:?}", outcome.stall);
 }
 
+// Promise retries-are-safe: The same request id gives the same answer and no second effect after a leader change, a
+// restart or a snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_same_id_gives_the_same_answer_after_a_leader_change_and_a_restart() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);

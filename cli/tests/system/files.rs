@@ -54,6 +54,7 @@ fn peak(pid: u32) -> u64 {
     line.split_whitespace().nth(1).unwrap().parse::<u64>().unwrap() / 1_024
 }
 
+// Promise files-stay-whole: Large files need no more memory than small ones, and leave the store with their message.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hundred_megabytes_come_and_go_in_constant_memory_and_are_gone_with_their_message() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "1", "--no-search"]);
@@ -85,6 +86,7 @@ async fn a_hundred_megabytes_come_and_go_in_constant_memory_and_are_gone_with_th
     assert!(!gone.status.success() && below(&store).is_empty());
 }
 
+// Promise files-are-scanned.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_its_readers() {
     let cluster = shared();
@@ -169,6 +171,8 @@ async fn a_broken_upload_goes_on_at_the_other_router_and_is_for_one_message_and_
     assert_eq!(open(&who, &[]).code, 404);
 }
 
+// Promise walls-hold: A file that the rule book bars is refused for good, whatever else is on its way, and its sender
+// is told whom to ask.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_file_that_the_rule_book_bars_is_refused_for_good_with_its_note_and_can_go_elsewhere() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);
@@ -195,6 +199,8 @@ async fn a_file_that_the_rule_book_bars_is_refused_for_good_with_its_note_and_ca
     assert!(texts.iter().all(|event| event.files.is_empty()), "{texts:?}");
 }
 
+// Promise files-stay-whole: No file of a message is deleted because a copied store notes it as unsent, nor by a wrong
+// clock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_store_that_was_copied_with_its_old_notes_loses_no_file_of_a_message() {
     let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);

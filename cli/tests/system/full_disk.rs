@@ -52,6 +52,7 @@ fn make_room(disk: &Path) {
     std::fs::remove_file(disk.join("filler")).unwrap();
 }
 
+// Promise full-disk-loses-nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_that_fills_up_is_named_and_loses_nothing_and_is_forgotten_when_there_is_room() {
     let Some((cluster, disk)) = cluster_with_a_small_disk() else {

@@ -14,12 +14,20 @@ use crate::{
 };
 
 both! {
+    // Promise tokens-are-checked: A session ends when its token expires, also on a machine that slept meanwhile.
     an_expired_token_ends_the_session,
+    // Promise tokens-are-checked.
     expired_forged_and_foreign_tokens_are_refused,
+    // Promise revoked-within-a-second: A revoked token or person is cut off within 1 s of the ack.
     a_revoked_token_is_cut_within_a_second_of_the_ack,
+    // Promise revoked-within-a-second.
     a_revoked_person_is_cut_and_may_come_back_with_a_new_token,
+    // Promise revoked-within-a-second: A revocation holds also where the issuer's clock is a little ahead, and whoever
+    // comes too early is told from when on new tokens are good.
     a_person_whose_issuers_clock_is_ahead_is_cut_and_stays_out,
+    // Promise roles-are-enforced: Only operators see where nodes are and how much is said in shards.
     whoever_is_no_operator_sees_neither_addresses_nor_sizes,
+    // Promise roles-are-enforced: Only operators may make operators' calls, and a node checks the person's epoch.
     operators_calls_are_refused_to_others,
 }
 
@@ -194,6 +202,8 @@ async fn operators_calls_are_refused_to_others(over: Over) {
     assert_eq!((status.nodes.len(), status.shards.len()), (3, 13));
 }
 
+// Promise links-are-encrypted: Nodes accept no peer without a certificate, and only a router may say which person a
+// call is for.
 #[tokio::test]
 async fn a_nodes_listener_takes_nobody_without_a_certificate_of_the_cluster() {
     let node = &shared().ready.nodes[0];
@@ -209,6 +219,7 @@ async fn a_nodes_listener_takes_nobody_without_a_certificate_of_the_cluster() {
     assert!(refused, "a plaintext peer was answered");
 }
 
+// Promise tokens-are-checked.
 #[test]
 fn a_long_command_goes_on_with_the_token_that_its_file_holds_by_then() {
     use std::io::{BufRead, BufReader};
@@ -261,6 +272,7 @@ impl Drop for Killed {
     }
 }
 
+// Promise secrets-stay-secret.
 #[test]
 fn no_log_holds_a_token_or_a_text() {
     let cluster = crate::harness::Cluster::start(&["--nodes", "1", "--routers", "1"]);

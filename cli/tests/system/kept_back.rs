@@ -37,6 +37,8 @@ answer = "refuse"
 note = "Customers hear nothing of it."
 "#;
 
+// Promise walls-hold: Public rooms, held messages and automatic answers tell nothing that a wall, a rule or a lock
+// keeps back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -92,6 +94,7 @@ async fn who_comes_into_a_room_later_reads_nothing_that_the_rules_keep_from_them
     assert_eq!(moved["endedRules"], json!(["Deals"]), "{moved}");
 }
 
+// Promise members-only: A leaver's bot posts on, and reads nothing until it has another owner.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leavers_bot_posts_on_and_hears_nothing_until_it_has_another_owner() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"]);

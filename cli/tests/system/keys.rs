@@ -58,11 +58,14 @@ async fn rotation(authority: Option<Authority>) {
     admitted(&extra.router, &by_new).await.expect("the key in the set");
 }
 
+// Promise tokens-are-checked: Keys are fetched from a server over http on loopback and over https elsewhere, and new
+// ones need no restart.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_fetched_over_http_rotate_without_a_restart() {
     rotation(None).await;
 }
 
+// Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_fetched_over_https_rotate_without_a_restart() {
     rotation(Some(Authority::new())).await;
@@ -100,6 +103,8 @@ async fn trouble(answer: impl Fn(&Signer) -> Answer) {
     admitted(&extra.router, &good.token("carol")).await.expect("keys stay in use while they cannot be renewed");
 }
 
+// Promise tokens-are-checked: A key server that is down, fails, never answers, sends nonsense or too much, or has no
+// keys, changes nothing.
 /// All kinds beside each other: each waits for the router's next try.
 #[tokio::test(flavor = "multi_thread", worker_threads = 6)]
 async fn a_key_server_in_trouble_changes_nothing() {
@@ -126,6 +131,7 @@ async fn list_rooms(channel: Channel, token: &str) -> Result<(), tonic::Status> 
     RoomServiceClient::new(channel).list_rooms(request).await.map(drop)
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
     /// Together more than a router has places for.
@@ -161,6 +167,7 @@ async fn whoever_waits_for_a_key_server_takes_no_place_of_a_call() {
     }
 }
 
+// Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_key_server_may_be_down_at_the_start_and_come_later() {
     let dir = tempfile::tempdir().unwrap();
@@ -175,6 +182,7 @@ async fn a_key_server_may_be_down_at_the_start_and_come_later() {
     admitted(&extra.router, &signer.token("carol")).await.expect("known keys outlive their server");
 }
 
+// Promise tokens-are-checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_key_server_that_cannot_prove_itself_gives_no_keys() {
     let dir = tempfile::tempdir().unwrap();
@@ -189,6 +197,8 @@ async fn a_key_server_that_cannot_prove_itself_gives_no_keys() {
     assert!(metric(&extra.router.metrics, "hansard_router_jwks_failures_total") > 0);
 }
 
+// Promise tokens-are-checked: A router that starts while the identity provider is away admits people by the keys that
+// other routers had within a day.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_router_that_starts_while_the_provider_is_away_has_the_keys_that_others_had() {
     let dir = tempfile::tempdir().unwrap();

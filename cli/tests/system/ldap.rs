@@ -34,6 +34,8 @@ fn groups(site: &str, token: &str, name: &str) -> serde_json::Value {
     Browser::new().ask(&["-H", &bearer, "-d", &json!({"query": name}).to_string(), &url]).json()
 }
 
+// Promise directory-is-followed: The company's directory checks passwords by LDAP, one router copies its people and
+// groups for all, and whoever leaves it is out at the next synchronisation.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
     let (slapd, cluster) = (Slapd::start(PEOPLE), Cluster::start(&["--nodes", "1", "--routers", "1"]));
@@ -105,6 +107,9 @@ async fn a_companys_directory_lets_its_people_in_and_keeps_them() {
     eventually("an operator says that it is right", || held() == 0).await;
 }
 
+// Promise sign-in-is-safe.
+// Promise directory-is-followed: At a domain controller people sign in by all names that Windows takes, and groups have
+// all the members that they have there.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     let Some(domain) = Domain::start() else {
@@ -151,6 +156,7 @@ async fn at_a_domain_controller_people_and_groups_are_those_of_windows() {
     assert!(!domain.takes("p5@example.com", "Secret-of-p5"), "the domain locks no account, so this shows nothing");
 }
 
+// Promise bad-input-is-refused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_directory_that_answers_garbage_ends_no_router() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

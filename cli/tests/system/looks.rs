@@ -19,6 +19,7 @@ fn log(cluster: &Cluster, case: &str) -> Vec<Value> {
     log.lines().map(|deed| serde_json::from_str(deed).unwrap()).collect()
 }
 
+// Promise all-is-recorded: The record's log says what was seen, who agreed to what, and who ended it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_entry_of_a_look_says_what_was_seen() {
     let cluster = shared();
@@ -52,6 +53,7 @@ async fn the_entry_of_a_look_says_what_was_seen() {
     }
 }
 
+// Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
     let cluster = shared();
@@ -81,6 +83,8 @@ async fn the_log_of_a_case_says_who_agreed_and_who_ended_what() {
     assert!(agreed.contains(hold) && !agreed.contains("hold_placed"), "{agreed}");
 }
 
+// Promise audits-are-scoped: How much is said is counted only once two people allow it, and told only of ten people or
+// more, so that no smaller figure can be derived.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nobody_counts_how_much_is_said_unless_two_people_let_it() {
     let cluster = shared();

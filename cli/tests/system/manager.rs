@@ -42,6 +42,8 @@ async fn rehearse(who: &Client, text: &str) -> Result<RehearsePolicyResponse, Cl
     }
 }
 
+// Promise audits-are-scoped: A rule book is rehearsed on what a scope shows, and on nothing else. Operators see how
+// much is held, and which worker stands still.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_book_is_rehearsed_on_what_a_scope_shows_and_operators_are_told_how_much_it_holds() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "2"]);
@@ -118,6 +120,7 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     }
 }
 
+// Promise revoked-within-a-second: A guest's account ends on its day, and only an operator brings it back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_guests_account_ends_on_its_day_until_an_operator_lets_them_in_again() {
     let cluster = shared();

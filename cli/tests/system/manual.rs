@@ -45,6 +45,7 @@ async fn place_on_the_first(cluster: &Cluster, shard: &str) {
     }
 }
 
+// Promise manual-works.
 #[tokio::test]
 async fn every_command_of_the_operations_manual_works() {
     let mut cluster = Cluster::start(&["--nodes", "4", "--routers", "1"]);

@@ -31,6 +31,7 @@ fn families(url: &str) -> BTreeSet<String> {
     text.lines().filter_map(|line| Some(line.strip_prefix("# TYPE ")?.split(' ').next()?.to_owned())).collect()
 }
 
+// Promise faults-are-visible: Every metric is explained, and its labels are few.
 #[test]
 fn every_metric_is_explained_and_every_explained_one_is_there() {
     let cluster = shared();
@@ -56,6 +57,7 @@ fn every_metric_is_explained_and_every_explained_one_is_there() {
     }
 }
 
+// Promise faults-are-visible.
 #[test]
 fn labels_name_no_room_person_or_token() {
     let cluster = shared();
@@ -70,6 +72,7 @@ fn labels_name_no_room_person_or_token() {
     }
 }
 
+// Promise faults-are-visible: The metrics of the shards' lags and terms are right.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_that_is_down_shows_as_replication_lag_and_an_election_as_a_term() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);

@@ -33,6 +33,7 @@ fn data_shards(status: &GetClusterStatusResponse) -> impl Iterator<Item = &Shard
     status.shards.iter().filter(|shard| shard.name != "meta")
 }
 
+// Promise moves-are-online: By default there are twelve shards, with voters over all sites and their leaders balanced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn twelve_shards_are_spread_over_three_sites_and_their_leaders_balanced() {
     let operator = client(shared(), "alice").await;
@@ -46,6 +47,7 @@ async fn twelve_shards_are_spread_over_three_sites_and_their_leaders_balanced() 
     assert_eq!(status.nodes.iter().map(|node| &node.site).collect::<std::collections::BTreeSet<_>>().len(), 3);
 }
 
+// Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_an_operator_places_is_shown_and_can_be_given_back() {
     let cluster = shared();
@@ -65,6 +67,8 @@ async fn what_an_operator_places_is_shown_and_can_be_given_back() {
     status_when(&operator, "given back", |s| seen(s).ordered_leader == 0).await;
 }
 
+// Promise status-is-true: The status names the leader of each shard, whichever node leads `meta`.
+// Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leaders_replicas_and_nodes_move_while_messages_flow() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "2"]);

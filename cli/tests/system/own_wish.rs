@@ -26,6 +26,7 @@ fn refusal(result: Result<Commit, ClientError>) -> Option<String> {
     result.expect_err("it is refused").reason().map(str::to_owned)
 }
 
+// Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_direct_talk_is_left_for_oneself_alone_and_all_is_there_when_it_is_opened_again() {
     let cluster = shared();
@@ -45,6 +46,7 @@ async fn a_direct_talk_is_left_for_oneself_alone_and_all_is_there_when_it_is_ope
     assert_eq!(listed(&gus, RoomFilter::Joined).await, [room]);
 }
 
+// Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_left_comes_back_by_joining_and_operators_name_owners_and_close_rooms() {
     let cluster = shared();

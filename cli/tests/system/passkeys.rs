@@ -21,6 +21,7 @@ fn data(flags: u8) -> Vec<u8> {
     [digest(&SHA256, b"localhost").as_ref(), &[flags, 0, 0, 0, 0]].concat()
 }
 
+// Promise sign-in-is-safe.
 #[test]
 fn an_answer_of_a_passkey_is_good_once_and_its_device_is_told_that_it_has_one() {
     let (name, id) = (format!("zoe-{}", request_id()), request_id());

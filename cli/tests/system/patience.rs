@@ -11,6 +11,7 @@ use crate::{
 };
 
 both! {
+    // Promise clients-are-isolated.
     a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up,
 }
 
@@ -74,6 +75,8 @@ async fn a_client_that_reads_nothing_for_30_s_is_cut_and_holds_nobody_up(over: O
     back.events(&room, heard + 1, last).await;
 }
 
+// Promise protocol-is-enough: A WebSocket lives as long as the other end answers Pings, or sends its own; a client that
+// was silent for too long is asked to connect again.
 /// Browsers and libraries answer Pings by themselves; a hidden page's own timers hardly run.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_websocket_that_answers_pings_alone_outlives_a_minute() {
@@ -89,6 +92,7 @@ async fn admitted(cluster: &Cluster, token: &str) -> Result<(), String> {
     Person::hello(conn, token.to_owned(), &[]).await.map(drop)
 }
 
+// Promise revoked-within-a-second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_router_that_hears_of_no_node_admits_nobody_after_10_s_and_closes_after_30_s() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1"]);

@@ -46,6 +46,7 @@ async fn admitted(token: &str) -> Result<Person, String> {
     Person::hello(conn, token.to_owned(), &[]).await
 }
 
+// Promise revoked-within-a-second: A token that the cluster itself has issued ends within a second, at all routers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_token_of_the_clusters_own_opens_sessions_and_ends_within_a_second() {
     let cluster = shared();
@@ -68,6 +69,8 @@ async fn a_token_of_the_clusters_own_opens_sessions_and_ends_within_a_second() {
     assert!(why.contains("TOKEN_REVOKED"), "{why}");
 }
 
+// Promise one-person-one-account.
+// Promise revoked-within-a-second: Whoever leaves the company is out within a second, and the record keeps them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record() {
     let cluster = shared();
@@ -103,6 +106,7 @@ async fn who_leaves_the_directory_is_out_within_a_second_and_stays_in_the_record
     assert!(found.contains(&id) && found.contains("Lea Ver"), "{found}");
 }
 
+// Promise directory-is-followed.
 #[test]
 fn groups_are_kept_in_the_words_of_entra_id_and_okta() {
     let cluster = shared();
@@ -149,6 +153,8 @@ fn groups_are_kept_in_the_words_of_entra_id_and_okta() {
     assert_eq!(plain.0, 403, "an operator's own token keeps nobody");
 }
 
+// Promise one-person-one-account: A leaver is out also if the directory has renamed them by then, and is the same
+// person on coming back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_back_is_too() {
     let cluster = shared();
@@ -189,6 +195,7 @@ async fn whom_the_directory_calls_otherwise_is_the_same_person_and_who_comes_bac
     assert_eq!(call("POST", "/Users", user("ann.jones", "oid")).0, 409, "she is there");
 }
 
+// Promise sign-in-is-safe: The first operator comes by a link that only a node's machine makes.
 #[test]
 fn the_first_operators_link_is_printed_where_a_node_runs_and_nowhere_else() {
     let cluster = shared();
@@ -200,6 +207,7 @@ fn the_first_operators_link_is_printed_where_a_node_runs_and_nowhere_else() {
     assert!(!elsewhere.status.success());
 }
 
+// Promise two-person-rule: Granting the operator's role takes two people, or a day's wait that all can see.
 #[test]
 fn an_operators_role_waits_for_a_second_person_and_all_see_it() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

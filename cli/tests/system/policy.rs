@@ -81,6 +81,9 @@ and = ["sales"]
 note = "Ask compliance."
 "#;
 
+// Promise walls-hold: Groups that a wall keeps apart don't meet in talks, rooms or searches, whatever the protocol, and
+// rooms that it splits are parted.
+// Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wall_parts_people_in_rooms_and_talks_and_all_protocols_say_the_same() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);
@@ -174,6 +177,7 @@ fn rules_that_the_directory_ends_by_a_change_of_groups_are_named() {
     assert!(said.contains(r#""Research and sales" speaks of 1 people no more: sam"#), "{said}");
 }
 
+// Promise walls-hold: People from outside sign in at the DMZ, and meet only approved contacts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn people_from_outside_sign_in_at_the_dmz_and_talk_with_approved_contacts() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1"]);

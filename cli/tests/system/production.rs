@@ -36,6 +36,8 @@ fn all(folder: &Path) -> String {
     text
 }
 
+// Promise exports-are-whole: What is kept back of a collection is in no format of it, and each check says what is still
+// proved.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     let cluster = shared();
@@ -114,6 +116,8 @@ async fn what_counsel_keeps_back_of_a_collection_is_in_no_format_of_it() {
     assert!(original.contains(&secret), "the record keeps it: {original}");
 }
 
+// Promise exports-are-whole: An archive that the web client gets holds what the command writes, in every format, with
+// the names that people had at the time.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_routers_archive_holds_what_the_command_writes_with_the_names_of_then() {
     let cluster = shared();

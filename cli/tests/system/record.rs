@@ -55,6 +55,8 @@ fn manifest(folder: &Path) -> Value {
     serde_json::from_slice(&std::fs::read(folder.join("manifest.json")).unwrap()).unwrap()
 }
 
+// Promise exports-are-whole: A worker gets every entry once, in order, from any replica, while leaders die and replicas
+// move.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_export_has_every_entry_once_while_a_leader_is_killed_and_a_replica_moves() {
     let cluster = Cluster::start(&["--nodes", "4", "--routers", "2", "--shards", "2"]);
@@ -112,6 +114,7 @@ async fn an_export_has_every_entry_once_while_a_leader_is_killed_and_a_replica_m
     assert_eq!(manifest(&live)["complete"], true);
 }
 
+// Promise exports-are-whole.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_export_of_a_room_is_whole_or_says_what_is_missing() {
     let cluster = shared();
@@ -154,6 +157,7 @@ fn record_for(cluster: &Cluster, certificate: &str) -> Record {
     Record::new(config, Arc::new(TcpTransport)).unwrap()
 }
 
+// Promise exports-are-whole.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_second_worker_of_one_name_ends_and_says_why() {
     let (cluster, name) = (shared(), request_id());
@@ -177,6 +181,7 @@ async fn a_second_worker_of_one_name_ends_and_says_why() {
     record.end_cursor(&name, ShardId::META).await.unwrap();
 }
 
+// Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_record_is_for_holders_of_a_workers_certificate_alone() {
     let cluster = shared();

@@ -83,6 +83,8 @@ impl Drop for Mixed {
     }
 }
 
+// Promise rolling-upgrades: Releases run side by side: nodes are upgraded one by one, and back, while people talk, and
+// no outcome is lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_of_an_earlier_release_becomes_one_of_this_release_and_can_go_back_until_its_level_rises() {
     let Some(released) = std::env::var_os("RELEASED_HANSARD").map(PathBuf::from) else {

@@ -16,10 +16,17 @@ use crate::{
 };
 
 both! {
+    // Promise retries-are-safe: A send that is repeated with its request id has the same answer and no second effect,
+    // through any router.
     a_send_repeated_through_any_router_is_one_message,
+    // Promise retries-are-safe.
     every_room_call_repeated_has_one_effect,
+    // Promise retries-are-safe.
     a_request_id_with_other_content_is_refused,
+    // Promise retries-are-safe: Creating a room, or opening a direct one, again with the same request id gives the same
+    // answer and no second room.
     a_repeated_creation_is_one_room,
+    // Promise retries-are-safe.
     an_id_of_the_persons_own_scope_serves_one_intent,
 }
 

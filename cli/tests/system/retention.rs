@@ -13,6 +13,7 @@ use crate::{
     talk::client,
 };
 
+// Promise holds-keep: What leavers wrote is kept by the longest rule.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their_groups() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);
@@ -50,6 +51,8 @@ async fn what_leavers_wrote_is_kept_though_the_directory_takes_them_out_of_their
     assert!(page.events.iter().any(|event| event.text == "sold"), "{page:?}");
 }
 
+// Promise holds-keep: Nothing expires by the clock of one node, nor by a clock that has leapt before the cluster
+// believes it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lone_node_whose_clock_has_leapt_erases_what_was_due_before_and_the_rest_once_two_people_say_so() {
     let args = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search"];

@@ -19,18 +19,33 @@ use crate::{
 const TYPING_INTERVAL: std::time::Duration = std::time::Duration::from_millis(200);
 
 both! {
+    // Promise one-order: Seqs start at 1, have no holes, and every visible change takes the next.
     seqs_start_at_one_and_every_visible_change_takes_the_next,
+    // Promise one-order.
+    // Promise time-goes-forward: Time never runs backwards in a shard.
     everybody_sees_one_order,
+    // Promise members-only.
     a_private_room_is_invisible_to_others,
+    // Promise members-only.
     a_direct_room_is_one_for_the_pair_and_for_nobody_else,
+    // Promise members-only: A removed person gets nothing above the removal, on any path, and is told nothing of how
+    // the room goes on.
     a_removed_person_gets_nothing_above_the_removal,
+    // Promise delivered-once: What is not shown is an explicit gap with its reason.
     seqs_before_membership_are_an_explicit_gap,
+    // Promise roles-are-enforced: Roles bound what members do; what may have changed meanwhile is checked again when
+    // the command is applied.
     roles_bound_what_members_do,
+    // Promise delivered-once.
     history_pages_both_ways_without_a_hole,
+    // Promise members-only: Edits and redactions are new entries; a redacted text is shown to nobody.
     a_redacted_text_is_shown_to_nobody,
+    // Promise counts-are-right.
     unread_counts_follow_the_read_mark,
+    // Promise counts-are-right.
     a_read_mark_reaches_the_persons_sessions_at_all_routers,
     who_is_put_into_a_room_hears_of_it_at_any_router,
+    // Promise presence-is-current: Typing and presence reach those who share a room.
     typing_and_presence_reach_the_others,
 }
 

@@ -23,6 +23,8 @@ fn files_with(folder: &Path, text: &str) -> Vec<PathBuf> {
     found
 }
 
+// Promise secrets-stay-secret: No file of a sealed cluster holds a text, and its key can be changed, kept in escrow and
+// restored.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_file_of_a_sealed_cluster_holds_a_text_and_its_key_can_be_changed_and_kept() {
     let mut cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2", "--sealed"]);

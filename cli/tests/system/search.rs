@@ -45,6 +45,7 @@ async fn first(person: &mut Person, text: &str) -> SearchHit {
     }
 }
 
+// Promise search-is-safe: A search shows what the person may see, as it reads now, however late the index is.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn everybody_finds_what_they_may_see_as_it_reads_now() {
     let cluster = shared();
@@ -120,6 +121,7 @@ impl Drop for Ended {
     }
 }
 
+// Promise search-is-safe: A lost or damaged index is made anew; without one a search says so, and all else goes on.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_index_is_made_anew_and_a_worker_alone_serves_all_nodes() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "2"]);

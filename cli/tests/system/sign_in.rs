@@ -175,6 +175,7 @@ fn people_sign_in_at_the_companys_provider_and_the_provider_signs_them_out() {
     }
 }
 
+// Promise sign-in-is-safe: People sign in by Google, Entra ID, Okta and Keycloak as these are set up by default.
 #[test]
 fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
     // Beside each, what docs/sign-in.md has set for it.
@@ -196,6 +197,7 @@ fn people_and_operators_come_in_by_the_defaults_of_each_vendor() {
     }
 }
 
+// Promise sign-in-is-safe: When the company's provider ends one session by its name, no other session ends.
 #[test]
 fn a_session_that_the_provider_ends_by_its_name_ends_alone() {
     let provider = Provider::start();
@@ -252,6 +254,7 @@ fn a_link_signs_nobody_in_as_somebody_else_and_leads_to_no_other_site() {
     }
 }
 
+// Promise sign-in-is-safe.
 #[test]
 fn who_is_invited_comes_by_a_password_that_nobody_guesses_for_long() {
     let site = &shared().ready.routers[0].url;

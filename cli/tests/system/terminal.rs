@@ -42,6 +42,7 @@ fn who_has_not_come_yet_may_be_invited_and_a_typo_is_told() {
     assert_eq!(said(&invite("bob", &["--known"])), "");
 }
 
+// Promise bad-input-is-refused.
 #[test]
 fn a_name_is_one_in_both_of_its_unicode_forms() {
     let cluster = shared();
@@ -149,6 +150,7 @@ fn utf16(text: &str) -> Vec<u8> {
     format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes).collect()
 }
 
+// Promise bad-input-is-refused: Settings, tokens, keys and certificates are read also as Windows saves them.
 #[test]
 fn files_that_windows_saved_are_read() {
     let cluster = shared();
@@ -187,6 +189,8 @@ fn check(server: &str, config: &Path, args: &[&str]) -> (Option<i32>, String) {
     (output.status.code(), String::from_utf8(output.stdout.clone()).unwrap() + &said(&output))
 }
 
+// Promise faults-are-visible: Settings of the wrong kind, and certificates that are missing, do not fit or have
+// expired, are reported before a start.
 #[test]
 fn settings_that_cannot_work_are_told_before_a_start() {
     let cluster = shared();

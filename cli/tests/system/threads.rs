@@ -15,7 +15,11 @@ use crate::{
 };
 
 both! {
+    // Promise counts-are-right: A reply stands in the room's one order, and is counted beside the message that began
+    // its thread. That message keeps its thread when it is redacted.
     replies_stand_in_the_rooms_order_and_beside_their_root,
+    // Promise counts-are-right: A mention is counted and listed on all of the person's devices until it is read; an
+    // edit or a redaction takes it back.
     who_is_mentioned_is_told_until_it_is_read_on_one_device,
     pins_are_for_everybody_and_go_with_their_message,
 }

@@ -106,6 +106,8 @@ fn is_whole(trace: &[Span], root: &str) -> bool {
     commits.flat_map(|commit| below(trace, commit, "apply")).next().is_some()
 }
 
+// Promise faults-are-visible: A message's trace crosses router, leader and apply; a caller's own trace is linked to,
+// and decides nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_messages_trace_leads_from_the_router_over_the_leader_to_apply() {
     let (collector, cluster) = Collector::with_cluster("3", "always_on").await;
@@ -126,6 +128,7 @@ async fn a_messages_trace_leads_from_the_router_over_the_leader_to_apply() {
     }
 }
 
+// Promise faults-are-visible.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_callers_trace_is_linked_to_and_never_continued() {
     let (collector, cluster) = Collector::with_cluster("1", "always_on").await;
@@ -145,6 +148,7 @@ async fn a_callers_trace_is_linked_to_and_never_continued() {
     assert!(!collector.traces().contains_key(&callers));
 }
 
+// Promise faults-are-visible.
 /// Neither is a reason not to start, and the log says what is wrong.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_cluster_starts_whatever_is_wrong_with_its_collector() {

@@ -18,6 +18,8 @@ fn local(args: &[&str], data: &Path) -> (bool, String) {
     (output.status.success(), String::from_utf8(said).unwrap())
 }
 
+// Promise status-is-true: Operators see how the cluster is while it has no quorum, and what a node says on its own
+// machine; what support gets has neither messages nor tokens.
 #[tokio::test]
 async fn a_cluster_without_a_quorum_still_says_how_it_is() {
     let cluster = Cluster::start(&["--nodes", "3", "--routers", "1", "--shards", "1"]);
@@ -67,6 +69,8 @@ async fn a_cluster_without_a_quorum_still_says_how_it_is() {
     assert!(!text.contains(&cluster.token("alice")) && !text.contains("plans"), "neither secrets nor texts");
 }
 
+// Promise faults-are-visible: Logs begin with the release and the settings without secrets, name shards, and have no
+// errors at a normal stop; the limit of open files is raised.
 #[test]
 fn logs_begin_with_release_and_settings_name_shards_and_have_no_errors_at_a_normal_stop() {
     let mut limited = Command::new("sh");
@@ -120,6 +124,7 @@ async fn start_alone(cluster: &Cluster, dir: &Path, args: &[&str]) -> (Alone, St
     (node, format!("http://{}/metrics", url.unwrap()))
 }
 
+// Promise faults-are-visible: A node whose certificate has expired says so itself.
 #[tokio::test]
 async fn an_expired_certificate_and_a_wrong_seed_are_told_apart_by_the_node_that_has_them() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1"]);

@@ -251,6 +251,8 @@ mod tests {
         assert!(Finder::new(&[]).expect("no rules").find("4111 1111 1111 1111").is_empty());
     }
 
+    // Promise content-is-judged-first: A rule's pattern costs a bounded time, and none is accepted that could cost
+    // more.
     #[test]
     fn what_costs_too_much_or_makes_no_sense_is_refused_with_a_word_of_help() {
         for (pattern, why) in [

@@ -230,6 +230,7 @@ mod tests {
         (note, proof.collect())
     }
 
+    // Promise tampering-is-found.
     #[test]
     fn a_history_goes_on_and_is_not_forked_cut_or_signed_by_strangers() {
         let mut history = History::default();

@@ -228,6 +228,8 @@ mod tests {
         (Note { signatures: by.iter().map(line).collect(), text }, checkpoint)
     }
 
+    // Promise tampering-is-found: A checkpoint counts with the signatures of more than half of the voters, and a node's
+    // next key counts only if the one before has signed it.
     #[test]
     fn more_than_half_of_those_who_vote_must_have_signed() {
         let ledger = ledger();
@@ -247,6 +249,7 @@ mod tests {
         );
     }
 
+    // Promise tampering-is-found.
     #[test]
     fn keys_follow_from_each_other_and_only_known_ones_count_where_some_are_known() {
         let mut ledger = ledger();

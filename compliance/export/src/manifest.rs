@@ -277,6 +277,7 @@ mod tests {
 
     const CLUSTER: &str = "00000000000000000000000000000009";
 
+    // Promise exports-are-whole.
     #[test]
     fn an_export_says_what_is_missing() {
         let folder = tempfile::tempdir().unwrap();

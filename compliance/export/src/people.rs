@@ -240,6 +240,7 @@ pub fn named_in<'a>(folder: impl Into<Folder<'a>>, shards: impl Iterator<Item = 
 mod tests {
     use super::*;
 
+    // Promise exports-are-whole.
     #[test]
     fn people_have_the_names_that_they_had_then() {
         let [erika, drawn] = [1, 2].map(|byte| PersonId::from_bytes([byte; 16]));

@@ -1,6 +1,8 @@
 //! The access matrix, as a text file that people review: `matrix.txt`. With HANSARD_BLESS=1 the file is written anew.
 //! What changes in it changes at a new feature level: see `docs/compatibility.md`.
 
+// Promise roles-are-enforced.
+
 use std::fmt::Write;
 use std::path::Path;
 

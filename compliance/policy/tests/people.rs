@@ -138,6 +138,7 @@ fn matrix(book: &Book) -> String {
     text
 }
 
+// Promise walls-hold.
 #[test]
 fn who_may_do_what_with_whom_is_as_reviewed() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/matrix_people.txt");
@@ -152,6 +153,7 @@ fn who_may_do_what_with_whom_is_as_reviewed() {
     assert_eq!(found.len(), reviewed.len(), "tests/matrix_people.txt has other lines");
 }
 
+// Promise manual-works: The manual's rule books load, and errors name line and key.
 #[test]
 fn the_books_of_the_manual_load_and_each_has_rules() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/policy.md");

@@ -3,6 +3,11 @@
 #
 #   deploy/k8s/play/run.sh HANSARD                                      upgrades and faults, in 3 to 4 minutes
 #   deploy/k8s/play/run.sh HANSARD upgrade|faults|restore [OPTION OF play.py …]
+#
+# Promise acked-is-durable: Nothing acknowledged is lost when Kubernetes, as the manifests ask, rolls and kills
+# processes, moves them to empty and to older disks, and loses them with their zone.
+# Promise rolling-upgrades: While all nodes and routers are replaced under load, no message waits for more than 3 s, or
+# 3 times as long as before. `--calm` asserts that, on a machine that does nothing else.
 set -eu
 
 [ $# -ge 1 ] || { echo "usage: $0 HANSARD [upgrade|faults|restore [OPTION …]]" >&2 && exit 2; }

@@ -50,6 +50,7 @@ mod tests {
 
     const SEND: Action = Action::SendMessage { room: ROOM };
 
+    // Promise walls-hold.
     #[test]
     fn what_was_judged_by_an_earlier_book_is_to_be_judged_again() {
         let mut world = World::with_bob(Role::Member);
@@ -92,6 +93,7 @@ mod tests {
         assert_eq!(world.page(BOB, 3).map(|page| page.gaps[0].reason), Ok(GapReason::BeforeMembership));
     }
 
+    // Promise walls-hold: A talk that the rules end can be read, and goes on when they allow it again.
     #[test]
     fn a_direct_talk_that_the_book_ends_is_read_and_goes_on_when_they_may_meet_again() {
         let mut world = World::empty();

@@ -25,6 +25,8 @@ mod tests {
 
     const CLOSE: Action = Action::Close { room: ROOM };
 
+    // Promise roles-are-enforced: A room that an operator closed can still be read by its members, and takes nothing
+    // more.
     #[test]
     fn a_closed_room_is_read_and_takes_nothing_more() {
         let mut world = World::with_room(Visibility::Public);

@@ -75,6 +75,8 @@ mod tests {
         (seq, world.shard.record_size() - size)
     }
 
+    // Promise exports-are-whole: The cluster keeps how far each worker is, and a worker's progress makes no entries to
+    // read.
     #[test]
     fn a_cursor_moves_forward_and_only_its_begin_and_its_end_are_entries() {
         let mut world = World::with_room(crate::model::room::Visibility::Private);

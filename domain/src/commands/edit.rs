@@ -59,6 +59,7 @@ mod tests {
         world.reload();
     }
 
+    // Promise members-only: Whoever may not see a message does not get it by an edit.
     #[test]
     fn who_came_after_a_message_does_not_get_its_text_by_an_edit() {
         let mut world = World::with_bob(Role::Member);

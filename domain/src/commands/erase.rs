@@ -114,6 +114,7 @@ mod tests {
         all
     }
 
+    // Promise erased-is-gone.
     #[test]
     fn an_erased_text_is_nowhere_and_the_tree_stays_as_it_was() {
         let mut world = World::with_bob(Role::Member);
@@ -162,6 +163,7 @@ mod tests {
         assert_eq!((count(&world, &first), count(&world, &other)), ((2, vec![]), (0, vec![])));
     }
 
+    // Promise erased-is-gone.
     #[test]
     fn an_edit_that_no_hold_can_keep_goes_with_its_message_however_late_it_came() {
         let edit = command(90, BOB, Action::EditMessage { room: ROOM, target: 3 }, &Content::text("my flu"));
@@ -188,6 +190,7 @@ mod tests {
         }
     }
 
+    // Promise holds-keep.
     #[test]
     fn nothing_is_erased_that_was_edited_since_it_was_judged() {
         let mut world = World::with_bob(Role::Member);
@@ -211,6 +214,7 @@ mod tests {
         assert_eq!(world.run_at(2, CID, Action::Erase { room: ROOM, holds: 0, changed }, &erase), Ok(6));
     }
 
+    // Promise holds-keep.
     #[test]
     fn nothing_is_erased_by_earlier_holds_than_the_shard_has_heard_of() {
         let mut world = World::with_bob(Role::Member);

@@ -103,6 +103,7 @@ mod tests {
         world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
     }
 
+    // Promise secrets-stay-secret.
     #[test]
     fn a_message_goes_with_its_edits_and_the_tree_still_verifies() {
         let mut world = World::with_bob(Role::Member);

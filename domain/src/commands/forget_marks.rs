@@ -125,6 +125,7 @@ mod tests {
         world
     }
 
+    // Promise retries-are-safe.
     #[test]
     fn requests_of_marks_go_by_steps_and_those_of_messages_stay() {
         let marks = 2 * LOOKED_AT as u64 + 200;

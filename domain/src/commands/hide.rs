@@ -74,6 +74,8 @@ mod tests {
         [rooms.items.len(), all.items.len(), one.len()]
     }
 
+    // Promise roles-are-enforced: A direct talk can be left: it is hidden and muted for that person alone, and all is
+    // there when it is opened again.
     #[test]
     fn a_direct_talk_is_left_for_oneself_alone_and_keeps_what_is_said() {
         let mut world = World::empty();

@@ -76,6 +76,7 @@ mod tests {
         assert_eq!(world.act(ANN, invite(CID, Role::Member)), Ok(5));
         assert_eq!(world.act(ANN, invite(PersonId::SYSTEM, Role::Member)), Err(Refusal::InvalidAction));
     }
+    // Promise roles-are-enforced.
     #[test]
     fn who_left_comes_back_only_by_their_own_wish() {
         let mut world = World::with_bob(Role::Member);

@@ -82,6 +82,7 @@ mod tests {
         }
     }
 
+    // Promise walls-hold.
     #[test]
     fn whom_the_rule_book_parts_from_those_who_were_there_reads_nothing_of_before() {
         let mut world = World::with_room(Visibility::Public);

@@ -129,6 +129,8 @@ mod tests {
         found.map(|file| file.name)
     }
 
+    // Promise files-are-scanned: A file can be opened by those who see its message, once its verdict is on record, and
+    // only as long as both hold.
     #[test]
     fn a_file_is_opened_once_it_is_clean_and_no_longer_than_that() {
         let mut world = World::with_bob(Role::Guest);
@@ -148,6 +150,7 @@ mod tests {
         assert_eq!(world.entry(ANN, 3).files.of(2), FileState::Infected);
     }
 
+    // Promise members-only.
     #[test]
     fn what_is_found_clean_after_a_removal_stays_closed_to_who_was_removed() {
         let mut world = World::with_bob(Role::Member);
@@ -160,6 +163,7 @@ mod tests {
         assert!(opens(&world, ANN, 3, 2).is_ok());
     }
 
+    // Promise files-are-scanned.
     #[test]
     fn an_edit_leaves_the_files_and_a_redaction_takes_them_away() {
         let mut world = World::with_bob(Role::Member);
@@ -175,6 +179,7 @@ mod tests {
         assert_eq!(judge(&mut world, 3, 1, FileState::Infected), Ok(7), "auditors may still see it");
     }
 
+    // Promise files-are-scanned.
     #[test]
     fn an_officer_releases_what_no_scanner_can_look_into_and_nothing_else() {
         let mut world = World::with_bob(Role::Member);

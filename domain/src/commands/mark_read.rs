@@ -68,6 +68,8 @@ mod tests {
         assert_eq!(world.act(CID, mark(1)), Err(Refusal::RoomUnknown));
     }
 
+    // Promise retries-are-safe: A read mark or a setting that is sent again undoes no later one, and leaves no stored
+    // request behind.
     #[test]
     fn marks_of_the_third_level_leave_no_request_behind_and_may_be_said_again() {
         let mut world = World::with_bob(Role::Member);

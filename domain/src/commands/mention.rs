@@ -140,6 +140,7 @@ mod tests {
         assert_eq!(seen(&world, CID), (vec![], vec![]), "it was said before");
     }
 
+    // Promise counts-are-right.
     #[test]
     fn edits_change_who_is_mentioned_and_a_redaction_leaves_nobody() {
         let mut world = World::with_bob(Role::Member);

@@ -67,6 +67,7 @@ mod tests {
         assert_eq!(world.shard.record_size(), size + 1);
     }
 
+    // Promise retries-are-safe.
     #[test]
     fn a_call_that_comes_late_undoes_no_later_one_and_nothing_else_remembers_it() {
         let mut world = World::with_bob(Role::Member);

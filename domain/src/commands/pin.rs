@@ -89,6 +89,7 @@ mod tests {
         assert_eq!(seen(&world, BOB), Ok(vec![]), "a redaction takes the pin away");
     }
 
+    // Promise members-only.
     #[test]
     fn guests_pin_nothing_and_who_came_later_sees_no_trace_of_older_pins() {
         let mut world = World::with_bob(Role::Guest);

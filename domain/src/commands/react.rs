@@ -138,6 +138,8 @@ mod tests {
         kinds.map(|kind| (kind.reaction, kind.count, kind.own)).collect()
     }
 
+    // Promise counts-are-right: A message's reactions are counted and bounded, never count as unread, and are told only
+    // to those who may see the message.
     #[test]
     fn reactions_are_entries_and_are_counted_beside_the_message() {
         let mut world = World::with_bob(Role::Guest);
@@ -171,6 +173,7 @@ mod tests {
         assert_eq!(seen(&world, BOB), [], "a redaction hides them too");
     }
 
+    // Promise counts-are-right.
     #[test]
     fn reactions_that_come_after_a_removal_are_not_told() {
         let mut world = World::with_bob(Role::Member);
@@ -190,6 +193,7 @@ mod tests {
         assert_eq!(kinds, ["ok", "back"], "nor what came while he was away");
     }
 
+    // Promise counts-are-right.
     #[test]
     fn the_kinds_of_a_message_are_bounded() {
         let mut world = World::with_bob(Role::Member);

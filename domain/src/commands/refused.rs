@@ -72,6 +72,7 @@ mod tests {
         assert_eq!(world.apply(vec![send]), [Outcome::Refused(Refusal::NotMember)], "the first answer stands");
     }
 
+    // Promise all-is-recorded: Of what was refused the record keeps who, what and why, and not the text.
     #[test]
     fn what_was_refused_to_be_said_is_not_kept_and_the_request_has_its_answer() {
         let mut world = World::with_room(Visibility::Public);

@@ -40,6 +40,7 @@ mod tests {
         assert_eq!(unread(&world.rows, BOB, &[ROOM]), Ok(vec![]));
     }
 
+    // Promise members-only.
     #[test]
     fn what_is_said_of_old_entries_tells_nothing_of_later_ones() {
         let mut world = World::with_room(Visibility::Public);

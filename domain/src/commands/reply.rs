@@ -104,6 +104,7 @@ mod tests {
         assert_eq!(threads(&world, BOB)[0].unread, 0);
     }
 
+    // Promise counts-are-right.
     #[test]
     fn a_redacted_reply_is_not_counted_and_a_redacted_root_keeps_its_thread() {
         let mut world = World::with_bob(Role::Member);
@@ -145,6 +146,7 @@ mod tests {
         assert_eq!(threads(&world, ANN)[0].replies, 2 * MAX_LATEST_REPLIES as u64);
     }
 
+    // Promise members-only: Whoever may not see a message sees no trace of it in threads, mentions, pins and counts.
     #[test]
     fn who_may_not_see_a_reply_sees_none_of_its_traces() {
         let mut world = World::with_bob(Role::Member);

@@ -59,6 +59,8 @@ mod tests {
         }
     }
 
+    // Promise backups-restore: A client that comes back with a seq that a restore has lost is told, and no seq is given
+    // out twice.
     #[test]
     fn whoever_comes_back_with_a_seq_that_was_lost_is_told() {
         let world = restored();
@@ -76,6 +78,7 @@ mod tests {
         assert_eq!(world.seqs(ANN), [1, 2, 3, 4, 1_000, 1_001]);
     }
 
+    // Promise backups-restore.
     #[test]
     fn pages_cover_what_was_lost_in_both_directions() {
         let world = restored();
@@ -108,6 +111,7 @@ mod tests {
         }
     }
 
+    // Promise backups-restore.
     #[test]
     fn a_mark_at_a_seq_that_was_lost_hides_nothing_new() {
         let mut world = restored();

@@ -224,6 +224,7 @@ mod tests {
         world.rows.iter().any(|(_, _, row)| row.windows(text.len()).any(|at| at == text.as_bytes()))
     }
 
+    // Promise content-is-judged-first.
     #[test]
     fn what_a_rule_finds_has_its_answer_and_is_an_entry_each_time() {
         let mut world = World::with_bob(Role::Member);
@@ -255,6 +256,7 @@ mod tests {
         world.reload();
     }
 
+    // Promise content-is-judged-first.
     #[test]
     fn what_is_held_is_seen_by_nobody_until_it_is_released_once() {
         let mut world = World::with_bob(Role::Member);
@@ -281,6 +283,7 @@ mod tests {
         world.reload();
     }
 
+    // Promise content-is-judged-first.
     #[test]
     fn an_edit_is_held_like_a_message_and_a_rejected_one_changes_nothing() {
         let mut world = World::with_bob(Role::Member);
@@ -303,6 +306,7 @@ mod tests {
         world.reload();
     }
 
+    // Promise erased-is-gone.
     #[test]
     fn what_was_never_said_goes_like_messages_and_who_rejected_it_stays_known() {
         let mut world = World::with_bob(Role::Member);

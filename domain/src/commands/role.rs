@@ -51,6 +51,8 @@ mod tests {
         assert_eq!(world.act(BOB, set(BOB, Role::Owner)), Ok(5), "a change that changes nothing");
     }
 
+    // Promise roles-are-enforced: An operator can make a member an owner, and nobody else can do so from outside the
+    // room.
     #[test]
     fn a_member_whom_an_operator_names_governs_the_room() {
         let mut world = World::with_bob(Role::Member);

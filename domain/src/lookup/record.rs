@@ -208,6 +208,7 @@ mod tests {
         entries.iter().map(|entry| (entry.header.index, text(entry), entry.is_in_sight())).collect()
     }
 
+    // Promise exports-are-whole.
     #[test]
     fn the_record_comes_by_index_without_holes_and_says_what_is_in_sight() {
         let mut world = World::with_room(Visibility::Private);

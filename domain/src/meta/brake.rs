@@ -295,6 +295,7 @@ mod tests {
         }
     }
 
+    // Promise brake-stops-spread.
     #[test]
     fn what_is_stopped_stays_so_for_a_day_unless_an_operator_lets_it_go_on() {
         let mut rows = MemRows::default();

@@ -113,6 +113,7 @@ fn revoking_a_person_raises_the_epoch() {
     assert_eq!(view.epoch, PersonEpoch { epoch: 2, not_before_s: 50 });
 }
 
+// Promise tokens-are-checked: A clock that was ahead once locks nobody out.
 #[test]
 fn a_record_that_is_ahead_revokes_no_tokens_that_are_yet_to_be_issued_and_a_repeated_request_says_the_same() {
     let mut world = World::founded();
@@ -249,6 +250,7 @@ fn a_revoked_token_whose_id_is_sealed_is_not_read_as_another() {
     assert!(rows::row(crate::store::rows::Table::Revoked, &row).is_err());
 }
 
+// Promise resources-are-bounded.
 #[test]
 fn who_brings_too_many_people_in_a_day_is_refused_and_who_comes_alone_is_not() {
     let mut world = World::founded();

@@ -179,6 +179,7 @@ fn a_replica_that_an_operator_has_moved_stays_where_it_is_though_meta_has_a_vote
     }
 }
 
+// Promise moves-are-online.
 #[test]
 fn leaderships_that_an_operator_has_taken_from_a_node_stay_where_they_are() {
     let mut view = view(&[(1, "a", Active), (2, "b", Active), (3, "c", Active)], 12);
@@ -242,6 +243,7 @@ fn a_relieved_node_keeps_nothing_that_it_has_won_while_another_was_away() {
     }
 }
 
+// Promise moves-are-online.
 #[test]
 fn replicas_that_an_operator_has_moved_stay_until_their_node_goes() {
     let nodes = [(1, "boston", Active), (2, "denver", Active), (3, "bangalore", Active), (4, "bangalore", Active)];

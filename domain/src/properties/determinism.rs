@@ -56,6 +56,7 @@ fn run(batches: &[Batch], joined: usize, cached: usize, reload: bool) -> Run {
 }
 
 proptest! {
+    // Promise replicas-agree: Rows follow from the log's batches, however many are committed at once.
     #[test]
     fn commits_caches_and_restarts_change_nothing(
         mut commands in any_commands(),
@@ -78,6 +79,7 @@ proptest! {
         prop_assert_eq!(one.rows, other.rows);
     }
 
+    // Promise replicas-agree.
     #[test]
     fn how_commands_are_cut_into_batches_shows_only_in_blocks(
         commands in any_commands(),

@@ -1,6 +1,8 @@
 //! The bytes of every format, as files. A test that fails here says that old data can't be read any more: raise the
 //! format's version and keep the old reader, instead of changing the file.
 
+// Promise rolling-upgrades: Formats on disk and on the wire are fixed.
+
 use std::fmt::Write;
 use std::path::Path;
 

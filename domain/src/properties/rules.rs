@@ -181,6 +181,7 @@ fn check_talk(rows: &MemRows, id: RoomId, entries: &[Entry]) -> Result<(), TestC
 }
 
 proptest! {
+    // Promise members-only.
     #[test]
     fn rooms_keep_their_promises(commands in any_commands(), size in 1usize..20, limit in 1usize..5) {
         let mut rows = MemRows::default();

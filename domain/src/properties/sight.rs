@@ -107,6 +107,7 @@ fn check(rows: &MemRows, person: PersonId, id: RoomId, follower: &Follower) -> R
 proptest! {
     #![proptest_config(a_quarter())]
 
+    // Promise members-only.
     #[test]
     fn every_path_shows_a_person_the_same(commands in any_commands(), size in 1usize..20) {
         let mut rows = MemRows::default();

@@ -1,5 +1,7 @@
 //! The golden files of the formats that the third feature level added: see `golden`.
 
+// Promise rolling-upgrades.
+
 use super::golden::{golden, rows_of};
 use crate::base::ids::{ClusterId, GroupId, PersonId, RequestId, ShardId};
 use crate::base::refusal::Refusal;

@@ -92,6 +92,7 @@ mod tests {
         }
     }
 
+    // Promise rolling-upgrades.
     #[test]
     fn programs_stop_at_the_first_batch_of_a_level_that_they_cannot_serve() {
         let at = |level| Batch {

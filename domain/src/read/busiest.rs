@@ -135,6 +135,7 @@ mod tests {
         assert_eq!(found(&world, 0, 1).people[0].0, ANN);
     }
 
+    // Promise brake-stops-spread.
     #[test]
     fn a_flood_is_estimated_by_some_of_its_entries() {
         let mut world = World::with_bob(Role::Member);

@@ -71,6 +71,7 @@ mod tests {
         found.iter().map(|(_, entry)| (entry.seq, entry.changed_by, text(entry))).collect()
     }
 
+    // Promise search-is-safe.
     #[test]
     fn messages_read_as_each_person_may_see_them_now() {
         let mut world = World::with_room(Visibility::Private);

@@ -117,6 +117,7 @@ mod tests {
     use crate::rules::rule_id::RuleId;
     use crate::testkit::{ANN, BOB, CID, ROOM, World, command};
 
+    // Promise brake-stops-spread.
     #[test]
     fn what_was_sent_is_found_also_where_one_has_left_and_operators_redact_it_without_being_there() {
         let mut world = World::with_bob(Role::Member);
@@ -168,6 +169,8 @@ mod tests {
         assert_eq!(answers(&world, 0), Ok(false));
     }
 
+    // Promise brake-stops-spread.
+    // Promise walls-hold.
     #[test]
     fn what_the_brake_stops_is_refused_for_good_and_only_where_one_could_speak() {
         // Files that the rule book keeps out, likewise.

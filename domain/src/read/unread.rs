@@ -193,6 +193,8 @@ mod tests {
         }
     }
 
+    // Promise counts-are-right: Unread counts include neither one's own messages nor redacted ones, and their cost is
+    // bounded.
     #[test]
     fn ones_own_and_redacted_messages_are_not_unread() {
         let mut world = World::with_bob(Role::Member);
@@ -210,6 +212,7 @@ mod tests {
         assert_eq!((messages(&world, ANN), messages(&world, BOB)), (2, 1));
     }
 
+    // Promise counts-are-right.
     #[test]
     fn what_is_looked_at_is_bounded_and_the_rest_is_told_by_rows() {
         let mut world = World::with_bob(Role::Member);

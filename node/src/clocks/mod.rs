@@ -281,6 +281,7 @@ mod tests {
         (clock.clone(), Clocks::new(clock))
     }
 
+    // Promise time-goes-forward.
     #[test]
     fn who_is_far_from_a_majority_that_agrees_is_wrong_and_nobody_else_is() {
         let wrong = |others: &[i64]| {
@@ -313,6 +314,7 @@ mod tests {
         assert_eq!(clocks.wrong(), None);
     }
 
+    // Promise time-goes-forward.
     #[test]
     fn a_clock_that_a_majority_has_found_wrong_stays_so_while_the_last_of_them_contradicts_it() {
         let (clock, clocks) = clocks();
@@ -358,6 +360,7 @@ mod tests {
         assert_eq!(clocks.wrong(), None, "nobody else has come, and of two nobody can tell");
     }
 
+    // Promise holds-keep.
     #[test]
     fn what_ends_for_good_goes_by_a_time_that_most_of_all_nodes_have_reached() {
         let (clock, clocks) = clocks();

@@ -192,6 +192,7 @@ mod tests {
         }
     }
 
+    // Promise holds-keep.
     #[test]
     fn a_time_that_has_leapt_is_believed_after_a_day_and_that_of_before_goes_on() {
         let mut node = Node::new();
@@ -205,6 +206,7 @@ mod tests {
         assert_eq!((node.now_us() - YEARS, node.disbelieved()), (NOW + 3 * DAY + HOUR / 60, None));
     }
 
+    // Promise holds-keep.
     #[test]
     fn no_restart_makes_a_leap_credible_and_none_forgets_how_long_it_was_looked_at() {
         let mut node = Node::new();

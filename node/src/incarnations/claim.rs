@@ -113,6 +113,7 @@ mod tests {
         assert_eq!(next.objection(&noted(life(2, 9), 99)), None, "nobody else has heard of that one");
     }
 
+    // Promise stale-nodes-stay-out.
     #[test]
     fn who_goes_on_from_an_older_copy_is_found_out_by_whoever_knows_more() {
         let older = claim(&[life(3, 1), life(4, 2)], 70, 90);

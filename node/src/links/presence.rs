@@ -107,6 +107,7 @@ mod tests {
         assert_eq!(presences.all(now).collect::<Vec<_>>(), [presence(8, 1)]);
     }
 
+    // Promise presence-is-current.
     #[test]
     fn presence_that_is_not_told_again_is_told_to_nobody() {
         let (mut presences, now) = (Presences::default(), Instant::now());

@@ -40,6 +40,7 @@ impl ProviderKeyCache {
 mod tests {
     use super::*;
 
+    // Promise tokens-are-checked.
     #[test]
     fn the_newest_keys_of_each_provider_are_remembered() {
         let kept = ProviderKeyCache::default();

@@ -41,6 +41,7 @@ impl Turns {
 mod tests {
     use super::*;
 
+    // Promise directory-is-followed.
     #[test]
     fn a_turn_is_one_routers_until_it_is_silent() {
         let (turns, start) = (Turns::default(), Instant::now());

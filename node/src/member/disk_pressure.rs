@@ -29,6 +29,7 @@ impl DiskPressure {
 mod tests {
     use super::*;
 
+    // Promise full-disk-loses-nothing.
     #[test]
     fn a_disk_is_full_until_it_has_had_room_for_a_minute() {
         let (pressure, start) = (DiskPressure::default(), Instant::now());

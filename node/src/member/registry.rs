@@ -217,6 +217,7 @@ mod tests {
         NodeInfo { id: 7, name: "n7".into(), site: "s".into(), address: address.into() }
     }
 
+    // Promise heals-itself.
     #[tokio::test(start_paused = true)]
     async fn a_nodes_own_newest_word_counts_whatever_others_say() {
         let registry = NodeRegistry::new(SILENCE);

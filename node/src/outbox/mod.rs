@@ -401,6 +401,7 @@ mod tests {
         assert!(frame.is_unique());
     }
 
+    // Promise resources-are-bounded.
     #[tokio::test]
     async fn signals_that_name_many_rooms_leave_in_parts() {
         let outbox = Outbox::default();

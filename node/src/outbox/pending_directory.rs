@@ -132,6 +132,8 @@ mod tests {
         assert_eq!(untold.take(), None);
     }
 
+    // Promise revoked-within-a-second: However much was ever revoked, a restarted router is told all of it before it
+    // admits anybody.
     #[test]
     fn a_newcomer_is_told_all_that_was_ever_revoked_in_short_messages_and_only_then_that_it_is_fresh() {
         const PEOPLE: usize = 200_000;
@@ -170,6 +172,7 @@ mod tests {
         assert_eq!((tokens.len(), people.len()), (MAX_REVOKED_TOKENS + 1, PEOPLE));
     }
 
+    // Promise revoked-within-a-second.
     #[test]
     fn the_largest_placement_fits_a_message() {
         let text = "x".repeat(MAX_NODE_TEXT_BYTES);

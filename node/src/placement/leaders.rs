@@ -46,6 +46,7 @@ mod tests {
         ShardId::from_bytes([number; 16])
     }
 
+    // Promise moves-are-online: Balancing hands no leadership back and forth, however many nodes there are.
     /// Node 1 has replicas of shards 1 and 2, node 2 of 1 and 3, and shard 4 is elsewhere.
     #[test]
     fn nodes_that_know_different_shards_see_the_same_leaders() {

@@ -31,6 +31,7 @@ mod tests {
         ShardId::from_bytes(id)
     }
 
+    // Promise fast-failover.
     #[test]
     fn of_two_exactly_one_precedes_and_the_order_has_no_circles() {
         for shard in (0..=255).map(shard) {

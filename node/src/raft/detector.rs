@@ -196,6 +196,7 @@ mod tests {
         io::ErrorKind::ConnectionRefused.into()
     }
 
+    // Promise fast-failover.
     #[tokio::test]
     async fn a_node_has_ended_when_its_streams_are_gone_and_its_address_refuses() {
         let detector = Arc::new(Detector::new());

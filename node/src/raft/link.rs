@@ -290,6 +290,8 @@ mod tests {
         link.answered(wire::ConsensusResponse { id, answer: None });
     }
 
+    // Promise resources-are-bounded: On a slow link, what waits is bounded by bytes, votes and signs of life leave
+    // first, and what was given up is not sent.
     #[tokio::test(start_paused = true)]
     async fn senders_wait_when_many_bytes_wait_and_votes_and_beats_do_not() {
         let (link, mut outgoing) = Link::new();
@@ -324,6 +326,7 @@ mod tests {
         assert_eq!(written(&mut outgoing).len(), receipts.len());
     }
 
+    // Promise resources-are-bounded.
     #[tokio::test(start_paused = true)]
     async fn what_nobody_awaits_is_not_sent_and_gives_its_room_to_what_is_queued_instead() {
         let (link, mut outgoing) = Link::new();
@@ -355,6 +358,7 @@ mod tests {
         assert_eq!(written(&mut outgoing), [6, 7], "what has left is not overtaken");
     }
 
+    // Promise resources-are-bounded.
     #[tokio::test(start_paused = true)]
     async fn the_time_of_an_append_begins_when_it_leaves_and_counts_what_is_on_the_way() {
         let (link, mut outgoing) = Link::new();

@@ -287,6 +287,8 @@ mod tests {
         assert!(!is_history(&append(None, Some(1_000))), "a heartbeat is no history");
     }
 
+    // Promise moves-are-online: Old entries are sent without a limit when new ones wait for them, as there is no quorum
+    // without the replica that catches up.
     #[test]
     fn commits_stall_when_entries_wait_and_none_is_committed_for_long() {
         let (mut commits, now) = (Commits::default(), Instant::now());

@@ -172,6 +172,7 @@ impl Pacer {
 mod tests {
     use super::*;
 
+    // Promise moves-are-online: Snapshots are sent and taken in no faster than is allowed.
     #[tokio::test(start_paused = true)]
     async fn the_rate_is_held_however_many_come_and_rests_are_not_saved_up() {
         let pacer = Arc::new(Pacer::new(1_000));
@@ -195,6 +196,7 @@ mod tests {
         assert!(took >= Duration::from_millis(4_900) && took < Duration::from_millis(5_000), "{took:?}");
     }
 
+    // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
     async fn old_entries_keep_the_rate_and_new_ones_let_more_of_them_pass() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
@@ -210,6 +212,7 @@ mod tests {
         assert_eq!(transfers.history_bytes(), 1_000_400);
     }
 
+    // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
     async fn a_rate_that_was_not_held_is_no_debt() {
         let transfers = Transfers::new(1_000, Duration::ZERO);
@@ -234,6 +237,7 @@ mod tests {
         assert_eq!(transfers.history_bytes(), 30 * 100 * 100 + 300 + 1_000_000);
     }
 
+    // Promise moves-are-online.
     #[tokio::test(start_paused = true)]
     async fn two_snapshots_are_sent_at_once_and_metas_besides() {
         let transfers = Transfers::new(1, Duration::ZERO);

@@ -336,6 +336,7 @@ impl Settling<'_> {
 mod tests {
     use super::*;
 
+    // Promise backups-restore.
     #[test]
     fn rooms_go_on_beyond_all_that_can_have_been_given_out() {
         let (second, day) = (1_000_000, 86_400 * 1_000_000);

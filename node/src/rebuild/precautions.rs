@@ -148,6 +148,8 @@ mod tests {
         }
     }
 
+    // Promise holds-keep: After a restore nothing expires, and no pending act takes effect by itself, until people have
+    // looked for what was lost.
     #[test]
     fn nothing_is_erased_by_rules_until_people_have_looked_for_lost_holds() {
         let mut world = World::new();
@@ -160,6 +162,7 @@ mod tests {
         assert!(held[0].has_time(0) && held[0].has_time(NOW_US), "all of it is kept");
     }
 
+    // Promise holds-keep.
     #[test]
     fn no_act_takes_effect_by_itself_that_may_have_been_refused() {
         let mut world = World::new();

@@ -350,6 +350,7 @@ mod tests {
         directory
     }
 
+    // Promise backups-restore.
     /// The bugs `recovery-needs-flush` and `recovery-by-old-voters` make it fail; see docs/testing.md.
     #[test]
     fn the_log_of_a_killed_node_has_all_and_says_whose_disks_it_takes() {
@@ -389,6 +390,7 @@ mod tests {
         assert_eq!((again.view.cluster, again.view.before), (Some(cluster), vec![CLUSTER]));
     }
 
+    // Promise backups-restore.
     #[test]
     fn a_node_that_has_given_its_replica_away_does_not_count_for_it() {
         let folder = tempfile::tempdir().unwrap();

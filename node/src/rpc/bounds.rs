@@ -171,6 +171,7 @@ mod tests {
         ShardId::from_bytes([number; 16])
     }
 
+    // Promise resources-are-bounded: Pages are bounded by their bytes; a shard that stalls leaves room for the others.
     #[tokio::test]
     async fn a_shard_that_stalls_leaves_room_for_the_pages_of_others() {
         let mut bounds = Bounds::new();

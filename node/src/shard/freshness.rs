@@ -65,6 +65,7 @@ mod tests {
         clock.advance(time.as_micros() as i64);
     }
 
+    // Promise reads-are-fresh.
     #[tokio::test]
     async fn age_counts_from_before_the_question_and_one_answer_serves_many() {
         let (clock, fresh) = fresh();
@@ -81,6 +82,8 @@ mod tests {
         assert_eq!(fresh.within(SECOND / 2, slowly(true)).await, None, "the answer came too late for so little");
     }
 
+    // Promise reads-are-fresh: The age of a page includes the time in which the machine slept, or its hypervisor had it
+    // paused.
     /// The clock that timers go by stands still all the while.
     #[tokio::test(start_paused = true)]
     async fn the_time_in_which_the_machine_slept_or_was_paused_counts() {

@@ -74,6 +74,7 @@ mod tests {
 
     use super::*;
 
+    // Promise resources-are-bounded: Reads of rows take eight threads a node, however many come at once.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn many_readers_share_few_threads_and_hold_up_nobody() {
         let (readers, gate) = (Readers::start(), Arc::new(Semaphore::new(0)));
@@ -100,6 +101,7 @@ mod tests {
         assert_eq!(most.load(Ordering::SeqCst), THREADS);
     }
 
+    // Promise resources-are-bounded.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn who_gives_up_gives_its_place_back_and_a_panic_is_told() {
         let readers = Readers::start();

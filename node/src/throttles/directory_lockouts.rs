@@ -90,6 +90,7 @@ impl DirectoryLockouts {
 mod tests {
     use super::*;
 
+    // Promise sign-in-is-safe: Nobody is locked out of Windows by the sign-in page.
     #[test]
     fn a_directory_never_hears_of_enough_wrong_passwords_to_lock_an_account() {
         let (lockouts, start) = (DirectoryLockouts::default(), Instant::now());

@@ -105,6 +105,8 @@ mod tests {
         numbers.map(|number| PersonId::from_bytes([number; 16])).collect()
     }
 
+    // Promise directory-is-followed: A directory that would lock out many people at once, by SCIM or LDAP, is held
+    // until an operator lets it go on.
     #[test]
     fn a_few_leave_at_once_and_many_are_held() {
         let (leavers, start) = (MassLockoutGuard::default(), Instant::now());
@@ -117,6 +119,7 @@ mod tests {
         assert_eq!(leavers.add(&people(10..20), 5, false, start + HELD), (11, true), "all of a look together");
     }
 
+    // Promise directory-is-followed.
     #[test]
     fn who_still_asks_for_many_when_the_stop_ends_is_held_on() {
         let (leavers, start) = (MassLockoutGuard::default(), Instant::now());

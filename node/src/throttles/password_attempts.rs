@@ -81,6 +81,7 @@ fn bucket<K: Eq + Hash>(
 mod tests {
     use super::*;
 
+    // Promise sign-in-is-safe: Wrong passwords are counted over all routers.
     #[test]
     fn guesses_are_bounded_and_the_owner_still_comes_in_from_home() {
         let (guesses, start) = (PasswordAttempts::default(), Instant::now());

@@ -9,6 +9,7 @@ use crate::{
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
 
+// Promise heals-itself: A cluster comes back though all its addresses have changed, and so does a node that has moved.
 /// Nothing but the configuration knows where anybody is: memberships and meta's rows all have old addresses.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_cluster_whose_addresses_have_all_changed_comes_back() {
@@ -32,6 +33,7 @@ async fn a_cluster_whose_addresses_have_all_changed_comes_back() {
     cluster.shutdown().await;
 }
 
+// Promise heals-itself.
 /// The others know it by its own word, before meta has taken its new address.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_has_moved_is_found_by_those_who_never_heard_of_its_new_address() {

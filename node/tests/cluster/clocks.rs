@@ -45,6 +45,7 @@ async fn metric(cluster: &Cluster, at: usize, name: &str, wanted: impl Fn(f64) -
     panic!("{name} is not as wanted in a minute:\n{last}");
 }
 
+// Promise time-goes-forward.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_whose_clock_is_wrong_leads_nothing_until_it_is_right_and_says_so() {
     let mut cluster = Cluster::start(3).await;

@@ -72,6 +72,7 @@ async fn a_feed_has_every_entry_once_while_its_leader_is_killed() {
     cluster.shutdown().await;
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_link_that_does_not_read_lags_and_catches_up_without_hole_or_double() {
     let cluster = Cluster::start(1).await;

@@ -35,6 +35,7 @@ async fn three_empty_nodes_found_one_cluster_and_keep_it() {
     cluster.shutdown().await;
 }
 
+// Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_wiped_node_comes_back_under_a_new_id_and_founds_nothing() {
     let mut cluster = Cluster::start(3).await;
@@ -91,6 +92,7 @@ async fn a_foreign_cluster_is_refused() {
     ours.shutdown().await;
 }
 
+// Promise stale-nodes-stay-out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn two_nodes_on_one_directory_are_refused() {
     let dir = tempfile::tempdir().unwrap();

@@ -11,6 +11,8 @@ fn ring(key: u8) -> Arc<Keyring> {
     Arc::new(Keyring::new(ClusterKey::new([key; 32])))
 }
 
+// Promise secrets-stay-secret: Sealed data without its key, and a node without the others' key, are refused, and the
+// error says what to do; the key's copy opens with its passphrase alone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_lacks_the_others_cluster_key_is_told_so_at_its_start_and_joins_nobody() {
     let (dir, address) = (tempfile::tempdir().unwrap(), free_address());

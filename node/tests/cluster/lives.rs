@@ -49,6 +49,8 @@ fn traces(dir: &Path) -> BTreeMap<PathBuf, (u64, SystemTime)> {
     files(dir).into_iter().map(trace).collect()
 }
 
+// Promise stale-nodes-stay-out: A node whose data was put back to an older copy takes no part, and nothing in it is
+// touched.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn an_older_copy_of_a_nodes_data_is_refused_untouched_and_the_node_may_join_anew() {
     let mut cluster = Cluster::start(3).await;
@@ -79,6 +81,8 @@ async fn an_older_copy_of_a_nodes_data_is_refused_untouched_and_the_node_may_joi
     cluster.shutdown().await;
 }
 
+// Promise stale-nodes-stay-out: A node that was put back to a copy made while it ran takes no part either, unless the
+// copy lacks only its last seconds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() {
     let mut cluster = Cluster::start(3).await;
@@ -125,6 +129,8 @@ async fn a_copy_of_a_running_node_is_refused_by_who_has_noted_how_far_it_came() 
     cluster.shutdown().await;
 }
 
+// Promise stale-nodes-stay-out: A node that was decommissioned ends, says so, and is turned away when it is switched on
+// again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_was_decommissioned_ends_and_does_not_come_back() {
     let mut cluster = Cluster::start(3).await;

@@ -52,6 +52,7 @@ async fn talk_at(router: &Router, node: u64) -> (RoomId, ShardId) {
     panic!("the node does not come to lead {shard}");
 }
 
+// Promise audits-are-scoped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_direct_talk_is_not_exported_by_a_scope_that_its_node_did_not_know_of() {
     let mut cluster = Cluster::start(3).await;

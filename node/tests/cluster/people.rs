@@ -29,6 +29,7 @@ fn named(subject: &str, only_known: bool) -> Call {
     Call::ResolvePerson(wire::ResolvePerson { issuer, subject, only_known, ..wire::ResolvePerson::default() })
 }
 
+// Promise one-person-one-account.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn who_is_only_looked_up_gets_no_id() {
     let cluster = Cluster::start(3).await;
@@ -85,6 +86,7 @@ async fn a_revocation_reaches_every_link_and_cuts_the_person_off() {
     cluster.shutdown().await;
 }
 
+// Promise roles-are-enforced.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn only_operators_operate_and_only_current_epochs_count() {
     let cluster = Cluster::start(1).await;
@@ -106,6 +108,7 @@ async fn only_operators_operate_and_only_current_epochs_count() {
     cluster.shutdown().await;
 }
 
+// Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_refused_command_is_recorded_once_in_the_home_shard_whichever_node_refuses_it() {
     let cluster = Cluster::start(3).await;

@@ -43,6 +43,7 @@ fn state(status: &Status, id: u64) -> u32 {
     node.map_or(0, |node| node.state)
 }
 
+// Promise moves-are-online.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_joins_and_another_leaves_while_messages_flow() {
     let mut cluster = Cluster::start(3).await;
@@ -87,6 +88,8 @@ async fn a_node_joins_and_another_leaves_while_messages_flow() {
     cluster.shutdown().await;
 }
 
+// Promise moves-are-online: Leaders and replicas that an operator has placed stay, and a shard whose chosen leader is
+// away has another one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
     let cluster = Cluster::start(3).await;
@@ -122,6 +125,7 @@ async fn what_an_operator_hands_over_stays_until_the_shard_is_rebalanced() {
     cluster.shutdown().await;
 }
 
+// Promise full-disk-loses-nothing.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
     let mut cluster = Cluster::start(3).await;
@@ -148,6 +152,8 @@ async fn a_node_whose_disk_is_nearly_full_leads_nothing_while_others_can() {
     cluster.shutdown().await;
 }
 
+// Promise full-disk-loses-nothing: A node whose disk is nearly full refuses by name, and leads nothing that others can
+// lead.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_without_room_says_so() {
     let mut cluster = Cluster::start(1).await;

@@ -41,6 +41,7 @@ impl Ca {
     }
 }
 
+// Promise links-are-encrypted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn roles_are_told_by_certificates() {
     let (ca, dir) = (Ca::new(), tempfile::tempdir().unwrap());
@@ -83,6 +84,7 @@ async fn get(address: &str, path: &str) -> String {
     answer
 }
 
+// Promise secrets-stay-secret.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn probes_and_metrics_are_on_a_listener_of_their_own() {
     let cluster = Cluster::start(1).await;

@@ -20,6 +20,8 @@ async fn confirmed(cluster: &Cluster, router: &Router) -> (usize, Status) {
     }
 }
 
+// Promise status-is-true: The cluster's status has all that was acknowledged before it was asked for, or says that it
+// may not.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_there_is_none() {
     let mut cluster = Cluster::start(3).await;
@@ -49,6 +51,8 @@ async fn a_confirmed_status_has_all_that_was_acknowledged_and_without_a_quorum_t
     cluster.shutdown().await;
 }
 
+// Promise status-is-true: The status tells what each replica itself says that it has, and a node without a quorum does
+// not say that it leads.
 /// Each of these is what its node has, not what the shard's leader believes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn the_status_tells_what_each_replica_has_by_its_own_word() {
@@ -70,6 +74,7 @@ async fn the_status_tells_what_each_replica_has_by_its_own_word() {
     cluster.shutdown().await;
 }
 
+// Promise status-is-true.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn who_is_left_without_a_quorum_does_not_go_on_saying_that_it_leads() {
     let mut cluster = Cluster::start(3).await;

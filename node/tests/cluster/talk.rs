@@ -50,6 +50,7 @@ async fn said(router: &Router, person: PersonId, room: RoomId) -> Vec<(PersonId,
     said.collect()
 }
 
+// Promise counts-are-right.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn who_is_absent_answers_once_and_never_an_answer() {
     let cluster = Cluster::start(1).await;
@@ -78,6 +79,8 @@ async fn who_is_absent_answers_once_and_never_an_answer() {
     cluster.shutdown().await;
 }
 
+// Promise counts-are-right: A mention of a group reaches those who are in it when the message is sent. An absent
+// person's automatic answer is given once for each sender and absence, and never to another such answer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_group_is_told_as_it_is_when_a_message_is_sent() {
     let cluster = Cluster::start(1).await;

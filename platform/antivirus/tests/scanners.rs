@@ -24,6 +24,7 @@ async fn scan(scanner: &Scanner, content: &[u8]) -> Result<Verdict, ScanError> {
     scanner.scan(content.len() as u64, || pieces.clone().into_iter()).await
 }
 
+// Promise files-are-scanned.
 #[tokio::test]
 async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
     let mut clamd = Clamd::start(SAFE);
@@ -56,6 +57,7 @@ async fn the_harmless_file_is_found_behind_100_mb_and_clean_files_are_clean() {
     assert!(matches!(away, Err(ScanError::Unavailable { .. })), "{away:?}");
 }
 
+// Promise files-are-scanned: A scanner that lets something pass unseen gives no verdicts.
 #[tokio::test]
 async fn a_scanner_that_lets_something_pass_is_told_what_to_change() {
     for (without, remedy) in [
@@ -157,6 +159,7 @@ impl Content for Deadly<'_> {
     }
 }
 
+// Promise files-are-scanned.
 #[tokio::test]
 async fn who_is_killed_half_way_or_talks_nonsense_gives_no_verdict() {
     let mut clamd = Clamd::start(SAFE);

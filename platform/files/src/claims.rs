@@ -253,6 +253,7 @@ mod tests {
         ticket
     }
 
+    // Promise files-stay-whole.
     #[tokio::test]
     async fn a_file_is_one_messages_and_goes_with_it() {
         let (_folder, files) = store();
@@ -303,6 +304,7 @@ mod tests {
         assert!(matches!(files.begin(&Ticket::draw(), &about(5)).await, Err(FilesError::TooManyUploads)));
     }
 
+    // Promise erased-is-gone.
     #[tokio::test]
     async fn a_file_of_a_message_that_is_held_stays_until_that_is_said_or_gone() {
         let (_folder, files) = store();

@@ -111,6 +111,7 @@ mod tests {
         out
     }
 
+    // Promise bad-input-is-refused.
     #[test]
     fn pictures_get_small_and_bombs_and_pages_get_none() {
         let made = small(&png(RgbImage::from_pixel(1_600, 400, Rgb([200, 30, 30])))).unwrap();

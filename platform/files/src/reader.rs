@@ -101,6 +101,7 @@ mod tests {
     use super::*;
     use crate::testkit::{about, store, text};
 
+    // Promise files-stay-whole.
     #[tokio::test]
     async fn any_range_is_read_over_the_edges_of_parts_and_segments() {
         let (folder, files) = store();

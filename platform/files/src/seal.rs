@@ -145,6 +145,7 @@ mod tests {
         assert_eq!([0, 16, 32, SALT + SEALED + 3].map(|size| plain_bytes(size as u64)), [None; 4]);
     }
 
+    // Promise files-stay-whole: What was changed, cut or swapped in the store is found.
     #[test]
     fn changed_cut_and_swapped_segments_are_found() {
         let ticket = Ticket::draw();

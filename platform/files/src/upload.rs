@@ -206,6 +206,7 @@ mod tests {
     use super::*;
     use crate::testkit::{about, store, text};
 
+    // Promise files-stay-whole: An upload goes on where it broke, at any router, and belongs to one message.
     #[tokio::test]
     async fn a_broken_upload_goes_on_elsewhere_and_all_of_it_is_there() {
         let (_folder, files) = store();

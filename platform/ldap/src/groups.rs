@@ -244,6 +244,8 @@ mod tests {
         group.members.iter().map(String::as_str).collect()
     }
 
+    // Promise directory-is-followed: Whoever is in a group of the directory, by whatever way, is in it here; a person
+    // whom one domain controller does not have yet stays in.
     #[test]
     fn who_is_in_a_group_within_a_group_is_in_it() {
         let found = [
@@ -272,6 +274,7 @@ mod tests {
         assert_eq!(members(&joined("id", &found, &inner, &people)[2]), ["ann", "cleo"]);
     }
 
+    // Promise directory-is-followed.
     #[test]
     fn who_has_a_group_as_the_primary_one_is_in_it() {
         // A SID ends with the group's number in its domain, little-endian: 513 are Domain Users.

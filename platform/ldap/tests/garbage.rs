@@ -60,6 +60,7 @@ async fn garbage_is_told_at_once_and_the_next_question_has_a_connection_of_its_o
     }
 }
 
+// Promise bad-input-is-refused.
 #[tokio::test]
 async fn an_answer_that_is_nested_without_end_overflows_no_stack_also_before_the_line_is_encrypted() {
     let sequence = |within: u32| [&[0x30, 0x84][..], &(6 * within).to_be_bytes()].concat();

@@ -168,6 +168,8 @@ mod tests {
         assert_eq!(queue.first.items.len(), 1);
     }
 
+    // Promise clients-are-isolated: Whoever sends all that is permitted keeps nobody from speaking: people take turns,
+    // and nobody is refused while there is room.
     #[test]
     fn nobody_gives_way_while_there_is_room_and_then_whoever_has_most() {
         let mut queue = FairQueue::new(10, 2);

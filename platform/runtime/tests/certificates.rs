@@ -34,6 +34,7 @@ async fn meet_over_a_renewal(before: &Ca, after: &Ca) -> [bool; 2] {
     [meet(&old.0, &new.1).await, meet(&new.0, &old.1).await]
 }
 
+// Promise links-are-encrypted.
 /// So `components/cert-manager` has it keep its key.
 #[tokio::test]
 async fn an_authority_that_keeps_its_key_can_be_renewed_while_all_are_linked() {
@@ -43,6 +44,8 @@ async fn an_authority_that_keeps_its_key_can_be_renewed_while_all_are_linked() {
     assert_eq!(meet_over_a_renewal(&before, &ca()).await, [false, false], "with another key they part");
 }
 
+// Promise links-are-encrypted: Nodes, routers and clients accept the certificates of `make-secrets.sh`; an authority
+// that keeps its key can be renewed at any time.
 #[tokio::test]
 async fn what_make_secrets_makes_is_taken_by_nodes_routers_and_clients() {
     const NAME: &str = "hansard.example.com";

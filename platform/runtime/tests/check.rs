@@ -1,5 +1,7 @@
 //! A certificate is checked before anybody shows it.
 
+// Promise bad-input-is-refused.
+
 mod support;
 
 use hansard_runtime::net::{Role, TlsPaths};
@@ -25,6 +27,7 @@ fn what_others_would_refuse_is_told_with_its_file() {
     assert!(refused(&misfit, Role::Node).contains("key belongs to the certificate"));
 }
 
+// Promise faults-are-visible.
 #[test]
 fn a_certificate_that_has_expired_is_refused_whoever_it_is_for() {
     let directory = tempfile::tempdir().unwrap();

@@ -75,6 +75,8 @@ async fn closed(stream: &mut DuplexStream) {
     stream.read_to_end(&mut Vec::new()).await.unwrap();
 }
 
+// Promise clients-are-isolated: TLS handshakes that never end hold up nobody at another address, and their own address
+// no longer than they last.
 #[tokio::test(start_paused = true)]
 async fn silent_connections_of_one_address_hold_up_nobody_else() {
     let tls = node();
@@ -89,6 +91,7 @@ async fn silent_connections_of_one_address_hold_up_nobody_else() {
     assert_eq!(stage.incoming.refused().get(), over.len() as u64);
 }
 
+// Promise clients-are-isolated.
 #[tokio::test(start_paused = true)]
 async fn an_address_gets_its_share_back_when_its_handshakes_end() {
     let tls = node();
@@ -121,6 +124,8 @@ async fn without_tls_there_are_no_handshakes_to_bound() {
     assert_eq!(stage.incoming.refused().get(), 0);
 }
 
+// Promise clients-are-isolated: Connections on which nobody is admitted are bounded by address and do not stay; a token
+// that waits for an unknown key takes no call's place.
 #[tokio::test(start_paused = true)]
 async fn strangers_from_one_address_are_bounded_and_do_not_stay_and_who_is_admitted_counts_no_more() {
     let mut stage = Stage::of(|crowd| public_incoming(crowd, None));

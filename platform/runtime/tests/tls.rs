@@ -130,6 +130,7 @@ async fn a_silent_connection_holds_up_nobody() {
     tokio::time::timeout(Duration::from_secs(2), call(&address, Some(node), Role::Node)).await.unwrap().unwrap();
 }
 
+// Promise tokens-are-checked.
 #[tokio::test]
 async fn changed_files_are_taken_up() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());

@@ -97,6 +97,7 @@ mod tests {
 
     const FAST: u32 = 5_000;
 
+    // Promise brake-stops-spread.
     #[test]
     fn whoever_floods_waits_in_a_browser_and_programs_only_where_operators_say_so() {
         let now = Instant::now();

@@ -234,6 +234,7 @@ mod tests {
         [refuse::overloaded("calls to a node", 1), full, refuse::unavailable(reason::NO_LEADER, "nobody leads")]
     }
 
+    // Promise all-is-recorded.
     #[test]
     fn what_may_have_been_recorded_is_sent_again_as_it_was() {
         let (refusals, _) = refusals();
@@ -253,6 +254,7 @@ mod tests {
         assert_eq!(refusals.metrics.refusals_dropped.get(), 0);
     }
 
+    // Promise all-is-recorded.
     #[test]
     fn what_was_surely_not_recorded_is_counted_on() {
         let (refusals, clock) = refusals();

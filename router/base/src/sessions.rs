@@ -287,6 +287,7 @@ mod tests {
         assert_eq!((sessions.len(), sessions.lock().by_token.len()), (1, 1));
     }
 
+    // Promise tokens-are-checked.
     #[test]
     fn a_session_ends_when_the_date_of_its_tokens_end_has_come_however_it_came() {
         let sessions = Sessions::new(Rates::default(), MessageRates::default());

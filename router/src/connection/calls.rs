@@ -50,6 +50,7 @@ impl Calls {
 mod tests {
     use super::*;
 
+    // Promise resources-are-bounded: What waits for a client is bounded by its bytes, whatever it calls for.
     #[test]
     fn lists_wait_for_room_and_other_calls_do_not_wait_for_each_other() {
         let call = |method: &str| Call { method: method.into(), ..Call::default() };

@@ -80,6 +80,8 @@ mod tests {
         assert!(patience.next_tick().is_none());
     }
 
+    // Promise clients-are-isolated: A client that has much to read and reads only a little now and then is cut off,
+    // too.
     #[test]
     fn a_client_that_takes_a_frame_now_and_then_is_lost_when_much_waits() {
         let (mut patience, began) = (ReadDeadline::default(), Instant::now());
@@ -94,6 +96,7 @@ mod tests {
         assert!(now >= began + BACKLOG_TIMEOUT);
     }
 
+    // Promise clients-are-isolated.
     #[test]
     fn a_slow_client_is_not_lost_while_little_waits_or_all_leaves_in_time() {
         for (frames, bytes) in [(256, BACKLOG_BYTES), (3, BACKLOG_BYTES * 2)] {

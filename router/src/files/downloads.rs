@@ -207,6 +207,7 @@ fn disposition(name: &str) -> String {
 mod tests {
     use super::*;
 
+    // Promise bad-input-is-refused: No file acts as a web page, and no picture takes the router down.
     #[test]
     fn no_name_ends_its_header() {
         let shown = disposition("a\"; filename=b\r\nx: ü.html");

@@ -30,6 +30,7 @@ async fn linger(address: &str) -> std::io::Result<()> {
     }
 }
 
+// Promise resources-are-bounded: A gRPC connection that serves nobody is not held for ever.
 #[tokio::test]
 async fn a_connection_without_streams_ends_in_time_and_one_with_streams_goes_on() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -194,6 +194,8 @@ mod tests {
         RemotePresence { presence, said_ms, holds: HOLDS }
     }
 
+    // Promise presence-is-current: One person's presence is passed on at most once a second, the newest at last, and
+    // never beyond what a slow reader has room for.
     #[test]
     fn one_change_in_a_second_is_passed_on_and_the_newest_wins() {
         let (mut presences, now) = (Presences::default(), Instant::now());
@@ -242,6 +244,7 @@ mod tests {
         assert!(here.is_some_and(|change| !change.tell && change.announce), "another router may have missed it");
     }
 
+    // Promise presence-is-current.
     #[test]
     fn presence_that_no_router_says_again_ends_but_for_those_who_are_here() {
         let (mut presences, now) = (Presences::default(), Instant::now());

@@ -108,6 +108,8 @@ mod tests {
         (told, bytes)
     }
 
+    // Promise resources-are-bounded: What routers tell each other of presence has a bound in bytes a second, however
+    // many people there are.
     #[test]
     fn presence_is_told_again_before_it_ends_in_bounded_bytes_a_second_however_many_people_there_are() {
         for people in [1, 100, 10_000] {

@@ -69,6 +69,7 @@ mod tests {
         fs::metadata(path).unwrap().permissions().mode() & 0o7777
     }
 
+    // Promise secrets-stay-secret.
     #[test]
     fn a_folder_is_closed_to_others_whether_it_is_new_or_was_there() {
         let top = tempfile::tempdir().unwrap();
@@ -80,6 +81,7 @@ mod tests {
         assert_eq!((mode(&new), file_mode(&new).unwrap()), (0o700, 0o600));
     }
 
+    // Promise secrets-stay-secret.
     #[test]
     fn a_folder_that_is_shared_with_a_group_stays_so() {
         let volume = tempfile::tempdir().unwrap();

@@ -237,6 +237,7 @@ mod tests {
         assert_eq!(find_records(KEY, &noisy).collect::<Vec<_>>(), vec![header]);
     }
 
+    // Promise bad-input-is-refused.
     #[test]
     fn what_only_looks_like_records_is_passed_over_in_little_time() {
         // As messages can hold it: each says that its body goes on for mebibytes. A pass for each would take minutes.

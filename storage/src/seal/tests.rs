@@ -203,6 +203,8 @@ fn reads(dir: &Path, keys: &[u8], places: &[Vec<u8>], text: &str) -> bool {
         || salts.into_iter().any(|salt| holds(&files, &sealed_by(salt)))
 }
 
+// Promise secrets-stay-secret: With a cluster key no text is in the clear on a disk. Whoever has the key and the disk
+// reads a text until it is erased, and not after; the tree still verifies.
 #[test]
 fn who_has_the_disk_and_the_keys_reads_a_text_until_it_is_erased_and_not_after() {
     let dir = tempfile::tempdir().unwrap();
@@ -228,6 +230,7 @@ fn who_has_the_disk_and_the_keys_reads_a_text_until_it_is_erased_and_not_after()
     assert_eq!(World::open(dir.path(), &[1]).rules.record_root(), root);
 }
 
+// Promise secrets-stay-secret.
 #[test]
 fn without_the_key_nothing_is_opened_and_the_error_says_what_to_do() {
     let dir = tempfile::tempdir().unwrap();
@@ -242,6 +245,8 @@ fn without_the_key_nothing_is_opened_and_the_error_says_what_to_do() {
     assert_eq!(World::open(dir.path(), &[1]).rules.record_size(), 1);
 }
 
+// Promise secrets-stay-secret: A first cluster key, or a new one, seals what is there, and changes no row and no answer
+// to a request.
 #[test]
 fn a_key_that_comes_later_or_another_one_seals_what_is_there_and_changes_no_answer() {
     let dir = tempfile::tempdir().unwrap();
@@ -269,6 +274,7 @@ fn a_key_that_comes_later_or_another_one_seals_what_is_there_and_changes_no_answ
     assert!(try_open(dir.path(), &[1]).is_err(), "the old key opens nothing any more");
 }
 
+// Promise secrets-stay-secret.
 #[test]
 fn a_snapshot_of_a_sealed_shard_is_sealed_where_it_arrives() {
     let (from, to) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());

@@ -18,6 +18,8 @@ const COSTLY: [(&str, u64); 5] = [
     ("files/containers", 2_000),
 ];
 
+// Promise bad-input-is-refused: Nothing that is sent or found on a disk is misread, costs more than its size warrants,
+// or ends a process.
 #[test]
 fn every_law_holds() {
     let mut failures = Vec::new();

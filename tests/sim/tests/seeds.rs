@@ -18,6 +18,9 @@ fn twenty_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(0, 20);
 }
 
+// Promise acked-is-durable: Nothing acknowledged is lost, and no damage is served, under simulated faults.
+// Promise counts-are-right.
+// Promise heals-itself: After the last simulated fault everything works again by itself.
 /// `make test` leaves this one out, by its name.
 #[test]
 fn fifty_seeds_pass_and_three_replay_to_the_same_trace() {

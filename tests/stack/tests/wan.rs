@@ -203,6 +203,8 @@ async fn time_until_quick(quick: Duration, call: impl AsyncFn()) -> Vec<Duration
     times
 }
 
+// Promise acks-are-quick: Over three distant sites, an ack costs the way to the nearest quorum, the router's hops, and
+// at most 20 ms.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
     let world = World::start().await;
@@ -234,6 +236,8 @@ async fn an_ack_costs_the_way_to_the_nearest_quorum_and_no_more() {
     }
 }
 
+// Promise reads-are-fresh: A page that may be a little old is read at the reader's own site, is no older than was
+// allowed, and says how old it is.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_page_that_may_be_a_little_old_is_read_at_the_own_site() {
     let world = World::start().await;
@@ -289,6 +293,8 @@ async fn time_a_send(world: &World, client: &Client, room: &str, what: &str) {
     assert!(took <= within(LOSS), "{what}: acked after {took:?}");
 }
 
+// Promise fast-failover: Over three distant sites, the loss of a leader, or of its site, holds up no message for more
+// than 3 s.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_loss_of_a_leader_holds_nobody_up_for_more_than_three_seconds() {
     let mut world = World::start().await;

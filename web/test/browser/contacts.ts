@@ -1,3 +1,6 @@
+// Promise walls-hold: The web client tells people who need an approval whom to ask, and they talk once that person has
+// agreed.
+
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
 import type { People } from './people.ts';

@@ -1,3 +1,5 @@
+// Promise web-loses-nothing.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

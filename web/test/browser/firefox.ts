@@ -1,4 +1,7 @@
 // The main ways in Debian's Firefox, which is driven by WebDriver BiDi: playwright brings a Firefox of its own, which is nobody's.
+//
+// Promise web-works-everywhere.
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';

@@ -1,4 +1,8 @@
 // What people's hands do: links, input methods, the clipboard, two tabs, and Enter before an answer has come.
+//
+// Promise web-works-everywhere: A link leads to its message, however long the room is, and what it passes over stays
+// unread.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

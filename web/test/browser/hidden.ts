@@ -1,3 +1,5 @@
+// Promise web-loses-nothing: A hidden tab keeps its session, though the browser hardly lets its page run.
+
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';

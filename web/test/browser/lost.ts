@@ -1,4 +1,8 @@
 // What browsers take away from a page without a word: its worker, its store, the files that it has not loaded yet.
+//
+// Promise web-loses-nothing: What is written arrives also when the tab that holds the session crashes, or the browser
+// stores nothing.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

@@ -1,4 +1,8 @@
 // What whoever answers for the company's Hansard does without a terminal.
+//
+// Promise walls-hold: In the web client operators see on every page what waits for them, and they see who may talk to
+// whom, and until when customers may.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

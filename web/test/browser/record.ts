@@ -1,3 +1,13 @@
+// Promise audits-are-scoped: In the web client an auditor sees what was changed and deleted, after saying why, and
+// officers see that the auditor looked.
+// Promise tampering-is-found: What an auditor exports in the web client is what was recorded and signed, as `audit
+// verify` and an independent reader find.
+// Promise members-only: Whoever signs in next in the same tab finds nothing of the person before, and sends nothing in
+// their name.
+// Promise erased-is-gone: What is erased leaves the web client's open pages, and what the browser keeps.
+// Promise people-are-told: Whoever has not accepted the notice sees nothing else in the web client, and loses nothing
+// by it.
+
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';

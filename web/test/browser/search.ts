@@ -1,3 +1,5 @@
+// Promise web-works-everywhere: By keyboard alone one finds what was said, reads it in its room, and comes back.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';

@@ -1,3 +1,7 @@
+// Promise sign-in-is-safe: In the web client people sign in by invitation, password or passkey, and a passkey that was
+// ended lets nobody in.
+// Promise members-only.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Page } from 'playwright-core';

@@ -1,3 +1,6 @@
+// Promise web-loses-nothing: What is written in the web client is stored in the browser before it is sent, and arrives
+// once and in order, over reloads, dead routers and dead nodes.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';

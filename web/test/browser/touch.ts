@@ -1,4 +1,8 @@
 // On a phone: taps, long presses, and a keyboard that takes half of the screen.
+//
+// Promise web-works-everywhere: One reacts and replies by touch, by keyboard alone from the sign-in on, and writes by
+// input methods.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';

@@ -1,4 +1,7 @@
 // The main ways in WebKit, as they are on an iPhone and in Safari.
+//
+// Promise web-works-everywhere: The web client's main ways work in WebKit and Firefox, too.
+
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { test } from 'node:test';

@@ -1,3 +1,5 @@
+// Promise walls-hold.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { judgeAll, kindsOf, readBook, type Zone } from '../../src/model/book.ts';

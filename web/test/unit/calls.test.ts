@@ -1,3 +1,5 @@
+// Promise members-only.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Calls } from '../../src/session/calls.ts';

@@ -1,3 +1,5 @@
+// Promise erased-is-gone.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Calls } from '../../src/session/calls.ts';

@@ -1,3 +1,5 @@
+// Promise web-works-everywhere: What people type reads as they typed it, unless it is meant as markup beyond doubt.
+
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Inline, inlinesOf, safeLink } from '../../src/model/inline.ts';

@@ -77,6 +77,7 @@ mod tests {
         UnreadSummary { read_us: 0, oldest_us: since_us, rooms: vec![room] }
     }
 
+    // Promise people-are-told.
     #[test]
     fn who_is_away_for_long_is_told_once_until_they_come_back() {
         let (day, now) = (24 * HOUR_US, NOON_US);

@@ -174,6 +174,7 @@ mod tests {
         (String::from_utf8(compose(&from, &who, &waits, "https://x").unwrap().formatted()).unwrap(), text, page)
     }
 
+    // Promise people-are-told.
     #[test]
     fn names_stay_text_in_heads_lines_and_pages() {
         let (whole, text, page) = letter("Ann\r\nBcc: all@example.com", "<img src=x>\n\nfoo", "en");
@@ -185,6 +186,7 @@ mod tests {
         assert!(page.contains("&lt;img src=x&gt;") && !page.contains("<img"), "{page}");
     }
 
+    // Promise two-person-rule.
     #[test]
     fn a_link_for_another_password_goes_to_the_person_alone() {
         let who = Addressee {

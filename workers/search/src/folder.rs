@@ -99,6 +99,7 @@ fn with_words(index: tantivy::Index) -> tantivy::Index {
 mod tests {
     use super::*;
 
+    // Promise search-is-safe.
     #[test]
     fn what_is_not_of_this_cluster_and_these_rules_is_made_anew() {
         let next = NextIndexes::from([(ShardId::META, 7), (ShardId::from_bytes([9; 16]), 0)]);

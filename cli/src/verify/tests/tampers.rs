@@ -251,6 +251,7 @@ fn page(folder: &Path) -> PathBuf {
     folder.join("html").join(format!("{ROOM}.html"))
 }
 
+// Promise tampering-is-found.
 #[test]
 fn nothing_that_was_done_to_an_export_passes_as_whole() {
     let folders = tempfile::tempdir().unwrap();
@@ -292,6 +293,7 @@ fn nothing_that_was_done_to_an_export_passes_as_whole() {
     }
 }
 
+// Promise tampering-is-found.
 #[test]
 fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     let folders = tempfile::tempdir().unwrap();
@@ -360,6 +362,9 @@ fn what_is_known_from_elsewhere_finds_other_and_shorter_histories() {
     assert_eq!((reads(&both, &[keys]), reads(&both, &[others])), (vec![true; 2], vec![false; 2]));
 }
 
+// Promise tampering-is-found: Only an export of everything is called whole; of a selection it is said what it does not
+// show.
+// Promise exports-are-whole.
 #[test]
 fn a_choice_is_called_one_and_whoever_knows_more_sees_what_was_left_out() {
     let folders = tempfile::tempdir().unwrap();

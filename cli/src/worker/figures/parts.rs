@@ -97,6 +97,7 @@ mod tests {
         WriterCount { writer: PersonId::from_bytes([writer; 16]), dimensions: dimensions.map(str::to_owned), messages }
     }
 
+    // Promise audits-are-scoped.
     #[test]
     fn no_figure_speaks_of_fewer_than_ten_people_nor_can_it_be_reckoned() {
         let boston =
@@ -121,6 +122,7 @@ mod tests {
         assert_eq!(parts(&all), [], "that would be what one person wrote");
     }
 
+    // Promise audits-are-scoped.
     #[test]
     fn every_part_is_large_enough_and_all_of_them_are_everything() {
         // Numbers that look drawn, and are the same each time.

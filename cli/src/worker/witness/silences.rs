@@ -69,6 +69,7 @@ mod tests {
 
     const SHARD: ShardId = ShardId::from_bytes([7; 16]);
 
+    // Promise tampering-is-found.
     #[test]
     fn a_silence_is_told_once_and_so_is_its_end() {
         let (begun, patience) = (Instant::now(), Duration::from_secs(60));

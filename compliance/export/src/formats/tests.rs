@@ -124,6 +124,7 @@ fn found(mail: &Path) -> Vec<Value> {
     String::from_utf8(read.stdout).unwrap().lines().map(|file| serde_json::from_str(file).unwrap()).collect()
 }
 
+// Promise exports-are-whole: What people have typed stays text in e-mails, pages and RSMF.
 #[tokio::test]
 async fn what_people_typed_is_text_in_every_format() {
     let folder = written().await;
@@ -142,6 +143,7 @@ async fn what_people_typed_is_text_in_every_format() {
     assert!(page.starts_with("<!doctype html>") && page.contains("default-src 'none'"));
 }
 
+// Promise exports-are-whole.
 #[tokio::test]
 async fn a_day_of_a_room_is_a_file_with_an_archive_that_others_can_open() {
     let folder = written().await;
@@ -296,6 +298,8 @@ fn what_would_make_a_mail_too_large_lies_beside_it() {
     }
 }
 
+// Promise exports-are-whole: An export says of each message who could read it, by the names that they had at the time,
+// in every format.
 #[tokio::test]
 async fn every_format_says_who_could_read_it_and_what_became_of_it() {
     let folder = tempfile::tempdir().unwrap();

@@ -76,6 +76,7 @@ mod tests {
 
     use super::*;
 
+    // Promise walls-hold.
     #[test]
     fn owners_and_those_who_came_first_stay() {
         let segment = |name: &str| Segment { name: name.into(), ..Segment::default() };
@@ -107,6 +108,8 @@ mod tests {
         assert_eq!(leaves(&Book::default(), people), []);
     }
 
+    // Promise walls-hold: Whoever needs an approval to talk needs it in rooms too, and reads nothing of the time before
+    // they came.
     #[test]
     fn whoever_needs_an_approval_leaves_without_one() {
         let zone = Segments::zone;

@@ -149,6 +149,7 @@ mod tests {
         Screen::new(&book).expect("rules").expect("it has some")
     }
 
+    // Promise content-is-judged-first.
     #[test]
     fn the_strongest_answer_counts_among_rules_for_those_who_read_it() {
         let screen = screen();

@@ -393,6 +393,7 @@ over_mb = 5
         assert_eq!([said(inside), said(inside.and(Segments::of(0)))], [Meeting::Ask, Meeting::Free]);
     }
 
+    // Promise manual-works.
     #[test]
     fn errors_say_line_and_key() {
         let why = |text: &str| Draft::read(text).and_then(|draft| draft.book(group, person)).unwrap_err();

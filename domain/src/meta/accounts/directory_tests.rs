@@ -40,6 +40,7 @@ fn comes_by(world: &World, subject: &str) -> Option<PersonId> {
     found.map(|found| found.person)
 }
 
+// Promise two-person-rule.
 #[test]
 fn who_has_never_come_has_one_subject_and_keeps_the_one_that_they_came_by() {
     let mut world = with_directory();
@@ -115,6 +116,7 @@ fn the_directory_that_routers_read_locks_an_operator_out_at_once() {
     world.ok(NEW, DIRECTORY, change(OLGA, Attribute::Inactive, [1]));
 }
 
+// Promise two-person-rule.
 #[test]
 fn no_link_for_a_password_goes_to_an_address_that_the_asker_has_put_there() {
     let mut world = with_directory();

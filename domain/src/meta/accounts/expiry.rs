@@ -66,6 +66,7 @@ mod tests {
         AccountAction::ChangeAccount { person, revision: 0, changes: Attributes::default().with(attribute, value) }
     }
 
+    // Promise revoked-within-a-second.
     #[test]
     fn an_account_ends_when_an_operator_says_and_no_directory_brings_it_back() {
         let mut world = World::with_operator();

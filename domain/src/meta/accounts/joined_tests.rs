@@ -41,6 +41,7 @@ fn what_an_account_asked_for_is_not_confirmed_by_the_one_that_it_was_joined_to()
     world.ok(OLGA, OPERATE, AccountAction::ConfirmAct(1));
 }
 
+// Promise brake-stops-spread.
 #[test]
 fn whom_an_operator_cuts_off_only_an_operator_lets_in_again() {
     let mut world = World::with_operator();

@@ -118,6 +118,7 @@ mod tests {
         assert_eq!(found(" . "), [""; 0]);
     }
 
+    // Promise one-person-one-account: User names and the directory's ids are unique, whatever the case of names.
     #[test]
     fn user_names_are_one_whatever_their_case_and_marks_tell_them_apart() {
         let key = |text| Unique::UserName.key(text);

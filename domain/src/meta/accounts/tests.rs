@@ -137,6 +137,7 @@ pub(super) fn invitation(secret: [u8; 32], by: PersonId, operator: bool) -> Acco
     AccountAction::MakeCredential { id, kind: CredentialKind::Invitation, person: by, attributes, data }
 }
 
+// Promise one-person-one-account.
 #[test]
 fn people_are_found_by_what_is_unique_in_them_and_by_the_beginnings_of_words() {
     let mut world = World::new();
@@ -172,6 +173,7 @@ fn people_are_found_by_what_is_unique_in_them_and_by_the_beginnings_of_words() {
     world.ok(BEN, RuleId::DirectoryKeepsPeople, changed(BEN, Attribute::UserName, "ann@example.com"));
 }
 
+// Promise directory-is-followed.
 #[test]
 fn who_has_read_an_older_account_changes_nothing() {
     let mut world = World::new();
@@ -202,6 +204,7 @@ fn people_change_what_is_theirs_unless_the_directory_says_it() {
     world.ok(ANN, RuleId::PeopleKeepAccounts, changed(ANN, Attribute::AbsenceNote, "back at 15:00"));
 }
 
+// Promise revoked-within-a-second.
 #[test]
 fn who_leaves_the_company_is_out_at_once_and_stays_in_the_record() {
     let mut world = World::new();
@@ -216,6 +219,7 @@ fn who_leaves_the_company_is_out_at_once_and_stays_in_the_record() {
     assert_eq!(ann.account.attributes.text(Attribute::Name), "ann Müller");
 }
 
+// Promise one-person-one-account.
 #[test]
 fn one_person_comes_by_another_subject_and_keeps_what_the_directory_made() {
     let mut world = World::new();
@@ -289,6 +293,7 @@ fn a_password_is_never_in_the_record_and_a_repeated_request_may_have_another_has
     assert_eq!(kept.data, "phc-1");
 }
 
+// Promise two-person-rule.
 #[test]
 fn the_operators_role_waits_for_another_operator_or_for_a_day_where_there_is_none() {
     let mut world = World::with_operator();
@@ -332,6 +337,7 @@ fn a_restore_refuses_an_act_before_its_day_is_over() {
     assert_eq!((refused.state, refused.ended_by), (ActState::Refused, PersonId::SYSTEM));
 }
 
+// Promise two-person-rule.
 #[test]
 fn whom_the_company_names_an_operator_no_other_one_alone_locks_out() {
     let mut world = World::with_operator();
@@ -381,6 +387,7 @@ fn a_browsers_session_is_found_by_what_the_companys_sign_in_calls_it_until_it_en
     assert_eq!(credential_by_session(&world.rows, "s1"), Ok(None));
 }
 
+// Promise two-person-rule.
 #[test]
 fn who_an_operator_invites_as_an_operator_waits_for_the_second_yes() {
     let mut world = World::with_operator();
@@ -398,6 +405,7 @@ fn who_an_operator_invites_as_an_operator_waits_for_the_second_yes() {
     assert_eq!(open[0].1.asked_by, OLGA);
 }
 
+// Promise two-person-rule.
 #[test]
 fn who_has_lost_a_password_chooses_another_one_but_for_operators() {
     let mut world = World::with_operator();

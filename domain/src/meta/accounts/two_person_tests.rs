@@ -29,6 +29,8 @@ fn reset(secret: [u8; 32], by: PersonId, guest: PersonId) -> AccountAction {
     AccountAction::MakeCredential { id, kind, person, attributes, data }
 }
 
+// Promise two-person-rule: No operator alone comes in as somebody else: a link for a new password takes a second
+// person, or goes to the person's own address.
 #[test]
 fn a_link_for_another_password_takes_two_people_and_is_good_once() {
     let mut world = two_operators();
@@ -53,6 +55,8 @@ fn a_link_for_another_password_takes_two_people_and_is_good_once() {
     world.ok(PersonId::SYSTEM, RuleId::ClusterKeepsItself, by_machine);
 }
 
+// Promise two-person-rule: Nobody ends a measure that is about themselves, and what somebody asked for counts only as
+// long as they have their role.
 #[test]
 fn nobody_ends_what_is_about_themselves() {
     let mut world = two_operators();
@@ -95,6 +99,7 @@ fn named(name: &str) -> Attributes {
     Attributes::default().with(Attribute::Name, name)
 }
 
+// Promise two-person-rule.
 #[test]
 fn what_somebody_asked_for_counts_as_long_as_their_role() {
     let mut world = two_operators();
@@ -120,6 +125,7 @@ fn what_somebody_asked_for_counts_as_long_as_their_role() {
     assert!(world.account(ANN).attributes.has(Attribute::Operator));
 }
 
+// Promise two-person-rule.
 #[test]
 fn one_operator_ends_the_tokens_of_another_once_a_day() {
     let mut world = two_operators();
@@ -139,6 +145,7 @@ fn one_operator_ends_the_tokens_of_another_once_a_day() {
     assert_eq!(end(&mut world, OLGA), first + 3);
 }
 
+// Promise audits-are-scoped: No auditor widens their own scope.
 #[test]
 fn whom_an_auditor_brings_into_a_group_is_not_in_its_scope() {
     let mut world = two_operators();
@@ -159,6 +166,7 @@ fn whom_an_auditor_brings_into_a_group_is_not_in_its_scope() {
     assert_eq!(people, [OLGA, ANN]);
 }
 
+// Promise two-person-rule.
 #[test]
 fn such_a_link_goes_by_itself_to_an_address_that_is_settled() {
     let mut world = two_operators();

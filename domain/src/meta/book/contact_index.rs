@@ -137,6 +137,8 @@ mod tests {
         );
     }
 
+    // Promise resources-are-bounded: Finding a person's contacts costs only as much as that person has of them, and old
+    // ones are found as well.
     #[test]
     fn contacts_are_found_by_their_people_and_by_when_they_end() {
         let world = world();
@@ -183,6 +185,7 @@ mod tests {
         assert_eq!(run(1), run(2));
     }
 
+    // Promise resources-are-bounded.
     #[test]
     fn contacts_of_before_the_index_are_found_and_brought_into_it_once() {
         let mut world = world();

@@ -118,6 +118,7 @@ fn wall() -> Book {
     Book::new(Chapters { segments, rules, approvers: Segments::of(0), ..Chapters::default() }).expect("a book")
 }
 
+// Promise walls-hold: Rules change by two people, and nothing is judged by an older rule book than the shard's.
 #[test]
 fn a_book_comes_into_force_by_two_people_and_parts_groups_as_they_are_now() {
     let mut world = World::with_wall();
@@ -182,6 +183,7 @@ fn a_bot_is_where_its_owner_is() {
     assert_eq!(standing.zones().collect::<Vec<_>>(), [Zone::Outside]);
 }
 
+// Promise walls-hold.
 #[test]
 fn people_from_outside_are_met_as_contacts_which_somebody_named_approves_and_which_end() {
     let mut world = World::new();

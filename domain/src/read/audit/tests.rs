@@ -50,6 +50,7 @@ fn a_talk_is_shown_as_it_was_at_any_moment_and_as_it_was_written() {
     assert_eq!(said, [Some("sell".into()), Some("buy".into()), Some("wait".into()), None]);
 }
 
+// Promise audits-are-scoped.
 #[test]
 fn not_an_inch_more_is_shown_than_the_scope_covers() {
     let mut world = World::with_bob(Role::Member);
@@ -82,6 +83,7 @@ fn not_an_inch_more_is_shown_than_the_scope_covers() {
     assert!(none.is_empty());
 }
 
+// Promise audits-are-scoped.
 #[test]
 fn entries_by_their_places_are_shown_by_the_same_scope_and_can_be_proved() {
     let mut world = World::with_bob(Role::Member);

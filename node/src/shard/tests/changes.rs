@@ -50,11 +50,13 @@ async fn move_a_replica(kind: Kind) {
     cluster.close().await;
 }
 
+// Promise replicas-agree.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_moves_by_snapshot_on_the_simulated_store() {
     move_a_replica(Kind::Simulated).await;
 }
 
+// Promise retries-are-safe.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_moves_by_snapshot_on_the_real_store() {
     move_a_replica(Kind::Real).await;

@@ -47,16 +47,19 @@ async fn kill_and_restart(kind: Kind) {
     cluster.close().await;
 }
 
+// Promise replicas-agree: The record is equal on all replicas.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_nodes_lose_nothing_on_the_simulated_store() {
     kill_and_restart(Kind::Simulated).await;
 }
 
+// Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_nodes_lose_nothing_on_the_real_store() {
     kill_and_restart(Kind::Real).await;
 }
 
+// Promise reads-are-fresh.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_is_cut_off_stops_serving_and_another_takes_over() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;

@@ -20,6 +20,7 @@ fn holds(folder: &Path, text: &str) -> bool {
     std::fs::read_dir(folder).expect("a folder").any(|entry| found(&entry.expect("an entry").path()))
 }
 
+// Promise erased-is-gone.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_quiet_cluster_has_forgotten_what_was_erased_in_the_stated_time() {
     let cluster = Cluster::with_room(Kind::Real, tuning()).await;

@@ -24,6 +24,8 @@ async fn is_bounded(cluster: &Cluster, node: usize) -> (u64, u64) {
     (bounds.purged.map_or(1, |(_, index)| index + 1), bounds.last.expect("there are entries").1)
 }
 
+// Promise resources-are-bounded: The log is kept to its limit in bytes, whichever replica is quiet and whatever entries
+// weigh; a replica that was away for longer gets a snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_is_cut_to_its_bytes_and_who_was_away_gets_a_snapshot() {
     let mut cluster = Cluster::with_room(Kind::Simulated, Tuning { log_bytes: LOG_BYTES, ..tuning() }).await;

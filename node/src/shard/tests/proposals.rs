@@ -24,6 +24,7 @@ async fn what_waits_becomes_one_entry() {
     assert_eq!(cluster.settled().await.record.size, 1_001);
 }
 
+// Promise retries-are-safe.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_same_id_gives_the_same_answer_after_a_leader_change() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
@@ -66,6 +67,8 @@ fn tell_time(cluster: &Cluster, leader: usize, earlier: Duration) {
     }
 }
 
+// Promise time-goes-forward: A node whose clock is far from most others' dates nothing, hands over what it leads, and
+// says so.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_clock_is_far_from_the_majoritys_dates_nothing_until_it_is_right() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
@@ -85,6 +88,7 @@ async fn a_leader_whose_clock_is_far_from_the_majoritys_dates_nothing_until_it_i
     assert_eq!(seq(shard.submit(say(3, "from now")).await.expect("an outcome")), 2);
 }
 
+// Promise all-is-recorded.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn refusals_are_recorded_then_counted_and_a_repeated_request_keeps_its_answer() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
@@ -104,6 +108,8 @@ async fn refusals_are_recorded_then_counted_and_a_repeated_request_keeps_its_ans
     assert_eq!(cluster.settled().await.record.size, before + u64::from(ONE_BY_ONE));
 }
 
+// Promise retries-are-safe: What was refused is not done later, whatever earlier try is still on its way, up to the
+// tenth refusal of a person in a minute.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_was_refused_is_not_done_when_an_earlier_try_of_it_comes_late() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
@@ -116,6 +122,8 @@ async fn what_was_refused_is_not_done_when_an_earlier_try_of_it_comes_late() {
     seq(cluster.submit(&anew).await);
 }
 
+// Promise all-is-recorded: A router's counts of refusals are recorded once, also when the answer is lost; what was
+// surely not recorded is added to the next report.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_report_of_refusals_that_is_sent_again_is_recorded_once() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;
@@ -145,6 +153,8 @@ async fn a_report_of_refusals_that_is_sent_again_is_recorded_once() {
     assert_eq!(cluster.settled().await.record.size, before + 2);
 }
 
+// Promise all-is-recorded: Refusals of authenticated people are entries up to a rate, and counted beyond it. A leader
+// records its counts before it hands over or drains; a crash loses a minute's counts.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn counted_refusals_are_recorded_before_a_leadership_is_handed_over() {
     let cluster = Cluster::with_room(Kind::Simulated, tuning()).await;

@@ -4,6 +4,7 @@ use super::cluster::{ANN, ROOM};
 use super::cluster::{Cluster, SHARD, create, say, seq, tuning};
 use crate::raft::test_store::Kind;
 
+// Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_came_back_empty_elects_nobody_who_lacks_what_it_had() {
     let mut cluster = Cluster::idle(3, Kind::Simulated, tuning()).await;

@@ -17,6 +17,7 @@ async fn who_leads(cluster: &Cluster) -> (usize, u64) {
     (leader, cluster.nodes[leader].shard().leadership().borrow().term)
 }
 
+// Promise fast-failover: A leader whose process ends is replaced without waiting for any timeout.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_process_ends_is_replaced_long_before_its_lease_is_over() {
     let mut cluster = Cluster::with_room(Kind::Simulated, patient()).await;
@@ -31,6 +32,7 @@ async fn a_leader_whose_process_ends_is_replaced_long_before_its_lease_is_over()
     assert_eq!(cluster.settled().await.record.size, 2);
 }
 
+// Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_falls_silent_is_replaced_long_before_its_lease_is_over() {
     let cluster = Cluster::with_room(Kind::Simulated, patient()).await;
@@ -54,6 +56,7 @@ async fn nodes_that_lead_nothing_are_not_silent() {
     assert!(!other.lost(&third.info));
 }
 
+// Promise fast-failover: A leader that a majority hears is not deposed, whatever its links do.
 /// One after the other both followers lose the leader, which all the time has a majority. The first one has ended the
 /// lease that it granted, and must not help the second.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -74,6 +77,7 @@ async fn a_leader_that_a_majority_hears_is_not_deposed() {
     assert_eq!(who_leads(&cluster).await, (leader, term));
 }
 
+// Promise fast-failover.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn connections_that_break_depose_nobody() {
     let never_silent = Tuning { silence: Duration::from_secs(3_600), ..patient() };
@@ -86,6 +90,7 @@ async fn connections_that_break_depose_nobody() {
     assert_eq!(who_leads(&cluster).await, (leader, term));
 }
 
+// Promise fast-failover: The candidates to follow a lost leader do not split the votes, however far apart they are.
 /// The first heir is the last to learn of the loss, at a time when the second one stands already, and a vote travels
 /// for as long as a turn. Both would vote for themselves, and nobody lives to see the next try.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

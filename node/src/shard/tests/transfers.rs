@@ -77,6 +77,7 @@ async fn ends_well(cluster: &Cluster, taken: u64, messages: u64) {
     assert_eq!(cluster.nodes[3].host().store(SHARD).expect("it hosts the shard").partial(), None);
 }
 
+// Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupted_snapshot_goes_on_where_it_stopped_while_messages_do_and_the_log_waits() {
     let (cluster, mut joining, begun) = growing(slow()).await;
@@ -111,6 +112,8 @@ fn long() -> Tuning {
     Tuning { snapshot_keep: WAITS, snapshot_bytes_per_second: rate, snapshot_chunk_bytes: 64 << 10, ..slow() }
 }
 
+// Promise heals-itself: A snapshot goes on however long it takes and from whichever leader; where the log is gone, only
+// what has changed is sent again.
 /// The bug `log-leaves-copy` makes it fail; see docs/testing.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
@@ -130,6 +133,7 @@ async fn the_log_waits_for_a_snapshot_that_gets_on_however_long_it_takes() {
     ends_well(&cluster, taken, LONG + meanwhile).await;
 }
 
+// Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_goes_on_from_another_leader() {
     let (cluster, joining, _) = growing(long()).await;
@@ -163,6 +167,7 @@ fn rows_are_equal(cluster: &Cluster) {
     assert!(all.iter().all(|taken| *taken == all[0]), "{all:?}");
 }
 
+// Promise heals-itself.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_receiver_that_loses_power_goes_on_with_what_it_had_flushed() {
     let (mut cluster, joining, _) = growing(slow()).await;
@@ -178,6 +183,7 @@ async fn a_receiver_that_loses_power_goes_on_with_what_it_had_flushed() {
     ends_well(&cluster, before + taken(&cluster), LONG).await;
 }
 
+// Promise heals-itself.
 /// Its leader tries again and again to send it a snapshot, and keeps no log for that. When it is back, it is sent what
 /// has changed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -212,6 +218,8 @@ async fn a_node_that_is_away_holds_up_no_purge() {
     rows_are_equal(&cluster);
 }
 
+// Promise moves-are-online: Old entries of the log are sent no faster than is allowed, unless people talk faster; a new
+// replica catches up with the log before it votes.
 /// Nothing is purged: the log alone brings the fourth node up to date. openraft takes a follower for close that lacks
 /// 20,000 entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -114,6 +114,7 @@ fn wrapped(file: &[u8]) -> [(&'static str, Vec<u8>); 9] {
     ]
 }
 
+// Promise files-are-scanned.
 #[test]
 fn packings_are_found_as_they_are_and_within_archives() {
     for (number, (packing, sample)) in samples().into_iter().enumerate() {

@@ -135,6 +135,8 @@ mod tests {
     const TRACES: &str = "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT";
     const PROTOCOL: &str = "OTEL_EXPORTER_OTLP_PROTOCOL";
 
+    // Promise faults-are-visible: OpenTelemetry's variables say where traces go; a collector that is away or misnamed
+    // costs only the traces.
     #[test]
     fn the_standard_variables_say_where_traces_go_and_how() {
         assert_eq!(told(None, &[]), None);

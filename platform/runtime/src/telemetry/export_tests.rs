@@ -76,6 +76,7 @@ async fn listen() -> (TcpListener, SocketAddr) {
     (listener, address)
 }
 
+// Promise faults-are-visible.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn spans_arrive_over_http_and_https() {
     let dir = tempfile::tempdir().unwrap();
@@ -107,6 +108,7 @@ impl TraceService for Grpc {
     }
 }
 
+// Promise faults-are-visible.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn spans_arrive_over_grpc_with_tls() {
     let dir = tempfile::tempdir().unwrap();

@@ -150,6 +150,7 @@ mod tests {
 
     use super::*;
 
+    // Promise faults-are-visible.
     #[test]
     fn spans_of_single_messages_are_made_for_a_collector_only() {
         let finest = |text| filter(text).unwrap().max_level_hint();

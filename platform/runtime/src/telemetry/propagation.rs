@@ -93,6 +93,7 @@ mod tests {
         });
     }
 
+    // Promise faults-are-visible.
     /// A caller who asks to be traced is not, where nothing else is: the span begins a trace, and points to the caller's.
     #[test]
     fn a_linked_caller_decides_nothing() {

@@ -275,6 +275,7 @@ mod tests {
         }
     }
 
+    // Promise links-are-encrypted.
     #[test]
     fn plaintext_outside_loopback_must_be_asked_for() {
         let mut config: RouterConfig = serde_json::from_str(

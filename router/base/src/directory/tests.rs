@@ -73,6 +73,7 @@ fn leaders_follow_their_terms() {
     assert_eq!((changes.leaders, leads(&state)), (vec![(shard(1), 99)], Some(99)));
 }
 
+// Promise revoked-within-a-second.
 #[test]
 fn revocations_come_in_parts_and_end_with_their_tokens() {
     let (mut state, clock) = begin();
@@ -106,6 +107,8 @@ fn revocations_come_in_parts_and_end_with_their_tokens() {
     assert!(!state.token_revoked("a") && state.token_revoked("b"), "nobody said when it ends");
 }
 
+// Promise revoked-within-a-second: A router without news of revocations admits nobody after 10 s, and closes its
+// sessions after 30 s.
 #[test]
 fn a_stale_directory_admits_nobody_and_then_closes() {
     let (mut state, clock) = begin();
@@ -127,6 +130,7 @@ fn a_stale_directory_admits_nobody_and_then_closes() {
     assert!(state.admits(&clock));
 }
 
+// Promise revoked-within-a-second: A router whose machine slept admits nobody before it has news.
 /// Timers stand still while a machine sleeps or is paused; the news of revocations grow old.
 #[test]
 fn a_router_that_slept_admits_nobody_before_it_has_news_and_a_clock_that_is_set_ends_no_session() {
@@ -140,6 +144,7 @@ fn a_router_that_slept_admits_nobody_before_it_has_news_and_a_clock_that_is_set_
     assert!(!state.admits(&clock) && state.is_dead(&clock), "it slept");
 }
 
+// Promise tokens-are-checked.
 #[test]
 fn a_revocation_of_a_time_to_come_ends_no_token_that_is_issued_after_it() {
     let (mut state, clock) = begin();
@@ -172,6 +177,8 @@ fn doubt(clock: &ManualClock) {
     clock.advance(DIRECTORY_DOUBT.as_micros() as i64);
 }
 
+// Promise backups-restore: Routers follow a cluster that was restored from an earlier time, but never an old leader of
+// a cluster that was not.
 #[test]
 fn a_restored_cluster_is_believed_though_its_terms_and_revisions_went_back() {
     let (mut state, clock) = begin();
@@ -198,6 +205,7 @@ fn a_restored_cluster_is_believed_though_its_terms_and_revisions_went_back() {
     assert!(state.admits(&clock), "its news are fresh again");
 }
 
+// Promise backups-restore.
 #[test]
 fn an_old_leader_is_not_believed_while_any_node_knows_the_newer_one() {
     let (mut state, clock) = begin();

@@ -180,6 +180,7 @@ mod tests {
         SoftEvent::Presence { person: PersonId::from_bytes([person; 16]), availability: 1, answer_at_s }
     }
 
+    // Promise presence-is-current.
     #[test]
     fn soft_state_waits_for_a_slow_client_the_newest_of_each_kind_and_typing_does_not() {
         let inbox = Inbox::new(1);

@@ -45,6 +45,7 @@ fn is_seen(character: char) -> bool {
 mod tests {
     use super::*;
 
+    // Promise bad-input-is-refused.
     #[test]
     fn names_begin_and_end_with_what_is_seen() {
         for good in [

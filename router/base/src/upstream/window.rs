@@ -103,6 +103,7 @@ mod tests {
         QueuedCall { id, call: BytesMut::new() }
     }
 
+    // Promise clients-are-isolated.
     #[test]
     fn who_floods_a_shard_holds_up_neither_others_there_nor_other_shards() {
         let mut window = Window::default();

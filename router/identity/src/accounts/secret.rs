@@ -121,6 +121,8 @@ pub fn sha256(parts: &[&[u8]]) -> [u8; 32] {
 mod tests {
     use super::*;
 
+    // Promise secrets-stay-secret: A page's token can be made by its browser's session alone, and no secret or password
+    // is in the record.
     #[test]
     fn a_pages_token_is_its_sessions_and_nobody_else_can_make_one() {
         let (own, other) = (Secret([1; 32]), Secret([2; 32]));

@@ -55,6 +55,7 @@ mod tests {
 
     use super::*;
 
+    // Promise tokens-are-checked.
     #[test]
     fn operators_are_told_in_the_ways_of_all_providers() {
         let cases = [

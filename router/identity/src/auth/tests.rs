@@ -139,6 +139,8 @@ impl Checks {
     }
 }
 
+// Promise tokens-are-checked: Tokens of the usual identity providers are checked by a key set: RSA, ECDSA and Ed25519
+// keys as they publish them, with or without `alg` and `kid`.
 #[tokio::test]
 async fn what_providers_sign_with_is_taken_by_the_type_of_the_key() {
     let signers = [
@@ -167,6 +169,7 @@ async fn what_providers_sign_with_is_taken_by_the_type_of_the_key() {
     }
 }
 
+// Promise tokens-are-checked.
 #[tokio::test]
 async fn keys_for_encryption_and_short_ones_and_odd_ones_are_passed_over() {
     let (good, enc, ops, oaep) = (
@@ -201,6 +204,7 @@ async fn keys_for_encryption_and_short_ones_and_odd_ones_are_passed_over() {
     assert!(none.contains("here") && none.contains("2,048 bit"), "{none}");
 }
 
+// Promise tokens-are-checked.
 #[tokio::test]
 async fn a_key_without_an_id_is_used_where_it_alone_fits() {
     let (rsa, es, ed) = (Signer::rsa("RS256", "a"), Signer::ecdsa("ES256", "b"), Signer::ed25519("c"));
@@ -223,6 +227,7 @@ async fn a_key_without_an_id_is_used_where_it_alone_fits() {
     assert_eq!(checks.error(&bare(&rsa)).await, Some(TokenError::UnknownKey), "two fit");
 }
 
+// Promise tokens-are-checked.
 #[tokio::test]
 async fn claims_that_everybody_needs_must_hold_and_errors_name_them() {
     let signer = Signer::ed25519("ed");
@@ -252,6 +257,8 @@ async fn claims_that_everybody_needs_must_hold_and_errors_name_them() {
     assert!(checks.auth.verify(&signer.sign(&early), "here").await.is_ok(), "clocks differ a little");
 }
 
+// Promise tokens-are-checked: A token's claims bar nobody who does not need them, and mark operators in the provider's
+// own way.
 #[tokio::test]
 async fn a_claim_that_matters_to_few_bars_nobody() {
     let signer = Signer::ed25519("ed");
@@ -304,6 +311,8 @@ async fn forgeries_are_seen() {
     assert_eq!(checks.error(&critical).await, Some(TokenError::Critical));
 }
 
+// Promise tokens-are-checked: Keys and certificates are what their files hold, whatever the files' times say; keys that
+// are not confirmed are forgotten after a day.
 #[tokio::test]
 async fn new_keys_are_found_by_what_the_file_holds_whatever_its_time_says() {
     let (old, new) = (Signer::ed25519("old"), Signer::ed25519("new"));
@@ -320,6 +329,7 @@ async fn new_keys_are_found_by_what_the_file_holds_whatever_its_time_says() {
     );
 }
 
+// Promise tokens-are-checked.
 #[tokio::test]
 async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
     let signer = Signer::ed25519("ed");
@@ -334,6 +344,7 @@ async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
     assert!(checks.auth.verify(&token, "here").await.is_ok(), "told again");
 }
 
+// Promise revoked-within-a-second.
 #[tokio::test]
 async fn revocation_is_by_token_and_by_person_and_says_from_when_on_new_tokens_are_good() {
     use hansard_proto::cluster::v1 as edge;

@@ -181,6 +181,7 @@ mod tests {
         assert_eq!(told, Attributes::default().with(Attribute::Title, "Boss"));
     }
 
+    // Promise directory-is-followed.
     #[test]
     fn whom_the_directory_locks_out_it_lets_in_again_and_nobody_else() {
         let known = Attributes::default().changed(&changes(&ann(), "ann", &Attributes::default(), true, 0));

@@ -333,6 +333,7 @@ mod tests {
         known
     }
 
+    // Promise directory-is-followed.
     #[test]
     fn whom_another_controller_does_not_have_yet_has_not_left() {
         assert_eq!(digits(NOW_S), "20270115080000");

@@ -239,6 +239,7 @@ mod tests {
         resource.into()
     }
 
+    // Promise directory-is-followed.
     #[test]
     fn people_are_locked_out_in_the_words_of_entra_id_and_okta() {
         for words in [

@@ -162,6 +162,7 @@ mod tests {
         json::decode(std::str::from_utf8(&bytes).unwrap()).unwrap()
     }
 
+    // Promise bad-input-is-refused.
     #[test]
     fn the_largest_pages_are_sent_and_what_is_larger_is_refused_by_name() {
         let id = || "ab".repeat(16);

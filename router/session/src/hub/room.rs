@@ -241,6 +241,7 @@ mod tests {
         assert_eq!(inbox.take().news.len(), 1);
     }
 
+    // Promise delivered-once.
     #[test]
     fn what_came_between_the_page_and_the_attach_is_told() {
         let (mut room, _other) = standing();
@@ -293,6 +294,7 @@ mod tests {
         assert_eq!(inbox.take().soft.len(), 1);
     }
 
+    // Promise presence-is-current.
     #[test]
     fn who_is_out_neither_hears_nor_is_heard_however_slowly_they_read() {
         let (mut room, of_bob) = standing();

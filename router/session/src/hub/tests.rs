@@ -100,6 +100,8 @@ fn a_late_word_of_the_former_leader_does_not_end_the_search_for_the_next() {
     assert_eq!(moved.0.load(Ordering::Relaxed), 2, "it stands");
 }
 
+// Promise resources-are-bounded: What a router keeps of followed rooms is bounded over all of them; a follower that
+// falls behind it reads from storage, and gets each entry once.
 #[test]
 fn rings_keep_to_their_budget_and_the_quiet_ones_give_way() {
     let hubs = hubs(10);

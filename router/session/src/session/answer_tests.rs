@@ -26,6 +26,8 @@ fn what_is_malformed_is_answered_by_what_it_is_about() {
     assert!(matches!(call, Frame::Reply(reply) if reply.id == 77));
 }
 
+// Promise protocol-is-enough: A client can match each answer to its request, however it writes its ids, and also if the
+// request was malformed.
 /// Browsers' `crypto.randomUUID()` writes them so.
 #[test]
 fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
@@ -61,6 +63,7 @@ fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
     }
 }
 
+// Promise protocol-is-enough.
 /// Hidden pages' timers run once a minute, and libraries keep alive by frames of the carrier.
 #[test]
 fn a_client_that_answers_probes_alone_stays() {

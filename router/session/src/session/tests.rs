@@ -269,6 +269,7 @@ fn malformed_frames_are_refused_until_there_are_too_many() {
     }
 }
 
+// Promise clients-are-isolated.
 #[test]
 fn a_room_that_is_followed_over_and_over_has_one_page_under_way() {
     let (mut session, now, _) = opened(vec![]);
@@ -435,6 +436,7 @@ fn who_left_or_was_removed_on_a_page_is_no_member_whatever_they_wrote_before() {
     assert_eq!(people.members().collect::<Vec<_>>(), [person(3)]);
 }
 
+// Promise members-only.
 /// A node gives them pages up to their removal, and says only on the last one that they are out.
 #[test]
 fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
@@ -459,6 +461,7 @@ fn former_members_are_not_attached_and_neither_hear_nor_tell_of_typing() {
     }
 }
 
+// Promise members-only.
 #[test]
 fn members_are_attached_once_a_page_reaches_the_head() {
     let (mut session, now, _) = opened(vec![Cursor { room: ROOM.to_string(), after_seq: 0 }]);

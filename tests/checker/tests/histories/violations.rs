@@ -38,6 +38,8 @@ fn acked_entry(run: &Run) -> usize {
     (100..).find(|at| acked(run.nodes[0][0].entries[*at].op)).unwrap()
 }
 
+// Promise acked-is-durable: A broken promise is found in the histories of clients and nodes, by code that shares
+// nothing with theirs.
 #[test]
 fn nothing_in_a_run_without_damage() {
     let run = run(&Size::default());
@@ -51,6 +53,7 @@ fn nothing_in_a_run_without_damage() {
     }
 }
 
+// Promise acked-is-durable.
 #[test]
 fn an_acked_send_that_is_nowhere() {
     let found = found(|run| {
@@ -90,6 +93,7 @@ fn append(run: &mut Run, op: u128, text: &str) {
     });
 }
 
+// Promise acked-is-durable.
 #[test]
 fn an_acked_send_twice() {
     let found = found(|run| {
@@ -101,6 +105,7 @@ fn an_acked_send_twice() {
     assert_eq!(found, [Violation::Doubled]);
 }
 
+// Promise retries-are-safe.
 #[test]
 fn an_unknown_send_twice() {
     let found = found(|run| {
@@ -122,11 +127,13 @@ fn a_send_that_was_acked_twice() {
     assert_eq!(found, [Violation::Doubled]);
 }
 
+// Promise one-order.
 #[test]
 fn a_message_of_nobody() {
     assert_eq!(found(|run| append(run, 999_999, "who said that?")), [Violation::Phantom]);
 }
 
+// Promise retries-are-safe.
 #[test]
 fn a_message_that_was_refused() {
     let found = found(|run| {
@@ -193,6 +200,7 @@ fn swap(run: &mut Run, of_one_client: bool) {
     });
 }
 
+// Promise one-order.
 #[test]
 fn an_order_that_real_time_forbids() {
     assert_eq!(found(|run| swap(run, false)), [Violation::Reordered]);
@@ -231,6 +239,7 @@ fn an_unknown_send_before_what_was_acked_is_no_violation_but_the_other_way_round
     assert_eq!(outcome(true), [Violation::Reordered]);
 }
 
+// Promise one-order.
 #[test]
 fn a_hole_in_a_room() {
     let found = found(|run| {
@@ -243,6 +252,7 @@ fn a_hole_in_a_room() {
     assert!(found.contains(&Violation::Gap), "{found:?}");
 }
 
+// Promise delivered-once.
 #[test]
 fn subscribers_that_miss_double_change_or_stop() {
     let stream = |damage: fn(&mut Vec<Seen>)| found(|run| damage(&mut run.followers[1]));
@@ -264,6 +274,7 @@ fn subscribers_that_miss_double_change_or_stop() {
     assert_eq!(stream(changed), [Violation::Stream]);
 }
 
+// Promise delivered-once.
 /// Nothing that such a subscriber is handed out is out of turn: what it asked for tells.
 #[test]
 fn subscribers_that_come_back_for_less_or_more_than_they_lack() {
@@ -287,6 +298,7 @@ fn subscribers_that_come_back_for_less_or_more_than_they_lack() {
     assert_eq!(back(repeat), [Violation::Stream]);
 }
 
+// Promise replicas-agree.
 #[test]
 fn replicas_that_differ_lag_or_are_missing() {
     let changed = found(|run| run.nodes[2][0].entries[120].text.push('!'));
@@ -315,6 +327,7 @@ fn replicas_that_were_stopped_later_may_have_more_but_not_something_else() {
     assert_eq!(found(others), [Violation::Replica]);
 }
 
+// Promise replicas-agree.
 #[test]
 fn a_root_that_is_not_that_of_the_leaves() {
     assert_eq!(found(|run| run.nodes[1][0].root = Some([3; 32])), [Violation::Tree]);

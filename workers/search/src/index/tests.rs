@@ -96,6 +96,7 @@ fn words_phrases_people_and_dates_find_what_is_in_sight() {
     assert_eq!(find(&index, &Audience::Everything, &search(&["deploy"])).len(), 2);
 }
 
+// Promise search-is-safe: A search misses nothing between its pages, whatever the index merges meanwhile.
 #[test]
 fn pages_follow_each_other_without_a_hole_whatever_is_merged_between_them() {
     let folder = tempfile::tempdir().unwrap();
@@ -126,6 +127,7 @@ fn pages_follow_each_other_without_a_hole_whatever_is_merged_between_them() {
     }
 }
 
+// Promise erased-is-gone: The words of what is erased leave the index's files.
 #[test]
 fn every_version_has_its_place_and_what_is_erased_leaves_the_files() {
     let folder = tempfile::tempdir().unwrap();

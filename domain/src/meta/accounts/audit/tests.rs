@@ -74,6 +74,7 @@ fn listed(world: &World, what: Listed, filter: &RecordFilter) -> Vec<Vec<u8>> {
     }
 }
 
+// Promise audits-are-scoped.
 #[test]
 fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
     let mut world = office();
@@ -122,6 +123,7 @@ fn an_auditor_looks_by_a_scope_of_two_people_for_a_case_and_with_a_reason() {
     assert_eq!(world.refused(ANN, OFFICER, end), Refusal::ScopeUnknown);
 }
 
+// Promise audits-are-scoped: What operators and records officers look at by their role is on record first.
 #[test]
 fn who_has_a_role_looks_at_what_it_shows_for_no_case_and_nobody_else_does() {
     let mut world = office();
@@ -135,6 +137,7 @@ fn who_has_a_role_looks_at_what_it_shows_for_no_case_and_nobody_else_does() {
     assert_eq!(listed(&world, Listed::Deeds, &looks).len(), 2);
 }
 
+// Promise all-is-recorded.
 #[test]
 fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
     let mut world = office();
@@ -175,6 +178,7 @@ fn who_said_yes_or_no_and_what_ended_is_told_with_its_case() {
     assert_eq!(told("").len(), of_case.len() + 2, "who became an officer is no deed of the record's");
 }
 
+// Promise audits-are-scoped.
 #[test]
 fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
     let mut world = office();
@@ -217,6 +221,8 @@ fn who_works_on_a_case_collects_messages_in_it_and_others_see_none_of_it() {
     assert_eq!(listed(&world, Listed::Deeds, &deeds).len(), 2);
 }
 
+// Promise two-person-rule: No operator alone comes in as another one, as a records officer or as an auditor, by letting
+// them choose a new password.
 #[test]
 fn nobody_is_two_people_by_a_bot_or_by_an_officers_password() {
     let mut world = office();
@@ -243,6 +249,7 @@ fn reset(world: &World, secret: [u8; 32], guest: PersonId) -> AccountAction {
     AccountAction::MakeCredential { id, kind, person: OLGA, attributes, data: "".into() }
 }
 
+// Promise two-person-rule.
 #[test]
 fn no_operator_alone_comes_in_as_an_auditor() {
     let mut world = office();
@@ -370,6 +377,7 @@ fn all_actions_and_rows_come_back_from_their_bytes() {
     assert!(Hold::decode(&scope.encode()).is_err());
 }
 
+// Promise holds-keep: What must be kept for a time is erased earlier only by two people, or by nobody.
 #[test]
 fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     let mut world = office();
@@ -412,6 +420,7 @@ fn what_must_be_kept_for_a_time_is_erased_before_by_two_people_or_by_nobody() {
     assert_eq!(world.refused(OLGA, OPERATOR, AccountAction::ConfirmAct(5)), Refusal::ActUnknown, "it waited already");
 }
 
+// Promise holds-keep.
 #[test]
 fn what_somebody_wrote_in_a_group_is_kept_when_they_have_left_it() {
     let mut world = office();
@@ -428,6 +437,7 @@ fn what_somebody_wrote_in_a_group_is_kept_when_they_have_left_it() {
     assert_eq!(left_group(&world.rows, CID), Ok(None), "there was no rule then");
 }
 
+// Promise holds-keep.
 #[test]
 fn nothing_is_forgotten_by_a_time_that_the_cluster_does_not_believe() {
     let mut world = office();

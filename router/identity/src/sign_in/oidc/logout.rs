@@ -125,6 +125,7 @@ mod tests {
         }
     }
 
+    // Promise sign-in-is-safe.
     #[test]
     fn one_browser_ends_alone_unless_the_person_is_meant() {
         let browser = |number: u8, named: &str| {
