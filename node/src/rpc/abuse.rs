@@ -25,8 +25,8 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// How far back one operator alone sees where somebody has sent something, microseconds: a day, and the hour that it
-/// takes to say so.
+/// How far back an operator may look alone at where a person has posted, in microseconds: a day, plus an hour of slack
+/// for making the request.
 const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
 
 async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {
@@ -37,7 +37,7 @@ async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> 
     Err(status::from_refusal(Refusal::NotOperator))
 }
 
-/// What somebody has sent in a shard's rooms; it is redacted if that is wanted.
+/// Lists what a person has sent in this shard's rooms, and redacts it if the request says so.
 pub(super) async fn look_at_sent(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -54,7 +54,7 @@ pub(super) async fn look_at_sent(
     let (mut found, next) = calls::read(shard, look).await?;
     let now_us = node.member.seams.clock.now_us();
     let takes_two = node.member.view().is_some_and(|view| view.level() >= SECOND_PEOPLE);
-    // That nothing was sent tells of nobody.
+    // An empty result reveals nothing about the person, so it needs no audit scope.
     if takes_two && since_us < now_us - ALONE_SEES_US && !found.is_empty() {
         let look = move |rows: &ShardRows| scope_about(rows, who.person, person, now_us);
         if !replica(node)?.read_applied(look).await.map_err(reply::reading)? {
@@ -102,7 +102,7 @@ pub(super) async fn busiest(
     Ok(wire::Busiest { people: people.collect(), is_estimate: found.is_estimate })
 }
 
-/// Whose messages are stopped.
+/// Lists the people whose messages are being stopped.
 pub(super) async fn stopped(
     node: &Arc<Node>,
     who: Principal,

@@ -32,10 +32,10 @@ use super::{
 };
 use crate::{error::invalid, meta, state::Node};
 
-/// Parts of the index, of thousands of words each, that are searched for people whom somebody sees.
+/// The most index chunks, of thousands of words each, that one search scans for people visible to the caller.
 const PARTS: usize = 8;
 
-/// Does what somebody wants of accounts, if they may. Without a principal somebody accepts an invitation.
+/// Applies an account change if the caller is authorized. A call without a principal accepts an invitation.
 pub(super) async fn change(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -45,7 +45,7 @@ pub(super) async fn change(
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let kind = u16::try_from(wanted.kind).ok().and_then(Kind::from_number).ok_or_else(|| invalid("no such kind"))?;
     let action = MetaAction::of_people(kind, &wanted.content).map_err(|error| invalid(error.to_string()))?;
-    // Replicas of earlier releases could not read it.
+    // Replicas of earlier releases could not decode this action.
     if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
     }
@@ -75,7 +75,7 @@ pub(super) async fn change(
     let about = move |rows: &ShardRows| {
         let action = match &action {
             MetaAction::Account(action) => action,
-            // A book that was proposed waits as an act.
+            // A proposed rule book waits for approval as a two-person act.
             MetaAction::Book(BookAction::Propose(_)) => {
                 let act = accounts::act_asked_at(rows, time_us)?;
                 let row = act.map(|act| accounts::act(rows, act)).transpose()?.flatten();
@@ -87,13 +87,13 @@ pub(super) async fn change(
             AccountAction::MakeAccount { issuer, subject, .. } => domain::find_person(rows, issuer, subject)?,
             AccountAction::AcceptInvitation { invitation, person, .. } => {
                 let made = domain::person(rows, *person)?;
-                // Or somebody who has an account has another password.
+                // Otherwise the invitation set a new password for an existing account.
                 made.or(domain::find_person(rows, accounts::OWN_ISSUER, &invitation.to_string())?)
             }
             action => action.person().map(|person| domain::person(rows, person)).transpose()?.flatten(),
         };
         let act = match action {
-            // Of these some wait for a second person.
+            // Some of these actions wait for a second person's approval.
             AccountAction::AskAct(_) | AccountAction::Audit(AuditAction::AskScope { .. }) => {
                 accounts::act_asked_at(rows, time_us)?
             }
@@ -133,7 +133,8 @@ pub(super) async fn find(
     Ok(wire::PersonPage { people, more: !found.next.is_empty(), next: found.next.into(), total: 0 })
 }
 
-/// A page of a search. Where it ends says a word and an id: of somebody whom it shows, or the search is over.
+/// Returns one page of a people search. The cursor contains a word and a person's id, so it must point at a person on
+/// the page; otherwise the search ends without a cursor.
 fn search(
     rows: &ShardRows,
     asked: &wire::FindAccounts,
@@ -153,8 +154,8 @@ fn search(
     Ok(accounts::SearchPage { items, next: Vec::new() })
 }
 
-/// Credentials by id, with whom they let in; or a person's. Somebody's secret is looked up by a router that has no
-/// principal yet; a list is for the person, a bot's owner, and operators.
+/// Reads credentials by id, with the people they authenticate, or lists one person's credentials. A router looks up a
+/// secret before it has a principal; only the person, a bot's owner and operators may list.
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -178,7 +179,7 @@ pub(super) async fn credentials(
             super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
         }
         let shown = |(id, row): (CredentialId, accounts::Credential)| {
-            // Who lists them needs no hash of a password.
+            // A listing does not need password hashes, so they are left out.
             let row = accounts::Credential { data: Default::default(), ..row };
             wire::CredentialView { id: bytes(id), row: row.encode().into(), person: None }
         };
@@ -204,8 +205,7 @@ pub(super) async fn credentials(
             Ok(found)
         }
     };
-    // Whatever is known is known by any replica; of the rest none says that it is not there that may not have heard of
-    // it.
+    // Any replica can answer for a credential that it has. A miss must be confirmed, because this replica may lag.
     let mut found = match wanted.confirmed {
         true => Vec::new(),
         false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,
@@ -223,14 +223,14 @@ pub(super) async fn credentials(
     Ok(wire::CredentialPage { credentials: credentials.collect() })
 }
 
-/// Whether nobody has come by it today, as far as is noted.
+/// Whether no use of the credential has been recorded today.
 fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
     let noted_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
     let comes_again = matches!(row.kind, CredentialKind::Browser | CredentialKind::Token);
     comes_again && noted_s <= now_s - 24 * 3_600 && row.expires_s() > now_s
 }
 
-/// Notes, beside all else, that somebody came by a credential: so its owner sees which ones are forgotten.
+/// Records in the background that a credential was used, so that its owner can spot the unused ones.
 #[expect(clippy::disallowed_methods, reason = "ends with one proposal")]
 fn note_use(node: &Arc<Node>, id: CredentialId) {
     let node = node.clone();
@@ -313,7 +313,8 @@ pub(super) async fn memberships(
     Ok(wire::MembershipPage { ids, more: found.more })
 }
 
-/// Acts of two people. Those of the record's keepers only they see: whoever is looked into should not learn of it here.
+/// Lists two-person acts. Acts of the record's keepers are visible only to them, so that a person under investigation
+/// does not learn of it here.
 pub(super) async fn acts(
     node: &Arc<Node>,
     principal: Principal,
@@ -339,7 +340,7 @@ pub(super) async fn acts(
             let last = found.items.last().map(|(number, _)| *number);
             found.items.retain(|(_, act)| keeps || !act.deed.is_of_record());
             match last {
-                // A page without any would be the last one.
+                // Keep reading: the caller would take an empty page for the last one.
                 Some(last) if found.items.is_empty() && found.more => before = last,
                 _ => return Ok(found),
             }
@@ -350,7 +351,8 @@ pub(super) async fn acts(
     Ok(wire::ActPage { acts: found.items.into_iter().map(shown).collect(), more: found.more })
 }
 
-/// What is kept with accounts: a person's settings for that person alone, the directory's words for the directory.
+/// Reads the notes stored with accounts. Settings are readable only by their owner, and directory notes only by the
+/// provisioner and operators.
 pub(super) async fn notes(
     node: &Arc<Node>,
     principal: Principal,
@@ -365,7 +367,7 @@ pub(super) async fn notes(
     let may = match kind {
         NotesKind::Settings => people.iter().all(|person| *person == principal.person),
         NotesKind::Directory => principal.provision || principal.operator,
-        // It is the worker's that writes.
+        // These notes belong to the digest worker.
         NotesKind::Digest => false,
     };
     if !may {

@@ -42,11 +42,11 @@ use crate::{
     state::Node,
 };
 
-/// From here on seqs stand for a talk's end: it is the highest that browsers can say.
+/// Seqs from this value up mean the end of a conversation. It is the largest integer that JavaScript represents safely.
 const TALKS_END: u64 = (1 << 53) - 1;
 
-/// Rows of who answers for the record. Officers see all; auditors their own cases and scopes; everybody how long
-/// contents are kept, and the notice.
+/// Lists audit administration rows. Records officers see all of them, auditors see their own cases and scopes, and
+/// everyone sees the retention periods and the notice.
 pub(super) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -82,7 +82,7 @@ pub(super) async fn scan(
             Listed::Holds | Listed::Acceptances | Listed::Deeds => return Ok(Err(Refusal::NotOfficer)),
         }
         let (mut found, next) = audit::list(rows, listed, &filter, &after, limit)?;
-        // Who does not know a private room does not learn here that there is one.
+        // The list must not reveal a private room to a caller who does not already know of it.
         let names_room = |(key, row): &(Vec<u8>, Vec<u8>)| match listed {
             Listed::Retention => matches!(RetentionTarget::read(key, row), Some((RetentionTarget::Room(_), _))),
             Listed::LeastTimes => matches!(audit::read_least(key, row), Some((RetentionTarget::Room(_), _))),
@@ -100,8 +100,8 @@ pub(super) async fn scan(
     Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
 }
 
-/// What an auditor may see of this shard. First the look is committed, and only if it may be; then its scopes are read,
-/// and then the shard.
+/// Returns what an auditor may see of this shard. The access is authorized and committed first; only then are the
+/// scopes read, and after them the shard.
 pub(super) async fn look(
     node: &Arc<Node>,
     shard: &ShardHandle,
@@ -156,7 +156,7 @@ pub(super) async fn look(
     })
 }
 
-/// What a look shows, in words for its entry.
+/// Describes an auditor's access for its record entry.
 fn said(wanted: &wire::LookAtShard) -> String {
     if wanted.room.is_empty() {
         return "rooms in scope".to_owned();
@@ -189,14 +189,14 @@ fn said(wanted: &wire::LookAtShard) -> String {
     said
 }
 
-/// Refuses who has looked in vain too often in this minute, and still may not, without an entry for each time: these
-/// are counted.
+/// Rejects a caller who was refused too often in this minute and is still not authorized. These refusals are counted
+/// instead of getting a record entry each.
 async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
     if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
         return Ok(());
     }
     let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
-    // Any replica of meta will do: the one that leads is rarely here.
+    // Any replica of meta will do; its leader is rarely on this node.
     let may = replica(node)?.read_applied(move |rows| audit::may_look(rows, person, &case, &reason, now_us)).await;
     match may.map_err(reply::reading)? {
         Ok(()) => Ok(()),
@@ -207,8 +207,8 @@ async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str
     }
 }
 
-/// Has a look committed, if it may be; then says what those of the auditor's scopes in its case show that are good for
-/// what is `wanted`.
+/// Authorizes and commits an auditor's access, then returns what the auditor's scopes in that case cover. Only scopes
+/// that grant `wanted` count.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     principal: Principal,
@@ -237,7 +237,7 @@ async fn rooms(shard: &ShardHandle, reaches: Vec<Reach>, wanted: &wire::LookAtSh
     Ok(wire::LookPage { rooms, next_room: next.map_or_else(Bytes::new, bytes), ..wire::LookPage::default() })
 }
 
-/// Who was in a room when an entry was written. Each read goes on for a bounded number of entries.
+/// Reconstructs a room's membership over time. Each read scans a bounded number of entries.
 async fn presence(shard: &ShardHandle, room: RoomId, head: u64) -> Result<Presence, Status> {
     let mut presence = Presence::default();
     while presence.told < head {
@@ -250,7 +250,7 @@ async fn presence(shard: &ShardHandle, room: RoomId, head: u64) -> Result<Presen
     Ok(presence)
 }
 
-/// Has something of the record's keepers committed, wherever meta is led; when it was.
+/// Commits an audit action through meta's leader, on whichever node that is, and returns the commit time.
 pub(super) async fn commit(
     node: &Arc<Node>,
     principal: Principal,
@@ -268,8 +268,8 @@ pub(super) async fn commit(
     }
 }
 
-/// Has a look committed that somebody has by their role. Calls that say the same within a minute, such as one to each
-/// shard, are one entry.
+/// Records an access that the caller's role permits. Identical calls within a minute, such as one to each shard, share
+/// one entry.
 pub(super) async fn look_by_role(
     node: &Arc<Node>,
     principal: Principal,
@@ -282,7 +282,8 @@ pub(super) async fn look_by_role(
     propose(node, request, permit).await.map(drop)
 }
 
-/// The same of a list that there is at all feature levels: where no look can be on record there is nothing in it yet.
+/// Like `look_by_role`, for a list that exists at every feature level. At levels that cannot record the access the list
+/// is still empty, so nothing is recorded.
 pub(super) async fn note_look(node: &Arc<Node>, principal: Principal, what: String) -> Result<(), Status> {
     match node.member.view().is_none_or(|view| view.level() < hansard_domain::level::ACCOUNTS) {
         true => Ok(()),
@@ -294,7 +295,8 @@ fn asks(Principal { person, operator, provision }: Principal) -> hansard_policy:
     hansard_policy::Principal { person, operator, provision }
 }
 
-/// What replicas can't read must never get into the log. Those of earlier releases could not read any of it.
+/// Refuses an action above the cluster's feature level: replicas of earlier releases could not decode it, so it must
+/// never reach the log.
 fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
     if node.member.view().is_none_or(|view| view.level() < action.since()) {
         return Err(status::from_refusal(Refusal::LevelTooLow));
@@ -316,7 +318,7 @@ async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Re
     }
 }
 
-/// Waits until this node's replica of meta has all up to a time of its record.
+/// Waits until the local replica of meta has applied its record up to `time_us`.
 pub(super) async fn catch_up(meta: &MetaShard, time_us: i64) -> Result<(), Status> {
     let mut applied = meta.progress().applied();
     loop {
@@ -339,7 +341,7 @@ pub(super) async fn follow_holds(
     Ok(wire::Done::default())
 }
 
-/// Refuses whoever does not answer for the record.
+/// Refuses a caller who is not a records officer.
 pub(super) async fn check_officer(node: &Arc<Node>, principal: Principal) -> Result<(), Status> {
     let who = principal.person;
     let officer = replica(node)?.read_applied(move |rows| audit::is_officer(rows, who)).await;
@@ -362,8 +364,8 @@ pub(super) async fn erase(
     let (request, room) = (id_of_bytes("request_id", &wanted.request_id)?, id_of_bytes("room", &wanted.room)?);
     let of: Option<PersonId> = optional_id_of_bytes("person", &wanted.person)?;
     let now_us = node.member.seams.clock.now_us();
-    // The node that leads the room need not lead meta. What two people have said to it, who looks for whom, and all
-    // rules of that time.
+    // The room's leader need not lead meta. Catch up first, so that the two-person approval, the record of who searched
+    // for whom and all rules of that time are visible here.
     catch_up(&replica(node)?, wanted.time_us).await?;
     let look = move |rows: &ShardRows| audit::looked_for(rows, who, now_us);
     let (found, seqs) = (replica(node)?.read_applied(look).await.map_err(reply::reading)?, wanted.seqs.clone());

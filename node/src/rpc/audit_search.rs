@@ -32,11 +32,11 @@ use crate::{error::invalid, shard::ShardHandle, state::Node};
 /// Hashes of one answer.
 const HASHES: usize = 1_000;
 
-/// Pages of meta's record that one answer has looked at: it ends in a moment, however long the record is.
+/// The most pages of meta's record that one call scans, so that it returns quickly however long the record is.
 pub(super) const PAGES: usize = 20;
 
-/// What an auditor's scopes in a case show, as they were when a look was committed: those that are good for what is
-/// `wanted`.
+/// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that grant `wanted`
+/// count.
 pub(super) async fn reaches(
     node: &Arc<Node>,
     auditor: PersonId,
@@ -48,7 +48,7 @@ pub(super) async fn reaches(
     known_reaches(node, auditor, case, time_us, wanted).await
 }
 
-/// The same, as far as this node has heard of scopes.
+/// Like `reaches`, but from the scopes that this node has applied so far.
 pub(super) async fn known_reaches(
     node: &Arc<Node>,
     auditor: PersonId,
@@ -65,7 +65,7 @@ pub(super) async fn known_reaches(
     reaches.ok_or_else(|| status::from_refusal(Refusal::TooMany))
 }
 
-/// At most as many as are looked at by their places at once.
+/// Refuses more than `MAX_COLLECTED_AT_ONCE` seqs in one request.
 pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     match seqs.len() > MAX_COLLECTED_AT_ONCE {
         true => Err(invalid(format!("at most {MAX_COLLECTED_AT_ONCE} messages can be asked for at once"))),
@@ -73,7 +73,8 @@ pub(super) fn check_seqs(seqs: &[u64]) -> Result<(), Status> {
     }
 }
 
-/// Has a worker find what an auditor looks for. The worker asks the shards by the same look what of it is in scope.
+/// Passes an auditor's search to a search worker. The worker uses the same recorded access to ask the shards which hits
+/// are in scope.
 pub(super) async fn search(
     node: &Arc<Node>,
     principal: Principal,
@@ -86,7 +87,7 @@ pub(super) async fn search(
     let time_us = commit(node, principal, id_of_bytes("request_id", &request_id)?, look).await?;
     let reaches = reaches(node, principal.person, &case, time_us, Grant::Reading).await?;
     let mut search = search.unwrap_or_default();
-    // An edit stands where its message does, so the beginning of a scope leaves nothing out.
+    // An edit is indexed with its original message, so the start of a scope cannot be used as a lower bound.
     let latest_us = reaches.iter().map(|reach| reach.until_us).max().unwrap_or_default();
     search.until_us = if search.until_us == 0 { latest_us } else { search.until_us.min(latest_us) };
     let (site, person) = (&node.member.config.site, bytes(principal.person));
@@ -103,7 +104,7 @@ pub(super) async fn export(
 ) -> Result<wire::RecordEntries, Status> {
     check_seqs(&wanted.seqs)?;
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
-    // Of a talk that no scope speaks of nothing is said, not even that it is there.
+    // If no scope covers a direct conversation, the answer must not even reveal that it exists.
     let now_us = node.member.seams.clock.now_us();
     let seen = known_reaches(node, principal.person, &wanted.case, now_us, Grant::Reading).await?;
     let look = move |rows: &ShardRows| {
@@ -114,11 +115,12 @@ pub(super) async fn export(
     let (case, reason, what) = (wanted.case.clone(), wanted.reason.clone(), wanted.what.clone());
     let export = AuditAction::Export { case: case.clone(), reason, room: Some(room), what, direct };
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
-    // A node that leads next may know other scopes, and would have another look by the same id.
+    // The next leader may know other scopes and would then propose a different action under the same request id.
     let request = if direct { RequestId::derive_answer(&[b"direct export", request.as_bytes()]) } else { request };
     let committed = commit(node, principal, request, export).await;
     let time_us = committed.map_err(|why| if direct { direct_refused(why) } else { why })?;
-    // Scopes of which this node hears only now show a direct talk, too, and may not export it.
+    // A scope that this node has only just applied may also cover the direct conversation without permitting its
+    // export.
     let grant = if is_direct { Grant::DirectExports } else { Grant::Reading };
     let reaches = reaches(node, principal.person, &case, time_us, grant).await?;
     let (id, seqs) = (shard.id(), wanted.seqs.clone());
@@ -127,7 +129,7 @@ pub(super) async fn export(
     Ok(wire::RecordEntries { entries: found.iter().map(|entry| entry.encode().into()).collect(), next: 0 })
 }
 
-/// Says what a direct talk asks for.
+/// Rewords an out-of-scope refusal to say which scope the export of a direct conversation needs.
 fn direct_refused(why: Status) -> Status {
     let reason = Refusal::OutOfScope.reason();
     if !status::has_reason(&why, reason) {
@@ -138,8 +140,7 @@ fn direct_refused(why: Status) -> Status {
     status::new(Code::PermissionDenied, reason, text)
 }
 
-/// Hashes of complete subtrees of a shard's record, for proofs. They are of no use to whoever does not know the
-/// entries.
+/// Returns hashes of complete subtrees of a shard's record, for proofs. They are useless without the entries.
 pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes) -> Result<wire::Hashes, Status> {
     let shard: ShardId = id_of_bytes("shard", shard)?;
     let wire::ReadHashes { heights, indexes } = wanted.clone();
@@ -162,7 +163,7 @@ pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes)
     Ok(wire::Hashes { hashes: found.into() })
 }
 
-/// Whether somebody looks after the record, or works on a case.
+/// Whether the caller administers the record or works on a case.
 pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
     let own = RecordFilter { person: Some(principal.person), ..RecordFilter::default() };
     Ok(principal.operator
@@ -170,7 +171,7 @@ pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> R
         || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty())
 }
 
-/// Entries of the cluster's own record that say who votes and signs, for whoever looks after the record or at it.
+/// Returns the entries of meta's record that name voters and signers, for the record's keepers and auditors.
 pub(super) async fn signers(
     node: &Arc<Node>,
     principal: Principal,

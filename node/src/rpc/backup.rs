@@ -20,17 +20,17 @@ use crate::{error::HandshakeError, raft::blocking::blocking, shard::Replica, sta
 /// Chunks that were read and wait to be sent.
 const AHEAD: usize = 4;
 
-/// Bytes of log entries in one message, but for the one that crosses the bound.
+/// Bytes of log entries in one message, not counting the entry that crosses the limit.
 const PAGE: usize = 1 << 20;
 
 /// How long a replica may take to apply what others have.
 const CATCHING_UP: Duration = Duration::from_secs(10);
 
-/// A reader of rows holds them as they were, and with them the space of all that goes meanwhile. So many bytes a second
-/// must be taken on the whole: the slowest backups take more.
+/// The lowest average rate at which a client must read, in bytes per second. A reader pins a snapshot, and with it the
+/// space of everything deleted meanwhile. Even the slowest backups read faster.
 const SLOWEST: u64 = 256 << 10;
 
-/// By how much a reader may be behind that.
+/// How far a reader may fall behind `SLOWEST`.
 const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Shards whose rows are read at a time: those of two backups.
@@ -49,7 +49,7 @@ impl Backup {
         Self { node, readers: Arc::new(Semaphore::new(READERS)) }
     }
 
-    /// A worker's certificate reads all.
+    /// Admits only callers with a worker certificate, which may read everything.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
         self.node.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
@@ -126,7 +126,7 @@ impl BackupService for Backup {
                 let bytes = next.as_ref().map_or(0, |sent: &wire::ReadRowsResponse| sent.chunk.len() as u64);
                 match timeout_at(until, sender.send(next)).await {
                     Ok(Ok(())) if !ends => {
-                        // What was taken fast earns no time to hold the rest for long.
+                        // The credit is capped, so that a fast start does not let a reader pin the snapshot for long.
                         let earned = Duration::from_micros(bytes * 1_000_000 / SLOWEST);
                         until = (until + earned).min(Instant::now() + PATIENCE);
                     }

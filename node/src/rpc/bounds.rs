@@ -21,24 +21,24 @@ use crate::{
 /// most.
 const CALLS: usize = 8_192;
 
-/// Of these, for one shard.
+/// The most calls in flight for one shard on one link.
 const CALLS_PER_SHARD: usize = 4_096;
 
-/// Calls that each person may have under way for a shard beyond that: whoever has few is not refused because others
-/// have many.
+/// Extra calls per person once a shard's limit is reached, so that a light user is not refused because of heavy ones.
 const CALLS_BEYOND: usize = 64;
 
-/// People whose calls beyond the bound are counted, before those who have none are forgotten.
+/// When this many people have an extra quota, the idle quotas are dropped.
 const PEOPLE: usize = 1_024;
 
-/// Calls for pages under way for one shard on one link; few, as they wait for room and not for a quorum alone.
+/// Paged reads in flight for one shard on one link. The limit is low because they wait for the byte budget as well as
+/// for a quorum.
 const PAGE_CALLS_PER_SHARD: usize = 256;
 
 /// KiB of pages under way on one link, those that wait to be sent included: their answers are far larger than their
 /// questions.
 const PAGES_KIB: usize = 8 << 10;
 
-/// Of these, for one shard: the largest answer, or seven of the pages that sessions follow by.
+/// One shard's share of `PAGES_KIB`: the largest answer, or seven of the pages with which sessions catch up.
 const PAGES_KIB_PER_SHARD: usize = MAX_ANSWER_KIB as usize;
 
 /// Shards whose bounds are kept; beyond any cluster's number.
@@ -58,7 +58,7 @@ struct Shard {
     pages: Arc<Semaphore>,
 }
 
-/// A page's part of the bounds, to be waited for.
+/// The byte budget that a paged read must acquire before it runs.
 pub(super) struct Page {
     kib: u32,
     of_shard: Arc<Semaphore>,
@@ -66,7 +66,7 @@ pub(super) struct Page {
 }
 
 impl Bounds {
-    /// Of a link that has nothing under way.
+    /// Creates the limits of a link with no calls in flight.
     pub(super) fn new() -> Bounds {
         Bounds {
             calls: Arc::new(Semaphore::new(CALLS)),
@@ -80,7 +80,7 @@ impl Bounds {
         self.calls.available_permits() == 0
     }
 
-    /// Waits until it has fewer, which holds the router's stream back.
+    /// Waits until the link is below its call limit, which applies backpressure to the router's stream.
     pub(super) async fn room(&self) {
         let _ = self.calls.acquire().await;
     }
@@ -140,7 +140,7 @@ impl Shard {
 }
 
 impl Page {
-    /// Waits until the page may be made; what is returned is held until it is on its way.
+    /// Waits for the page's byte budget. The caller holds the permits until the page has been sent.
     pub(super) async fn wait(self) -> [OwnedSemaphorePermit; 2] {
         let of_shard = self.of_shard.acquire_many_owned(self.kib).await.expect("it is never closed");
         let of_link = self.of_link.acquire_many_owned(self.kib).await.expect("it is never closed");
@@ -148,7 +148,7 @@ impl Page {
     }
 }
 
-/// What the answer may weigh; 0 for what is no page.
+/// The largest size of the call's answer in KiB, or 0 if the call is not a paged read.
 pub(super) fn kib(call: &NodeCall) -> u32 {
     call.call.as_ref().map_or(0, answer_kib)
 }

@@ -31,7 +31,7 @@ use crate::{
     throttles::brake::{self, HeldMessage},
 };
 
-/// Who asks, checked against meta's epochs.
+/// The caller, checked against the revocation epochs in meta.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Principal {
     pub(super) person: PersonId,
@@ -51,15 +51,15 @@ pub(super) fn span(id: u64, traceparent: &str) -> tracing::Span {
 /// A proposal as a router asks for it.
 pub(super) struct RoutedProposal {
     shard: ShardId,
-    /// Of the shard's placement, as the router knows it.
+    /// The epoch of the shard's placement, as the router knows it.
     epoch: u64,
-    /// Of the person, when the session was admitted.
+    /// The person's epoch when the session was admitted.
     person_epoch: u64,
     pub(super) request: ProposeRequest,
 }
 
 impl RoutedProposal {
-    /// Of a message; its content is part of the bytes that it came in.
+    /// Builds the proposal for a message. Its content shares the buffer that it arrived in.
     pub(super) fn message(call: &ProposeCall<'_>, from: &Bytes) -> RoutedProposal {
         let request = ProposeRequest {
             request: call.request,
@@ -71,7 +71,7 @@ impl RoutedProposal {
         RoutedProposal { shard: call.shard, epoch: call.epoch, person_epoch: call.person_epoch, request }
     }
 
-    /// Of any action in a room.
+    /// Decodes the proposal for any action in a room.
     pub(super) fn read(call: &wire::NodeCall, wanted: &wire::Propose) -> Result<RoutedProposal, Status> {
         let principal = call.principal.as_ref().ok_or_else(nobody)?;
         let request = ProposeRequest {
@@ -106,8 +106,8 @@ impl BatchContext {
         }
     }
 
-    /// Finds the shard for a proposal, after the checks that the shard does not make itself; and the message, if the
-    /// brake holds it.
+    /// Runs the checks that the shard does not make itself and returns the proposal's shard, along with the held
+    /// message if the brake holds it.
     pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
         check_person(wanted.request.actor, wanted.person_epoch, view)?;
@@ -417,8 +417,7 @@ async fn members(
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let mut after = optional_id_of_bytes("after", &wanted.after)?;
     let (limit, mut members) = (limit(wanted.limit), Vec::new());
-    // A read passes over a bounded number of people who have left; the next one goes on after them, when its turn
-    // comes.
+    // One read skips only a bounded number of former members; the next read queues again and resumes after them.
     loop {
         let left = limit - members.len();
         let page = read(shard, move |rows| read::members(rows, principal.person, room, after, left)).await?;

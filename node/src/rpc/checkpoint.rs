@@ -18,7 +18,7 @@ use crate::{
     state::Node,
 };
 
-/// The checkpoint, and the proof that it goes on from the one that is known.
+/// Returns the checkpoint, with a consistency proof from the one that the caller already has.
 pub(super) async fn read(
     node: &Arc<Node>,
     shard: &[u8],

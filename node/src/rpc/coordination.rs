@@ -19,16 +19,16 @@ use crate::{
     throttles::{Throttles, mass_lockout},
 };
 
-/// People of one call who are to be locked out.
+/// The most people that one call may report for lockout.
 const LEAVERS: usize = 10_000;
-/// Bytes of a place's name.
+/// The longest name of a key set's origin, in bytes.
 const ORIGIN_BYTES: usize = 2_048;
 /// Bytes of a key set, as routers take them.
 const KEYS_BYTES: usize = 256 << 10;
 /// Bytes of a text in these calls.
 const TEXT_BYTES: usize = 1_024;
 
-/// Whose turn something is.
+/// Grants or renews a router's lease on a task that only one router should run.
 pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wire::Turn, Status> {
     if wanted.router.len() != 16 || wanted.what.len() > TEXT_BYTES {
         return Err(invalid("a turn is for a router that names itself by 16 bytes"));
@@ -37,7 +37,7 @@ pub(super) async fn take_turn(node: &Node, wanted: &wire::TakeTurn) -> Result<wi
     Ok(wire::Turn { own: node.routers.turns.take(wanted, Instant::now()) })
 }
 
-/// Whether a password may be looked at.
+/// Counts a password attempt and says whether the password may be checked.
 pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result<wire::Guess, Status> {
     let wire::CountGuess { account, address, right, most } = tried;
     if account.len() > TEXT_BYTES || address.len() > TEXT_BYTES {
@@ -85,12 +85,12 @@ pub(super) async fn count_leavers(
     Ok(wire::Leavers { held: held.map_err(reply::reading)? })
 }
 
-/// Only one node remembers: the one that leads meta, as a quorum confirms.
+/// Confirms with a quorum that this node leads meta, since only that node keeps this state.
 async fn confirm(node: &Node) -> Result<(), Status> {
     replica(node)?.read(|_| Ok(())).await.map_err(reply::reading)
 }
 
-/// A router tells what it knows, and asks for what is newer.
+/// Takes a router's identity provider keys and returns the newest known set.
 pub(super) fn share_keys(node: &Node, told: &wire::ProviderKeys) -> Result<wire::ProviderKeys, Status> {
     if told.origin.len() > ORIGIN_BYTES || told.keys.len() > KEYS_BYTES {
         return Err(invalid("no provider has so many keys"));

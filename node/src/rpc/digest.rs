@@ -38,7 +38,7 @@ fn wrong(error: ConvertError) -> Status {
     refused(error.into())
 }
 
-/// A page of people who have an e-mail address and may come in; or whoever is asked for.
+/// Returns a page of people who have an e-mail address and may sign in, or the people that the request names.
 pub(super) async fn addressees(
     node: &Arc<Node>,
     wanted: &wire::ListAddresseesRequest,
@@ -128,7 +128,7 @@ fn of(person: PersonId, found: read::Waiting) -> wire::WaitingOf {
     }
 }
 
-/// Notes that somebody is written to: of two that would at the same time, one hears yes.
+/// Records that a digest is being sent to a person. Of two concurrent attempts only one succeeds.
 pub(super) async fn note(
     node: &Arc<Node>,
     wanted: &wire::NoteDigestRequest,
@@ -149,7 +149,7 @@ pub(super) async fn note(
     }
 }
 
-/// Has the link made by which somebody chooses another password, if an operator waits for it; whom it is to be sent to.
+/// Creates the password reset link if an operator's reset is pending, and returns the addressee to mail it to.
 pub(super) async fn mail_reset(
     node: &Arc<Node>,
     wanted: &wire::MailResetRequest,

@@ -78,7 +78,7 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
     let mut requests = request.into_inner();
     let outbox = Arc::new(Outbox::default());
     let (node, sending) = (node.clone(), outbox.clone());
-    // The hello is awaited beside the response, whose headers a router may want first.
+    // Await the hello in a task, because a router may wait for the response headers before it sends one.
     tokio::spawn(async move {
         if let Some(hello) = hello(&mut requests).await {
             link::serve(&node, hello, requests, &outbox).await;

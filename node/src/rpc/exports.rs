@@ -25,7 +25,7 @@ use crate::{
     state::Node,
 };
 
-/// Notes an export. Clusters of the first feature level have no list of looks, and go on without.
+/// Records an export. Clusters at the first feature level have no access log and proceed without an entry.
 pub(super) async fn note(node: &Arc<Node>, asked: wire::NoteExportRequest) -> Result<wire::NoteExportResponse, Status> {
     let wire::NoteExportRequest { request, worker, case, reason, what, counting } = asked;
     let request: RequestId =

@@ -32,7 +32,7 @@ pub(super) async fn read(
     Ok(wire::FileView { file: files_text(&[file]) })
 }
 
-/// Has it recorded what a scanner says of a file.
+/// Records a scanner's verdict on a file.
 pub(super) async fn judge(
     node: &Arc<Node>,
     said: &wire::JudgeFileRequest,
@@ -44,7 +44,8 @@ pub(super) async fn judge(
     fits.map_err(|refusal| status::to_tonic(&status::from_refusal(refusal)))?;
     let elsewhere = |leader: Option<u64>| wire::JudgeFileResponse { leader: leader.unwrap_or(0), ..Default::default() };
     let Some(shard) = node.member.host.get(shard) else { return Ok(elsewhere(None)) };
-    // The keeper of files says it of all files anew after a restore, also of those that a scanner has looked into.
+    // After a restore the file keeper resubmits a "no scanner" verdict for every file, including scanned ones. It
+    // applies only to files that are still waiting.
     if let Some(said_by_none) = Verdict::read(&said.verdict).filter(|verdict| verdict.scanner == NO_SCANNER) {
         let (seq, place) = (said.seq, said_by_none.file);
         match shard.read(move |rows| read::file_state(rows, room, seq, place)).await {
@@ -65,7 +66,7 @@ pub(super) async fn judge(
     }
 }
 
-/// Files of messages that were held and never said.
+/// Lists the files of messages that were held and never posted.
 pub(super) async fn unsaid(
     node: &Arc<Node>,
     asked: &wire::ListUnsaidFilesRequest,

@@ -13,14 +13,14 @@ use crate::{
     state::Node,
 };
 
-/// How long the leader's answer may take: a round trip to it and one to its quorum. After that the reader asks it
-/// himself.
+/// How long to wait for the leader: one round trip to it, and one from it to its quorum. After that the caller must ask
+/// the leader directly.
 const ANSWER: Duration = Duration::from_millis(500);
 
 /// Reads rows no older than `max`, and says how old they are at most.
 ///
 /// # Errors
-/// The leader must be asked: they are older, or the rules refuse, which may be so no more.
+/// The caller must ask the leader: the rows are too old, or the rules refuse the read and that refusal may be stale.
 pub(super) async fn read<T: Send + 'static>(
     node: &Arc<Node>,
     replica: &Replica,
@@ -39,10 +39,10 @@ pub(super) async fn read<T: Send + 'static>(
     }
 }
 
-/// Waits until the replica that is here, leader or not, has all that its shard acknowledged before the call.
+/// Waits until the local replica, leader or not, has applied everything that its shard acknowledged before the call.
 ///
 /// # Errors
-/// Nobody can say how much that is.
+/// No leader could confirm the index to wait for.
 pub(super) async fn catch_up(node: &Arc<Node>, replica: &Replica) -> Result<(), Status> {
     let index = confirmed(node, replica).await.ok_or_else(|| reply::not_leader(None))?;
     let mut applied = replica.progress().applied();

@@ -28,7 +28,7 @@ pub(super) fn stream(headers: &MetadataMap, node: &Node) -> Result<u64, Handshak
         _ => {}
     }
     let from = handshake::node(headers, handshake::FROM).ok_or(HandshakeError::NoSender)?;
-    // By its old membership it would stand for election for ever.
+    // A decommissioned node still has its old membership and would campaign forever.
     if node.member.has_retired(from) && !bug::is(Bug::RetiredStillHeard) {
         Err(HandshakeError::Retired { node: from })
     } else {

@@ -31,7 +31,7 @@ use crate::{
 /// The newest version of the link's messages that this node speaks.
 const PROTOCOL: u32 = convert::ENCODED_ACTIONS;
 
-/// What a router waits that does not say how long.
+/// The deadline of a call for which the router gives none.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);
 
 /// The longest that a call may take.
@@ -43,11 +43,11 @@ struct Reader<'a> {
     bounds: Bounds,
 }
 
-/// How long a router waits for a node that has just come to the cluster to know whose rooms it has.
+/// How long a new link waits for a freshly joined node to learn the cluster id under which its rooms are found.
 const KNOWING: Duration = Duration::from_secs(2);
 
-/// Meta's state, once it has come here as far as the beginning of this cluster, which says by which id rooms are found.
-/// `None`: it has not; the node names no cluster then, and the router comes again.
+/// Returns meta's state once the local replica has applied this cluster's founding, which gives the id by which rooms
+/// are found. On `None` the node reports no cluster and the router reconnects.
 async fn rooms_are_known(node: &Node) -> Option<Arc<MetaView>> {
     let (cluster, meta) = (node.member.binding.cluster()?, node.member.host.meta()?);
     let mut views = meta.view().clone();
@@ -165,7 +165,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Takes a call in; `None` if it was refused, as there are too many for its shard.
+    /// Admits a call. Returns `None` if it was refused because its shard has too many calls in flight.
     async fn enter(
         &mut self,
         id: u64,
@@ -205,7 +205,7 @@ struct PendingCall {
     outbox: Arc<Outbox>,
     id: u64,
     permit: Permit,
-    /// As long as the call.
+    /// The tracing span, which lives as long as the call.
     span: tracing::Span,
 }
 
@@ -222,7 +222,7 @@ impl PendingCall {
             let answer = calls::proposed(&self.node, outcome);
             self.reply(answer);
         };
-        // If the shard must look at its rows first, it takes a while.
+        // Fast path: submit from the cache. If the shard must read its rows first, continue asynchronously.
         let (request, answer) = match held {
             Some(_) => (request, answer),
             None => match shard.submit_cached(request, answer) {

@@ -58,7 +58,7 @@ pub(super) async fn read(
     replica(node)?.read(look).await.map_err(reply::reading)?.map_err(status::from_refusal)
 }
 
-/// To whom an entry gives which name.
+/// The person that an entry names and the name that it gives them, if any.
 fn given(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, String)>, StoreError> {
     let kind = entry.header.kind;
     if !matches!(kind, Kind::AccountCreated | Kind::AccountChanged | Kind::InvitationAccepted) {
@@ -66,8 +66,8 @@ fn given(rows: &ShardRows, entry: &RecordEntry) -> Result<Option<(PersonId, Stri
     }
     let (person, told) = match entry.content().and_then(|content| AccountAction::from_content(kind, &content).ok()) {
         Some(AccountAction::MakeAccount { person, issuer, subject, attributes }) => {
-            // Entries of the first two feature levels have an id that was drawn for somebody new, also where the person
-            // had come before.
+            // Entries of the first two feature levels carry a freshly drawn id even if the person already existed, so
+            // the person is looked up by subject.
             (find_person(rows, &issuer, &subject)?.map_or(person, |holder| holder.person), attributes)
         }
         Some(AccountAction::ChangeAccount { person, changes, .. }) => (person, changes),

@@ -47,8 +47,8 @@ pub(super) async fn operate(
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let view = replica.view().borrow().clone();
     let action = match wanted.command.as_ref().ok_or_else(|| invalid("the command is empty"))? {
-        // No time of this node's: the same request, asked again elsewhere, must be the same command. What is to be
-        // forgotten, and when, goes by the record's time alone.
+        // This node's clock is not used: a retry on another node must produce the same command. Expiry goes by the
+        // record's time alone.
         Command::RevokeToken(token) => {
             MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s }
         }
@@ -98,8 +98,8 @@ pub(super) async fn operate(
     put(node, &replica, principal.person, request, action).await
 }
 
-/// Ends a person's tokens. An earlier try of the request may be applied between the two looks, and have said another
-/// time.
+/// Revokes all of a person's tokens. An earlier attempt of the request may be applied between the read and the proposal
+/// with a different cutoff; the proposal is then repeated with that cutoff.
 async fn revoke_person(
     node: &Arc<Node>,
     replica: &MetaShard,
@@ -121,7 +121,7 @@ async fn revoke_person(
         },
         done => done,
     }?;
-    // Of another operator it may wait for a second person.
+    // Revoking another operator's tokens may wait for a second person's approval.
     let waits = move |rows: &ShardRows| {
         let mut open = open_acts(rows)?.into_iter();
         Ok(open.find(|(_, act)| act.deed == Deed::EndTokens(person) && act.asked_by == actor).map(|(act, _)| act))
@@ -148,10 +148,11 @@ fn done(outcome: Result<MetaOutcome, ProposeError>) -> Result<wire::Done, Status
     }
 }
 
-/// Notes that what an operator has done is to stay. The node that did it first led `meta`, and may not any more.
+/// Records an operator's placement order in meta so that it persists. This node led meta when it carried the order out,
+/// but may have lost the leadership since.
 async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -> Result<wire::Done, Status> {
     if node.member.view().is_some_and(|view| view.level() >= PLACEMENT_ORDERS) {
-        // Asked again it says the same, but for who led before: so it is another request each time.
+        // A retry may differ in the previous leader, so each attempt gets a new request id.
         let request = RequestId::from_bytes(node.member.random_bytes());
         let command = meta::command(&node.member, actor, request, MetaAction::OrderPlacement { shard, order });
         match meta::propose(&node.member, command).await.map_err(|error| not_done(error.to_string()))? {
@@ -162,7 +163,7 @@ async fn keep(node: &Arc<Node>, actor: PersonId, shard: ShardId, order: Order) -
     Ok(wire::Done::default())
 }
 
-/// Refuses what could never be done: nobody waits for that.
+/// Refuses a leadership transfer that can never succeed, so that the caller does not wait for it.
 fn may_lead(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
     let name = present(view, to)?;
     match view.place(shard).is_some_and(|place| place.voters.contains(&to)) {
@@ -176,7 +177,7 @@ fn may_lead(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
     }
 }
 
-/// Likewise. What was done by a try before this one may be asked for again.
+/// Refuses a replica move that can never succeed. A move that an earlier attempt completed may be requested again.
 fn may_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
     let name = present(view, to)?;
     let has = |node| view.place(shard).is_some_and(|place| place.voters.contains(&node));
@@ -188,7 +189,7 @@ fn may_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result
     }
 }
 
-/// The name of a node that is there to stay.
+/// Returns the name of a node, or an error if it is unknown or is leaving the cluster.
 fn present(view: &MetaView, id: NodeId) -> Result<&str, Status> {
     let row = view.nodes.get(&id).ok_or_else(|| status::from_refusal(Refusal::NodeUnknown))?;
     match row.state {

@@ -17,13 +17,13 @@ use hansard_storage::ShardRows;
 use super::{people::replica, reply};
 use crate::state::Node;
 
-/// What a bot without an owner is answered; none if the call is answered as everybody's.
+/// Returns the restricted answer for a bot without an owner, or `None` if the call is answered normally.
 pub(super) async fn answer(node: &Arc<Node>, who: &wire::Principal, call: &Call) -> Result<Option<Outcome>, Status> {
     if who.owner.is_empty() {
         return Ok(None);
     }
     let answer = match call {
-        // As if it had left: so whoever follows a room for it hears nothing more either.
+        // Answer as if the bot had left the room, which also ends any subscription on its behalf.
         Call::ReadHistory(wanted) => {
             let ended = wire::HistoryPage { to_seq: wanted.after_seq, ended: true, ..wire::HistoryPage::default() };
             Ok(Outcome::History(ended))

@@ -36,7 +36,8 @@ impl Peer {
         Ok(handshake::role(request.extensions(), Role::Node)?)
     }
 
-    /// A snapshot stands beside the rows that it replaces until it is whole: on a disk that is nearly full it waits.
+    /// Refuses snapshots while the disk is nearly full: an incoming snapshot is stored beside the rows that it replaces
+    /// until it is complete.
     fn has_room(&self) -> Result<(), Status> {
         let full = || Status::unavailable("the disk of this node is nearly full: it takes no snapshots in");
         self.0.member.store.accepting().then_some(()).ok_or_else(full)

@@ -29,8 +29,8 @@ use super::{
 };
 use crate::{error::invalid, meta, shard::MetaShard, state::Node};
 
-/// A person for an issuer and a subject; drawn and recorded if there is none, unless only known ones are wanted.
-/// Whoever is known is known by any replica. `by`: who asks; none for a person who comes by themselves.
+/// Resolves an issuer and subject to a person, creating one unless the request asks only for known people. Any replica
+/// can answer for a known person. `by` is the caller, or `None` for a person who is signing in.
 pub(super) async fn resolve(
     node: &Arc<Node>,
     by: Option<Principal>,
@@ -39,7 +39,8 @@ pub(super) async fn resolve(
     let replica = replica(node)?;
     let sight = Visibility::of(node, by);
     if sight.is_limited() {
-        // Whom the rule book hides is answered for as one whom nobody knows: so nobody gets an id by being asked for.
+        // A person hidden by the rule book is reported as unknown, and a restricted caller's lookup never creates a
+        // person.
         let found = known(&replica, wanted).await?;
         let person = id_of_bytes("person", &found.person)?;
         let sees = replica.read_applied(move |_| sight.sees(person)).await.map_err(reply::reading)?;
@@ -61,7 +62,8 @@ pub(super) async fn resolve(
         (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
             let signs_in = by.is_none() && !wanted.only_known;
             if signs_in && known.account.attributes.has(Attribute::Awaited) {
-                // Before they are let in: from then on no directory alone has somebody else come in as them.
+                // Record the first sign-in before admitting the person. From then on the directory alone cannot hand
+                // the account to someone else.
                 let (person, changes) = (known.person, accounts::arrival());
                 let arrives = AccountAction::ChangeAccount { person, revision: 0, changes };
                 return known_after(node, &replica, wanted, arrives).await;
@@ -98,7 +100,7 @@ pub(super) async fn resolve(
     }
 }
 
-/// Who a subject is once the cluster itself has changed an account.
+/// Applies an account change as the system, then resolves the subject again.
 async fn known_after(
     node: &Node,
     replica: &MetaShard,
@@ -111,7 +113,7 @@ async fn known_after(
     }
 }
 
-/// A person who has an id. Nobody is said to have none by a replica that may not have heard of it.
+/// Looks up an existing person. A miss is never reported from a replica that may lag.
 async fn known(replica: &MetaShard, wanted: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
     let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
     let found = replica.read(move |rows| domain::find_person(rows, &issuer, &subject)).await.map_err(reply::reading)?;
@@ -170,7 +172,7 @@ pub(super) async fn scan(
     Ok(wire::PersonPage {
         people: listing.items.into_iter().map(view).collect(),
         more: listing.more,
-        // The page may end with somebody who is not shown.
+        // The cursor may point at a person who is hidden from the caller.
         next: last.unwrap_or_default(),
         total,
     })

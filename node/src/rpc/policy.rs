@@ -33,13 +33,14 @@ use crate::{
     state::Node,
 };
 
-/// Approvers whom people are told: whom one asks, not a list of staff.
+/// The most approvers shown to a person: enough to know whom to ask, without listing the staff.
 const APPROVERS: usize = 10;
 /// Rooms that one call looks at.
 const LOOKED_AT: usize = 500;
-/// People whom the entry of a look names.
+/// The most people named in the record entry of an access.
 const NAMED: usize = 20;
-/// Microseconds for which a rule that has ended for somebody is named: 30 days, so that a monthly look misses none.
+/// How long a rule is reported after it stopped applying to a person, in microseconds: 30 days, so that a monthly
+/// review misses none.
 const ENDED_WITHIN_US: i64 = 30 * 24 * 3_600 * 1_000_000;
 
 /// Answers what is asked of the rule book.
@@ -85,8 +86,8 @@ async fn book_of(node: &Arc<Node>, version: u64) -> Result<wire::PolicyView, Sta
     }))
 }
 
-/// Which rule lets two people talk, or keeps them apart. Who has somebody's id knows them, so there is nothing to hide
-/// from them.
+/// Explains which rule lets two people talk or keeps them apart. A caller who has a person's id already knows that
+/// person, so nothing is hidden.
 async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Result<wire::PolicyView, Status> {
     let people: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
     let pair: [PersonId; 2] = people.try_into().map_err(|_| invalid("the policy speaks of two people"))?;
@@ -163,7 +164,7 @@ fn approvers<R: hansard_domain::Rows>(rows: &R, book: &Book) -> Result<Vec<Perso
     Ok(people)
 }
 
-/// The rules in force that speak of somebody.
+/// Lists the rules in force that apply to a person.
 async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView, Status> {
     let look = move |rows: &ShardRows| {
         let Some((_, row)) = book::in_force(rows)? else { return Ok(Vec::new()) };
@@ -174,7 +175,8 @@ async fn rules_of(node: &Arc<Node>, person: PersonId) -> Result<wire::PolicyView
     Ok(wire::PolicyView { rules, ..wire::PolicyView::default() })
 }
 
-/// The rules that would speak of people no more by a draft, and those that would hold what nobody could release.
+/// Lists the rules that would stop applying to people under a draft, and those that would hold messages that no
+/// reviewer could release.
 async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Status> {
     let draft = Book::decode(draft).map_err(|error| invalid(error.to_string()))?;
     let now_us = node.member.seams.clock.now_us();
@@ -189,7 +191,7 @@ async fn ending(node: &Arc<Node>, draft: &[u8]) -> Result<wire::PolicyView, Stat
     Ok(wire::PolicyView { ending: shown(ending), unreviewed: shown(unreviewed), ..wire::PolicyView::default() })
 }
 
-/// The rules of the book in force that have lately ended for people, whose groups or zones have changed.
+/// Lists the rules in force that recently stopped applying to people because their groups or zones changed.
 async fn ended(node: &Arc<Node>) -> Result<wire::PolicyView, Status> {
     let from_us = node.member.seams.clock.now_us() - ENDED_WITHIN_US;
     let look = move |rows: &ShardRows| match book::in_force(rows)? {
@@ -267,7 +269,7 @@ async fn asks(node: &Arc<Node>, who: Principal, wanted: &wire::ScanAsks) -> Resu
         audit::note_look(node, who, "who asks for contacts, and why".to_owned()).await?;
     }
     let shown = |(number, ask): (u64, Ask)| {
-        // Who asks is not told whether there is such a person.
+        // The requester must not learn whether that person exists.
         let ask = if all { ask } else { Ask { person: PersonId::SYSTEM, ..ask } };
         wire::AskView { ask: number, row: ask.encode().into() }
     };
@@ -311,14 +313,14 @@ pub(super) async fn check_rooms(
         Ok((split, rooms))
     };
     let (split, rooms) = shard.read(look).await.map_err(reply::reading)?;
-    // Before anything is shown it is on record who is.
+    // Record which people the answer reveals before returning it.
     let what = format!("the rooms and talks that a rule book would split{}", whom(&split));
     audit::look_by_role(node, who, "", what).await?;
     let last = rooms.items.last().map(|room| bytes(*room)).unwrap_or_default();
     Ok(wire::SplitRooms { rooms: split, last, more: rooms.more })
 }
 
-/// Those whom it names, for the record of the look.
+/// Names the people who would have to leave rooms, for the record entry of the access.
 fn whom(split: &[wire::SplitRoom]) -> String {
     let people: BTreeSet<String> = split
         .iter()

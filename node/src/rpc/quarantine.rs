@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
-/// Who releases a file, where else the scanner stands.
+/// Stands in place of the scanner's name in the verdict of a manually released file.
 const OFFICER: &str = "records officer";
 
 /// Releases a file, or lists them.
@@ -73,13 +73,13 @@ async fn release(
     }
 }
 
-/// Whether the message that a release is about is the person's own, or a bot's of theirs.
+/// Whether the message whose file is to be released was sent by this person or by one of their bots.
 async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, who: PersonId, release: Action) -> Result<bool, Status> {
     let look = move |rows: &ShardRows| Ok(Ok(read::facts(rows, who, &release)?.target));
-    // Of one that is not there the shard says so.
+    // If the message does not exist, the shard refuses the release itself.
     let Some(Target { author, .. }) = calls::read(shard, look).await? else { return Ok(false) };
     let meta = replica(node)?;
-    // Of a new bot, a replica that is behind does not know yet whose it is.
+    // A lagging replica may not know the owner of a new bot yet.
     follower_reads::catch_up(node, &meta).await?;
     let compare = move |rows: &ShardRows| Ok(voice_of(rows, author)? == voice_of(rows, who)?);
     meta.read_applied(compare).await.map_err(reply::reading)

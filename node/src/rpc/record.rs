@@ -27,7 +27,8 @@ use crate::{
 
 /// How often a worker is told that its feed lives.
 const HEARTBEAT: Duration = Duration::from_secs(1);
-/// A node of a new cluster applies the feature level a moment after workers can reach it. It waits so long before it refuses one.
+/// How long a node waits for the feature level before it refuses a worker. In a new cluster the level is applied
+/// shortly after workers can connect.
 const LEVEL_LAG: Duration = Duration::from_secs(2);
 
 /// Runs of hashes in one answer: as many as a proof for each of a hundred entries.
@@ -47,7 +48,7 @@ type Searches = ReceiverStream<Result<wire::AnswerSearchesResponse, Status>>;
 type Feed = Pin<Box<dyn Stream<Item = Result<wire::FollowRecordResponse, Status>> + Send>>;
 
 impl Record {
-    /// A worker's certificate reads all and changes nothing but cursors; nobody else's opens this.
+    /// Admits only callers with a worker certificate, which may read everything and change nothing but cursors.
     fn admit<T>(&self, request: &Request<T>) -> Result<(), Status> {
         handshake::role(request.extensions(), Role::Worker)?;
         self.0.member.binding.cluster().map(drop).ok_or_else(|| HandshakeError::Homeless.into())
@@ -267,7 +268,7 @@ impl RecordService for Record {
     }
 }
 
-/// Hashes of the subtrees that are complete by now, which are bounded.
+/// Returns the hashes of those requested subtrees that are complete by now. Oversized requests are refused.
 async fn subtrees(replica: &Replica, wanted: Vec<wire::Subtrees>) -> Result<Vec<Bytes>, Status> {
     let hashes: u64 = wanted.iter().map(|run| u64::from(run.count)).sum();
     if wanted.len() > MOST_RUNS || hashes > MOST_HASHES || wanted.iter().any(|run| run.height >= u64::BITS) {
@@ -294,7 +295,8 @@ struct Follower {
 }
 
 impl Follower {
-    /// The replica here, while it hears of the others: one that is cut off would only seem to have nothing new.
+    /// Returns the local replica while it is in contact with its group. A partitioned replica would wrongly appear to
+    /// have no new entries.
     fn replica(&self) -> Result<Replica, Status> {
         let replica = self.node.member.host.replica(self.shard).filter(|_| !self.node.member.is_draining());
         let replica = replica.ok_or_else(|| Status::unavailable("this node has no replica of the shard"))?;

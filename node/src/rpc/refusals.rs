@@ -14,7 +14,7 @@ const SEARCH: Duration = Duration::from_secs(2);
 /// The time between two rounds of asking.
 const PAUSE: Duration = Duration::from_millis(50);
 
-/// Notes a refusal of a person. Routers refuse and report most of what they can; this is for one that did not.
+/// Records that a person was refused. Routers refuse and report most cases themselves; this covers the rest.
 pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     let Some(view) = node.member.view() else { return };
     let Some(home) = view.home_of(person) else { return };
@@ -26,8 +26,8 @@ pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     tracing::warn!(shard = %home.shard, why, "a refusal was not recorded");
 }
 
-/// Asks the leader, then the node that is said to lead, then all voters, until one notes it. What may have been noted
-/// is not noted again: better once too few than a refusal made up.
+/// Tries the leader, then the node that it hints at, then all voters, until one records the refusal. An attempt with an
+/// unknown outcome is not retried: missing a refusal is better than counting one twice.
 async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, reason: Refusal) -> Result<(), String> {
     let mut hint = node.routers.directory.leader(home.shard).map(|(_, leader)| leader);
     loop {
@@ -46,7 +46,8 @@ async fn note_at_leader(node: &Arc<Node>, home: &ShardPlace, person: PersonId, r
     }
 }
 
-/// Notes it in this node's replica. `Some(leader)`: this node does not lead, that one may (0: unknown).
+/// Records the refusal in the local replica. `Some(leader)` means this node does not lead, and hints at the leader (0
+/// if unknown).
 pub(super) async fn note_here(
     node: &Arc<Node>,
     shard: ShardId,
@@ -62,7 +63,7 @@ pub(super) async fn note_here(
     }
 }
 
-/// The same at another node; one that cannot be reached does not lead.
+/// Like `note_here`, on another node. An unreachable node is treated as not leading.
 async fn note_there(
     node: &Arc<Node>,
     target: NodeId,
@@ -93,7 +94,7 @@ fn not_reached(error: &Status) -> bool {
     error.code() == Code::Unavailable && status::reason_of(&status::from_tonic(error)).is_none()
 }
 
-/// The refusal with this reason; what only the wire can be wrong about counts as a malformed request.
+/// Maps a reason to its refusal. Reasons that exist only in the wire protocol count as a malformed request.
 pub(super) fn of_reason(reason: &str) -> Refusal {
     Refusal::ALL.iter().copied().find(|refusal| refusal.reason() == reason).unwrap_or(Refusal::InvalidAction)
 }

@@ -48,7 +48,7 @@ struct Rehearsal<'a> {
     from_us: i64,
     now_us: i64,
     entries: usize,
-    /// By the names of content rules: their answer, and in how many messages they would have found something.
+    /// For each content rule, by name: its action and the number of messages that it would have matched.
     finds: BTreeMap<String, (ContentAction, u64)>,
     found: wire::Rehearsal,
 }
@@ -70,8 +70,8 @@ pub(super) async fn run(
     let after: Option<RoomId> = optional_id_of_bytes("after", &wanted.after)?;
     let (now_us, days) = (node.member.seams.clock.now_us(), wanted.days);
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    // The calls to all shards within a minute are one entry, and each other book is another. So is a call with a new
-    // scope, which would otherwise be answered by the refusal of the call before it.
+    // Calls to all shards within a minute share one record entry. A different book gets its own entry, and so does a
+    // call with a new scope, which would otherwise get the previous call's refusal.
     let scopes = audit_search::known_reaches(node, who.person, &case, now_us, Grant::Reading).await?.len() as u64;
     let asked = [case.as_bytes(), reason.as_bytes(), &days.to_be_bytes(), &scopes.to_be_bytes(), &wanted.book].join(&0);
     let what = format!("what a rule book would have stopped in the last {days} days");

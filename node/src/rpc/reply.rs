@@ -7,7 +7,7 @@ use tonic::Code;
 
 use crate::shard::{ProposeError, ReadError};
 
-/// When a full disk may have room again: soon after somebody made some, without a storm of retries until then.
+/// The retry delay for a full disk: short enough to notice freed space soon, long enough to avoid a retry storm.
 const STORAGE_RETRY: Duration = Duration::from_secs(1);
 
 /// Nothing was done here; the leader may do it.
@@ -31,7 +31,7 @@ pub(super) fn stale_epoch(epoch: u64) -> Status {
     )
 }
 
-/// A command that has no outcome.
+/// Converts the error of a proposal that produced no outcome into a status.
 pub(super) fn proposing(error: ProposeError) -> Status {
     match error {
         ProposeError::NotLeader { leader } => not_leader(leader),

@@ -32,25 +32,25 @@ use crate::{
     state::Node,
 };
 
-/// Texts of one answer that were never said: each has up to 16 KiB.
+/// The most held, never posted texts in one answer. Each has up to 16 KiB.
 const UNSAID: usize = 100;
 
 /// Who looks at the queue.
 struct Reviewer {
     reaches: Vec<Reach>,
-    /// Whose word theirs is.
+    /// The person that the reviewer counts as: a bot counts as its owner.
     voice: PersonId,
     meta: ShardRows,
 }
 
 impl Reviewer {
-    /// By meta's rows, which have all up to the look.
+    /// Builds a reviewer from meta's rows, which must include everything up to the recorded access.
     fn new(meta: ShardRows, reaches: Vec<Reach>, who: PersonId) -> Result<Self, StoreError> {
         Ok(Self { reaches, voice: voice_of(&meta, who)?, meta })
     }
 
-    /// Whether their scopes speak of who wrote something, where and when. Nobody reviews what they wrote themselves, or
-    /// a bot of theirs.
+    /// Whether the reviewer's scopes cover the item's author, room and time. Reviewers never see their own messages or
+    /// those of their bots.
     fn sees(&self, item: &ReviewItem) -> Result<bool, StoreError> {
         let in_scope = self.reaches.iter().any(|reach| read::is_about(reach, item));
         Ok(in_scope && voice_of(&self.meta, item.writer)? != self.voice)
@@ -97,7 +97,7 @@ pub(super) async fn answer(
     }
 }
 
-/// What people wrote that was held and never said, for exports of what is kept of them.
+/// Lists messages that were held and never posted, for exports of the data kept about their authors.
 pub(super) async fn unsaid(
     node: &Arc<Node>,
     asked: &wire::ListUnsaidRequest,
@@ -146,7 +146,7 @@ async fn list(
             let (room_name, peer) = read::addressed(rows, &item)?;
             let peer = peer.map(convert::bytes).unwrap_or_default();
             bytes += content.len();
-            // The content has what was held, and the row need not say it again.
+            // The held text is already in `content`, so the row omits it.
             let row = ReviewItem { held: "".into(), ..item }.encode().into();
             page.items.push(wire::ReviewView { item: number, row, content, room_name, peer });
             if bytes > MAX_PAGE_BYTES && page.items.len() < count {

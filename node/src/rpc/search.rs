@@ -24,13 +24,14 @@ use crate::{
 /// How often a worker is told that the node lives.
 const HEARTBEAT: Duration = Duration::from_secs(1);
 
-/// A worker that says nothing for so long is asked nothing more: it speaks every second.
+/// A worker that is silent for this long gets no more queries. A live one reports every second.
 const SILENCE: Duration = Duration::from_secs(5);
 
 /// Rooms of one answer: some 40 bytes each.
 const ROOMS: usize = 10_000;
 
-/// The rooms of a person, as this replica knows them. What is found is shown by a leader's word alone.
+/// Lists a person's rooms from the local replica. Stale rows are safe here because only a leader decides which hits are
+/// shown.
 pub(super) async fn sights(
     node: &Arc<Node>,
     asked: wire::ReadSightsRequest,
@@ -59,7 +60,7 @@ pub(super) async fn sights(
     Ok(wire::ReadSightsResponse { rooms: rooms.collect(), more: listed.more, next: Bytes::new() })
 }
 
-/// The rooms in which an auditor's scopes show something: what of them, the messages tell when they are read.
+/// Lists the rooms that an auditor's scopes touch. Each message is checked against the scopes when it is read.
 async fn in_scope(
     node: &Arc<Node>,
     replica: &Replica,
@@ -139,7 +140,7 @@ pub(super) async fn messages(
     }
 }
 
-/// Takes a worker's offer, and passes on what is asked until either side ends it.
+/// Registers a search worker and forwards queries to it until either side closes the stream.
 #[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
 pub(super) fn offered(
     node: &Arc<Node>,
@@ -163,7 +164,7 @@ pub(super) fn offered(
         };
         let ask = async {
             loop {
-                // The id 0 asks nothing.
+                // A query with id 0 is a heartbeat.
                 let question = tokio::time::timeout(HEARTBEAT, asked.recv()).await;
                 let question = question.unwrap_or_else(|_| Some(wire::AnswerSearchesResponse::default()));
                 let Some(question) = question else { return };

@@ -23,10 +23,10 @@ const MESSAGE: usize = 4 << 20;
 /// moved rooms.
 pub(crate) const LINK_MESSAGE: usize = 64 << 20;
 
-/// How often a silent connection is asked whether it lives, and how long it may take to say so.
+/// The interval of keepalive pings on an idle connection.
 const KEEPALIVE: Duration = Duration::from_secs(2);
 
-/// See [`KEEPALIVE`].
+/// How long a keepalive ping may go unanswered.
 const KEEPALIVE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Streams of one connection: a peer has one for consensus, one for snapshots and a few calls; a router has one.
@@ -38,7 +38,8 @@ const HEADERS: u32 = 16 << 10;
 /// Streams that a peer may have reset before we have looked at them.
 const RESETS: usize = 32;
 
-/// Window of one stream, bytes: a consensus stream carries what a site link takes, at 240 ms.
+/// The flow control window of one stream, in bytes: enough for a consensus stream to fill a link between sites at 240
+/// ms.
 const STREAM_WINDOW: u32 = 4 << 20;
 
 /// Window of a connection, bytes.

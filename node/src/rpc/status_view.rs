@@ -32,7 +32,7 @@ pub(super) async fn status(node: &Arc<Node>, wanted: &wire::ReadStatus) -> Resul
     Ok(status)
 }
 
-/// The cluster as this node knows it, however long ago that was; none before it is part of one.
+/// Returns the cluster's status as this node knows it, however stale, or `None` before it has joined a cluster.
 pub(crate) fn known_status(node: &Arc<Node>) -> Option<wire::Status> {
     let view = node.member.view().filter(|view| view.cluster.is_some())?;
     Some(known(node, &view))
@@ -40,7 +40,8 @@ pub(crate) fn known_status(node: &Arc<Node>) -> Option<wire::Status> {
 
 fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
     let clocks = node.member.clocks.all(node.member.local.id);
-    // Of each start with an empty disk a node is left; once somebody has said that it is gone, nobody needs to see it.
+    // Each start with an empty disk leaves a node row behind. Such rows are hidden once the node has been declared
+    // gone.
     let is_shown = |row: &&NodeRow| {
         !row.held_nothing() || view.level() < GONE_NODES_MAKE_ROOM || node.member.reachable(row.info.id)
     };
@@ -80,7 +81,7 @@ fn serves(node: &Node, id: NodeId) -> wire::NodeStatus {
     wire::NodeStatus { release, newest_level: levels::number(newest), ..wire::NodeStatus::default() }
 }
 
-/// `led`: in which term, and by whom; zeros if that is not known.
+/// Builds a shard's status. `led` is the term and the leader, or zeros if they are unknown.
 fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> wire::ShardStatus {
     let id = place.shard;
     let mut status = wire::ShardStatus {
@@ -105,7 +106,7 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         status.term = now.leadership.term;
         held.insert(node.member.local.id, replica_reports::local_report(&replica));
     }
-    // Which may be none here, or one that is behind.
+    // Report the most advanced replica: this node may have none, or one that lags.
     if let Some(furthest) = held.values().max_by_key(|held| held.applied) {
         (status.applied_index, status.record_size) = (furthest.applied, furthest.size);
         status.record_root = furthest.root.clone();

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use hansard_domain::{Interval, read};
 use hansard_proto::{cluster::v1 as wire, convert::bytes};
 
-/// A room. `outside`: somebody from outside is in it.
+/// Converts a room to its wire form. `outside` says that it has an external member.
 pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
     wire::RoomView {
         room: bytes(view.room),
@@ -29,12 +29,12 @@ pub(super) fn member(view: read::MemberView) -> wire::MemberView {
     wire::MemberView { person: bytes(view.person), role: view.role.number().into(), since_seq: view.since }
 }
 
-/// Seqs that somebody may see.
+/// Converts a range of seqs that a person may see.
 pub(super) fn range(interval: &Interval) -> wire::SeqRange {
     wire::SeqRange { from_seq: interval.from, to_seq: interval.to.unwrap_or(0) }
 }
 
-/// A count.
+/// Converts an unread count.
 pub(super) fn unread(view: read::Unread) -> wire::UnreadView {
     wire::UnreadView {
         room: bytes(view.room),

@@ -15,20 +15,21 @@ use hansard_storage::StoreError;
 use super::calls::Principal;
 use crate::{shard::Rules, state::Node};
 
-/// What stays of somebody whom one knows, and may not meet any more: history is still to be read.
+/// The attributes still shown of a person whom the caller knows but may no longer contact, so that history stays
+/// readable.
 const KNOWN: &[Attribute] =
     &[Attribute::Name, Attribute::UserName, Attribute::Inactive, Attribute::Bot, Attribute::Zone];
 
 /// Filters people for one caller.
 pub(super) struct Visibility {
-    /// None: all are seen.
+    /// The rules and the caller to filter by. `None` means that everyone is visible.
     by: Option<(Arc<Rules>, PersonId)>,
     now_us: i64,
 }
 
 impl Visibility {
-    /// That of who asks. Operators see everybody, and so does whoever keeps the directory, and a router that asks for
-    /// nobody.
+    /// Builds the filter for a caller. Operators, the directory's provisioner and a router without a principal see
+    /// everyone.
     pub(super) fn of(node: &Node, who: Option<Principal>) -> Visibility {
         let rules = node.member.host.rules();
         let who = who.filter(|who| rules.version() > 0 && !who.operator && !who.provision);
@@ -40,7 +41,7 @@ impl Visibility {
         self.by.is_some()
     }
 
-    /// Whether somebody is found.
+    /// Whether the caller may find this person.
     pub(super) fn sees(&self, person: PersonId) -> Result<bool, StoreError> {
         match &self.by {
             Some((rules, who)) => Ok(!rules.may_meet([*who, person], self.now_us)?.bars()),
@@ -48,7 +49,7 @@ impl Visibility {
         }
     }
 
-    /// Those who are found.
+    /// Keeps the people that the caller may find.
     pub(super) fn found(&self, people: Vec<PersonView>) -> Result<Vec<PersonView>, StoreError> {
         let mut found = Vec::with_capacity(people.len());
         for person in people {
@@ -59,7 +60,8 @@ impl Visibility {
         Ok(found)
     }
 
-    /// Somebody whose id one has, and so has met: of whom one may not meet any more the name is left.
+    /// Filters a person whom the caller knows by id, and so has met. If they may no longer meet, only the `KNOWN`
+    /// attributes remain.
     pub(super) fn known(&self, person: PersonView) -> Result<PersonView, StoreError> {
         if self.sees(person.person)? {
             return Ok(person);
@@ -68,7 +70,7 @@ impl Visibility {
         Ok(PersonView { account: Account { attributes, ..person.account }, ..person })
     }
 
-    /// Whether it is that of somebody from outside, to whom the company's groups are nothing.
+    /// Whether the caller is external, and so must not see the company's groups.
     pub(super) fn is_from_outside(&self) -> Result<bool, StoreError> {
         match &self.by {
             Some((rules, who)) => Ok(rules.standings(&[*who])?[0].has(Zone::Outside)),
