@@ -55,7 +55,7 @@ const LINGER: Duration = Duration::from_secs(2);
 /// How long what was queued for routers may take to be sent before the connections break.
 const FAREWELL: Duration = Duration::from_millis(200);
 
-/// A node that says nothing for so long and an election timeout is out of reach.
+/// A peer that is silent for this long plus an election timeout counts as unreachable.
 const OUT_OF_REACH: Duration = Duration::from_secs(2);
 
 /// A running node.
@@ -76,11 +76,11 @@ pub struct NodeHandle {
 }
 
 impl NodeHandle {
-    /// Invites an operator by the secret with this SHA-256, for a week. Whoever runs the node can ask for it: where
-    /// there is no operator yet, nobody else could. It is an entry of the record like every other invitation.
+    /// Creates an operator invitation, valid for a week, for the secret with this SHA-256. Anyone who runs the node may
+    /// ask for it, since no one else could while there is no operator. It is recorded like any other invitation.
     ///
     /// # Errors
-    /// Why nobody is invited.
+    /// Returns the reason why the invitation was not created.
     pub async fn invite_operator(&self, secret_hash: [u8; 32]) -> Result<(), String> {
         let mut attributes = Attributes::default().with(Attribute::SecretHash, secret_hash);
         attributes.set_flag(Attribute::Operator, true);
@@ -96,10 +96,10 @@ impl NodeHandle {
         }
     }
 
-    /// Draws the next key by which this node signs how records stand. The one before signs until `meta` knows the next.
+    /// Generates the node's next checkpoint signing key. The previous key signs until `meta` knows the new one.
     ///
     /// # Errors
-    /// It can't be kept.
+    /// The new key cannot be stored.
     pub fn renew_key(&self) -> Result<(), String> {
         self.node.checkpoints.keys.renew(&*self.node.member.seams.entropy).map_err(|error| error.to_string())
     }
@@ -124,7 +124,7 @@ impl NodeHandle {
         tracing::info!(node = id, "stopped");
     }
 
-    /// Breaks all connections, and waits a little until nothing holds the node any more: then its directory is free.
+    /// Breaks all connections and waits briefly for the last reference to the node to go, which frees its directory.
     async fn part(mut self) {
         self.serving.start();
         self.node.member.peers.close();
@@ -160,8 +160,8 @@ impl NodeHandle {
         }
     }
 
-    /// Waits until the node finds that it must not go on, such as with another cluster's data; says why. It should be
-    /// shut down then.
+    /// Waits for a fatal condition, such as finding another cluster's data, and returns the reason. The caller should
+    /// then shut the node down.
     pub async fn misplaced(&self) -> String {
         let mut misplaced = self.node.member.lifecycle.fatal_error.subscribe();
         match misplaced.wait_for(Option::is_some).await {
@@ -170,7 +170,7 @@ impl NodeHandle {
         }
     }
 
-    /// What can look at it as long as it runs.
+    /// Returns a handle for inspecting the node while it runs.
     pub fn inspector(&self) -> Inspector {
         self.inspector.clone()
     }
@@ -217,7 +217,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     .map_err(|source| RunError::Listen { address: node.member.config.metrics_listen.clone(), source })?;
     let metrics_addr = probes.address.clone();
     if node.member.binding.cluster().is_some() {
-        // What it had promised may be forgotten here, and others know.
+        // This directory may have lost promises that other nodes remember, so its replicas are held back.
         node.member.host.hold();
     }
     node.member.host.start_stored().await.map_err(|error| RunError::Host(error.to_string()))?;
@@ -245,7 +245,7 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
     })
 }
 
-/// Gives the data up that the configuration names, and keeps it.
+/// Moves aside the data of the node named by `rejoin`, without deleting it.
 fn put_aside(config: &NodeConfig) -> Result<(), RunError> {
     let Some(node) = config.rejoin else { return Ok(()) };
     if let Some(path) = blocking(|| set_aside(&config.data, node))? {
@@ -272,8 +272,8 @@ fn open(config: &NodeConfig, seams: &Seams) -> Result<Store, RunError> {
         tail_cache_bytes: memory.log_cache,
         // Above what the log is kept to, so that little is written again that will soon be purged.
         log_target_bytes: config.log_bytes.saturating_mul(2),
-        // A little before RocksDB finds the first of its three buffers full, filter and index included: it would begin
-        // another, and the next flush write that one nearly empty.
+        // Flush shortly before RocksDB finds the first of its three write buffers full, filter and index included.
+        // Otherwise it would start another buffer, which the next flush would write nearly empty.
         flush_after_bytes: memory.write_buffers as u64 / 4,
         ..Options::new(&config.data, fresh)
     };

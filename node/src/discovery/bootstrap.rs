@@ -51,8 +51,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     tracing::info!(node = node.local.id, "part of the cluster");
 }
 
-/// What a node waits for, or that its certificate has expired: who refuses that says so in one word or another, or says
-/// nothing.
+/// Returns `why`, unless this node's certificate has expired, which is then reported instead. Peers reject an expired
+/// certificate with varying errors, or silently.
 pub(super) fn unless_expired(node: &ClusterMember, why: String) -> String {
     match node.peer_clients.has_expired(node.seams.clock.now_us() / 1_000_000) {
         true => "this node's own certificate has expired, so the others refuse it: renew it".to_owned(),
@@ -80,7 +80,8 @@ async fn found(node: &ClusterMember, nodes: Vec<NodeInfo>) -> Result<(), String>
         node.peer_clients.host_shard(other, request).await?;
     }
     failpoint::pass(Point::FoundingAsked);
-    // From here on this node insists on this cluster, also after a restart; the others follow its first word in meta.
+    // From here on this node is bound to this cluster, also across restarts. The other nodes bind on its first message
+    // in meta.
     node.binding.bind(cluster).map_err(|error| error.to_string())?;
     failpoint::pass(Point::FoundingBound);
     let meta = node.start_meta().await?;

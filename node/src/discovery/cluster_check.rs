@@ -11,8 +11,8 @@ use crate::{error::RunError, member::ClusterMember};
 /// The time between two rounds of greetings, until a seed has answered.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
-/// Runs until this node serves, or another seed turns out to be of its cluster; or of another: then the node must not
-/// go on.
+/// Runs until this node is ready or another seed confirms its cluster. If the seeds belong to another cluster, the node
+/// must stop.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
         // Its cluster has a quorum, and this node is part of it. A seed of another cluster is now the one that is
@@ -23,8 +23,8 @@ pub(crate) async fn run(node: &ClusterMember) {
         if let Some(ours) = node.binding.cluster() {
             let seeds = join_all(node.config.seeds.iter().map(|seed| greet(node, seed))).await;
             let answers: Vec<Greeting> = seeds.into_iter().flatten().collect();
-            // The first start after a restore is refused where the old cluster runs: people would talk in both. Later
-            // it is for the old one to go.
+            // The first start after a restore is refused while the old cluster runs, or people would write in both. On
+            // later starts it is the old cluster that must go.
             let before =
                 node.view().filter(|_| node.lifecycle.has_served).map(|view| view.before.clone()).unwrap_or_default();
             match judge(ours, &before, node.local.id, &answers) {
@@ -41,8 +41,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// What the seeds' answers say; `None`: nothing yet. One seed of our cluster outweighs a wrong one in the list. Those
-/// of the clusters `before`, from which ours was restored, say nothing.
+/// Judges the seeds' answers; `None` means undecided. One seed of our cluster outweighs a wrong one in the list. Seeds
+/// of the clusters in `before`, from which ours was restored, are ignored.
 fn judge(ours: ClusterId, before: &[ClusterId], id: u64, seeds: &[Greeting]) -> Option<Result<(), RunError>> {
     let others = || seeds.iter().filter(|seed| seed.node.id != id);
     if others().any(|seed| seed.cluster == Some(ours)) {

@@ -13,7 +13,7 @@ pub(crate) struct Greeting {
     pub(crate) node: NodeInfo,
     /// Its cluster, if it was founded.
     pub(crate) cluster: Option<ClusterId>,
-    /// Those that this one was restored from.
+    /// The clusters that its cluster was restored from.
     pub(crate) before: Vec<ClusterId>,
     /// How many founders it expects.
     pub(crate) expect: u32,
@@ -49,7 +49,7 @@ pub(crate) fn decide(situation: &Situation) -> Decision {
     let mut clusters: Vec<ClusterId> = answers.iter().filter_map(|answer| answer.cluster).collect();
     clusters.sort_unstable();
     clusters.dedup();
-    // An old machine may have been switched on again.
+    // Ignore clusters that a restore has replaced: one of their machines may have been switched on again.
     clusters.retain(|cluster| !answers.iter().any(|answer| answer.before.contains(cluster)));
     match (&clusters[..], situation.bound) {
         ([], _) => found(situation, &answers),

@@ -18,10 +18,10 @@ const ANSWER: Duration = Duration::from_secs(2);
 /// The version of the messages between nodes that this program speaks, as `Greet` announces it.
 pub(crate) const PROTOCOL: u32 = 1;
 
-/// Asks the node at an address who it is, and what time; notes whom it knows.
+/// Asks the node at an address for its identity and time, and records the peers that it knows.
 ///
 /// # Errors
-/// Why it does not answer, behind the address.
+/// Returns the address followed by the reason why it did not answer.
 pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greeting, String> {
     let silent = |why: String| format!("{address}: {why}");
     let clock = &node.seams.clock;
@@ -64,7 +64,7 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
     })
 }
 
-/// What lies below a failed call, such as a certificate that has expired.
+/// Returns the root cause of a failed call, such as an expired certificate.
 fn cause(status: &tonic::Status) -> String {
     let mut lowest: &dyn Error = status;
     while let Some(below) = lowest.source() {
@@ -74,7 +74,7 @@ fn cause(status: &tonic::Status) -> String {
         Some(status) => status.message().to_owned(),
         None => lowest.to_string(),
     };
-    // What is said of an expired certificate ends with the time, and would be another reason each second.
+    // The error for an expired certificate ends with the current time. Cut it, or the reason would change each second.
     text.split(": verification time").next().unwrap_or_default().to_owned()
 }
 
@@ -83,7 +83,7 @@ pub(crate) async fn founding_level(node: &ClusterMember, nodes: &[NodeInfo]) -> 
     let mut level = node.config.newest_level;
     for other in nodes.iter().filter(|other| other.id != node.local.id) {
         if node.registry.level_support(other.id).is_none() {
-            // What it said is noted; if it said nothing, that is judged below.
+            // `greet` records the answer in the registry; a missing answer is handled below.
             let _ = greet(node, &other.address).await;
         }
         // A node that does not answer may be of any release.

@@ -9,13 +9,13 @@ use crate::{member::ClusterMember, shard::name_of};
 
 /// How often readiness is looked at.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
-/// A replica so many entries behind the newest in its log has caught up.
+/// A replica counts as caught up when it is within this many entries of the end of its log.
 const BEHIND: u64 = 64;
 /// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
 /// aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
-        // Until then the founding says what it waits for.
+        // Until the cluster exists, the bootstrap job reports why the node is not ready.
         if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
             node.lifecycle.health.set_ready(readiness(node, &view).map_err(|why| unless_expired(node, why)));
         }

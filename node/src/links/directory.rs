@@ -17,10 +17,12 @@ use crate::{
     sync::Mutex,
 };
 
-/// Leaders change in bursts, when a node dies or moves: told together. Calls wait for the news, so not for long.
+/// How long leader changes are batched. They come in bursts when a node dies or moves, but calls wait for them, so the
+/// delay is short.
 const COALESCE: Duration = Duration::from_millis(10);
 
-/// How often the leader of meta says that the directory is fresh. Routers admit nobody after 10 s without.
+/// How often the leader of meta confirms that the directory is fresh. Routers stop admitting clients after 10 s without
+/// a confirmation.
 pub(crate) const HEARTBEAT: Duration = Duration::from_millis(500);
 
 /// How long the quorum may take to confirm that. With a heartbeat it stays below the second that `fresh` promises.
@@ -45,7 +47,7 @@ impl DirectoryHub {
         Self { links, state: Mutex::default(), led: Notify::new() }
     }
 
-    /// Takes a link in and tells it everything. Under one lock with what changes, so that it misses nothing.
+    /// Registers a link and sends it the whole directory. This takes the same lock as updates, so the link misses none.
     pub(crate) fn open(&self, hello: &LinkHello, outbox: Arc<Outbox>) -> Option<Arc<Link>> {
         let state = self.state.lock();
         let link = self.links.open(hello, outbox)?;
@@ -63,7 +65,7 @@ impl DirectoryHub {
         self.tell(&self.links.addresses());
     }
 
-    /// Who leads a shard, as this node sees it.
+    /// Records a shard's leader as this node sees it.
     pub(crate) fn lead(&self, shard: ShardId, term: u64, leader: Option<u64>) {
         let mut state = self.state.lock();
         let before = state.leaders.get(&shard).copied();
@@ -83,12 +85,12 @@ impl DirectoryHub {
         self.led.notify_one();
     }
 
-    /// Who leads a shard, as far as this node knows.
+    /// Returns a shard's term and leader, as far as this node knows.
     pub(crate) fn leader(&self, shard: ShardId) -> Option<(u64, u64)> {
         self.state.lock().leaders.get(&shard).copied()
     }
 
-    /// Who leads the shards that this node has replicas of, with the terms.
+    /// Returns the term and leader of each shard that has a replica on this node.
     pub(crate) fn leaders(&self) -> BTreeMap<ShardId, (u64, u64)> {
         self.state.lock().leaders.clone()
     }
@@ -109,7 +111,7 @@ impl DirectoryHub {
 
     fn tell_fresh(&self, view: Arc<MetaView>) {
         let revision = view.revision;
-        // First what the quorum confirmed, then that it did.
+        // Send the confirmed state before the notice that it is fresh.
         self.applied(view);
         self.tell(&Directory { revision, fresh: true, ..Directory::default() });
     }
@@ -127,7 +129,7 @@ fn wire_leaders(leaders: &BTreeMap<ShardId, (u64, u64)>) -> Vec<Leader> {
     leaders.iter().map(wire).collect()
 }
 
-/// Tells leaders, a burst at a time. Runs until it is aborted.
+/// Sends leader changes to routers in batches. Runs until it is aborted.
 pub(crate) async fn tell_leaders(directory: &DirectoryHub) {
     loop {
         directory.led.notified().await;
@@ -136,7 +138,7 @@ pub(crate) async fn tell_leaders(directory: &DirectoryHub) {
     }
 }
 
-/// Tells what meta applies, and that it is fresh while this node leads meta. Runs until it is aborted.
+/// Sends routers what meta applies, and freshness heartbeats while this node leads meta. Runs until it is aborted.
 #[expect(clippy::disallowed_methods, reason = "ends with one confirmation")]
 pub(crate) async fn tell_meta(node: &ClusterMember, routers: &Arc<Routers>) {
     let mut hosted = node.host.changed();

@@ -14,11 +14,11 @@ const PRESENCES: usize = 131_072;
 /// `hansard.v1.Availability`: the person is gone.
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
-/// What was last said of a person.
+/// The latest presence reported for a person.
 struct Presence {
     /// The link that told it.
     link: u64,
-    /// Until when it holds if it is not told again; `None` from routers that tell it once.
+    /// When it expires unless it is refreshed. `None` for routers that report presence only once.
     until: Option<Instant>,
     signal: Signal,
 }
@@ -39,7 +39,7 @@ pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
         return None;
     }
     if signal.room.is_empty() {
-        // A read mark is of a room: without one it is no presence.
+        // A read mark needs a room; one without a room must not pass as presence.
         return (signal.read_seq == 0).then_some(None);
     }
     let room: [u8; 16] = signal.room.as_ref().try_into().ok()?;
@@ -47,7 +47,7 @@ pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
 }
 
 impl Presences {
-    /// Keeps what was last said of a person. False: there are too many, and it is dropped.
+    /// Stores a person's latest presence. Returns false if the table is full and the signal was dropped.
     pub(super) fn note(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
         if signal.availability == OFFLINE {
             let told = self.0.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
@@ -62,8 +62,8 @@ impl Presences {
                 return false;
             }
         }
-        // A copy, so that the frame it came in is not kept alive; without the rooms, which are said again soon and are
-        // most of it.
+        // Copy the id so that the incoming frame is not kept alive. The rooms are left out: they are most of the signal
+        // and are sent again soon.
         let person = Bytes::copy_from_slice(&signal.person);
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
         let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };
@@ -72,12 +72,12 @@ impl Presences {
         true
     }
 
-    /// What is known of everybody.
+    /// Returns every presence that has not expired.
     pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {
         self.0.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
     }
 
-    /// Forgets what a link told, and says who is offline by that.
+    /// Forgets the presence that a link reported, and returns signals for the people who are offline as a result.
     pub(super) fn drop_link(&mut self, link: u64, now: Instant) -> Vec<Signal> {
         let mut gone = Vec::new();
         self.0.retain(|person, told| {

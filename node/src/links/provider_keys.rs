@@ -9,7 +9,7 @@ use std::{
 use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 
-/// Places that keys are from: all routers of a company have the same, or those of each office.
+/// The most key origins cached. A company's routers share one origin, or have one per office.
 const ORIGINS: usize = 32;
 
 /// The newest key set of each provider.
@@ -17,10 +17,10 @@ const ORIGINS: usize = 32;
 pub(crate) struct ProviderKeyCache(Mutex<HashMap<String, wire::ProviderKeys>>);
 
 impl ProviderKeyCache {
-    /// Takes in what a router knows, and answers with the newest.
+    /// Stores a router's key set if it is newer, and returns the newest one.
     pub(crate) fn share(&self, told: &wire::ProviderKeys, now_us: i64) -> wire::ProviderKeys {
         let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        // A router whose clock is ahead must not keep out what others hear later.
+        // Clamp the time, so that a router with a fast clock cannot block keys that others fetch later.
         let told_us = told.told_us.min(now_us);
         let is_news = !told.keys.is_empty() && kept.get(&told.origin).is_none_or(|known| known.told_us < told_us);
         if is_news {
@@ -28,7 +28,7 @@ impl ProviderKeyCache {
                 let oldest = kept.values().min_by_key(|known| known.told_us).map(|known| known.origin.clone());
                 oldest.map(|origin| kept.remove(&origin));
             }
-            // Not as a part of the frame that it came in.
+            // Copy the keys so that the incoming frame is not kept alive.
             let keys = Bytes::copy_from_slice(&told.keys);
             kept.insert(told.origin.clone(), wire::ProviderKeys { origin: told.origin.clone(), keys, told_us });
         }

@@ -47,7 +47,7 @@ struct State {
 }
 
 impl Links {
-    /// Takes a link in, and tells it who is present. `None`: there are too many.
+    /// Registers a link and sends it the current presence. Returns `None` if there are too many links.
     pub(crate) fn open(&self, hello: &LinkHello, outbox: Arc<Outbox>) -> Option<Arc<Link>> {
         let id = self.last.fetch_add(1, Ordering::Relaxed) + 1;
         let link = Arc::new(Link {
@@ -69,7 +69,7 @@ impl Links {
         Some(link)
     }
 
-    /// Forgets a link; those whose presence it told are offline to the others.
+    /// Removes a link, and tells the other routers that the people it reported are offline.
     pub(crate) fn close(&self, link: &Link) {
         let mut state = self.state.lock();
         state.links.remove(&link.id);
@@ -105,7 +105,7 @@ impl Links {
         self.state.lock().links.len()
     }
 
-    /// Where clients reach the routers, for alternates: the news that tell it.
+    /// Builds the directory update that lists the routers' client addresses, which clients get as alternates.
     pub(crate) fn addresses(&self) -> Directory {
         let state = self.state.lock();
         let said = |address: fn(&Link) -> &String| {

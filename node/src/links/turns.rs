@@ -11,9 +11,9 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1 as wire;
 use tokio::time::Instant;
 
-/// Things that one router does for all: more than there are.
+/// The most tasks that can be leased to a single router; more than exist.
 const TURNS: usize = 64;
-/// The longest turn that need not be said again.
+/// The longest that a lease lasts without renewal.
 const LONGEST: Duration = Duration::from_secs(600);
 
 /// For each task, the router whose turn it is, and until when.
@@ -21,7 +21,7 @@ const LONGEST: Duration = Duration::from_secs(600);
 pub(crate) struct Turns(Mutex<HashMap<String, (Bytes, Instant)>>);
 
 impl Turns {
-    /// Whether it is this router's turn: it is free, or still this router's.
+    /// Takes or renews a task's lease. Returns true if it was free or this router already held it.
     pub(crate) fn take(&self, wanted: &wire::TakeTurn, now: Instant) -> bool {
         let mut turns = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         turns.retain(|_, (_, until)| *until > now);

@@ -15,12 +15,12 @@ pub(crate) struct Binding {
 #[derive(Clone, Copy)]
 struct State {
     bound: Option<ClusterId>,
-    /// Offered by a founder that has not begun yet; forgotten with the process.
+    /// The id offered by a founder that has not started the cluster yet. It is not persisted.
     offered: Option<ClusterId>,
 }
 
 impl Binding {
-    /// As the directory says.
+    /// Loads the binding from the data directory.
     pub(crate) fn new(store: Store, handshake: Handshake) -> Self {
         let bound = store.identity().cluster;
         if let Some(cluster) = bound {
@@ -39,7 +39,8 @@ impl Binding {
         self.cluster().map(|cluster| bytes::Bytes::copy_from_slice(cluster.as_bytes())).unwrap_or_default()
     }
 
-    /// A founder that has asked all seeds offers this cluster. Binds nothing yet: it may fail and be offered anew.
+    /// Accepts a cluster id offered by a founder that has asked all seeds. Nothing is bound yet, because the founding
+    /// may fail and be offered again.
     pub(crate) fn offer(&self, cluster: ClusterId) -> Result<(), HandshakeError> {
         let mut state = self.state.lock();
         match state.bound {
@@ -67,8 +68,8 @@ impl Binding {
         }
     }
 
-    /// Whether a peer of this cluster may talk to us. What was offered is bound by the first that uses it, so that no
-    /// log exists whose cluster is not on the disk.
+    /// Checks that a peer of this cluster may talk to this node. An offered id is bound durably on its first use, so
+    /// that no log exists whose cluster id is not on disk.
     pub(crate) fn admit(&self, wire: &[u8]) -> Result<(), HandshakeError> {
         let theirs = ClusterId::from_slice(wire).map_err(|_| HandshakeError::NoCluster)?;
         let state = *self.state.lock();

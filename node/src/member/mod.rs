@@ -90,13 +90,13 @@ impl ClusterMember {
         self.host.meta().map(|meta| meta.view().borrow().clone())
     }
 
-    /// A node's address: as it reported itself, else as meta has it, else as other nodes do.
+    /// Looks up a node's address, preferring its own report, then meta, then what other nodes report.
     pub(crate) fn lookup(&self, id: u64) -> Option<NodeInfo> {
         let placed = || self.view().and_then(|view| view.nodes.get(&id).map(crate::member::info_of));
         self.registry.self_reported(id).or_else(placed).or_else(|| self.registry.get(id))
     }
 
-    /// Whether a node was decommissioned, as far as is applied here. That is for good.
+    /// Whether the locally applied state shows a node as decommissioned, which is permanent.
     pub(crate) fn has_retired(&self, id: u64) -> bool {
         let state = self.view().and_then(|view| view.nodes.get(&id).map(|row| row.state));
         state == Some(NodeState::Decommissioned)
@@ -151,7 +151,7 @@ impl ClusterMember {
     }
 }
 
-/// A node as memberships and the wire have it.
+/// Converts a node's row to the form used in Raft memberships and on the wire.
 pub(crate) fn info_of(row: &NodeRow) -> NodeInfo {
     let Listed { id, name, site, address } = row.info.clone();
     NodeInfo { id, name, site, address }

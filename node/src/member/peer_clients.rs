@@ -22,7 +22,7 @@ pub(crate) struct PeerClients {
 }
 
 impl PeerClients {
-    /// Over this network.
+    /// Creates an empty cache whose channels use this transport.
     pub(crate) fn new(transport: Arc<dyn Transport>, tls: Option<Arc<Tls>>) -> Self {
         Self { transport, tls, channels: Mutex::default() }
     }

@@ -12,17 +12,16 @@ use tokio::time::Instant;
 use super::reports::{LeadershipReport, LevelSupport, ReplicaReport};
 use crate::{raft::NodeInfo, sync::Mutex};
 
-/// Nodes remembered; beyond any cluster, and a bound for what strangers can make us keep.
+/// The most nodes remembered. It exceeds any real cluster and bounds the memory that unknown callers can consume.
 const MAX_NODES: usize = 1_024;
 
-/// Other addresses of a node that are remembered: as many as a move leaves in the memories of others, and a few to
-/// spare.
+/// The most second-hand addresses kept for a node: enough for the stale ones that peers hold after a move, plus a few.
 const HEARSAY: usize = 4;
 
 /// Every node that this one has heard of, by id.
 pub(crate) struct NodeRegistry {
     nodes: Mutex<BTreeMap<u64, NodeEntry>>,
-    /// A node that was silent for so long may be somewhere else.
+    /// A node that has been silent for this long may have moved to another address.
     silence: Duration,
 }
 
@@ -33,7 +32,7 @@ struct NodeEntry {
     own: bool,
     /// When it was last heard from there.
     heard: Option<Instant>,
-    /// Addresses that others have for it, the newest last.
+    /// The addresses that other nodes report for it, newest last.
     hearsay: Vec<String>,
     leadership: LeadershipReport,
     replicas: Option<(Instant, BTreeMap<ShardId, ReplicaReport>)>,
@@ -179,7 +178,7 @@ impl NodeRegistry {
     }
 }
 
-/// What is known of a node, from now on; `None` if it cannot be one, or there are too many.
+/// Returns a node's entry, creating it if needed. Returns `None` if the node is invalid or the registry is full.
 fn entry<'a>(nodes: &'a mut BTreeMap<u64, NodeEntry>, node: &NodeInfo) -> Option<&'a mut NodeEntry> {
     if node.id == 0 || (nodes.len() >= MAX_NODES && !nodes.contains_key(&node.id)) {
         return None;

@@ -18,7 +18,7 @@ pub(crate) struct LeadershipReport {
 /// A node's release, and the feature levels that it can serve.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct LevelSupport {
-    /// Its release; empty if it does not say, as those of the first level.
+    /// The node's release. Empty for nodes of the first feature level, which do not report it.
     pub(crate) release: String,
     /// The newest level that it can serve.
     pub(crate) newest: u64,
@@ -43,6 +43,6 @@ pub(crate) struct ReplicaReport {
     pub(crate) size: u64,
     /// The record's root there.
     pub(crate) root: Bytes,
-    /// Entries that it should have applied long since, by what this node had applied a round before.
+    /// How many entries the replica is behind what this node had applied one round earlier.
     pub(crate) lacks: u64,
 }

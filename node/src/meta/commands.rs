@@ -13,7 +13,7 @@ pub(crate) fn listed(info: NodeInfo) -> Listed {
     Listed { id, name, site, address }
 }
 
-/// The cluster's own command.
+/// Builds a command whose actor is the cluster itself.
 pub(crate) fn by_system(node: &ClusterMember, action: MetaAction) -> MetaCommand {
     command(node, PersonId::SYSTEM, RequestId::from_bytes(node.random_bytes()), action)
 }
@@ -31,7 +31,7 @@ pub(crate) fn command(node: &ClusterMember, actor: PersonId, request: RequestId,
     }
 }
 
-/// How a node is known whose name another one has.
+/// The fallback name of a node whose own name is taken.
 pub(crate) fn other_name(node: &NodeInfo) -> String {
     let name = format!("{}-{:08x}", node.name, node.id >> 32);
     tracing::warn!(

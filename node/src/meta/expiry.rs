@@ -15,7 +15,7 @@ use hansard_domain::{
 use super::commands::by_system;
 use crate::{member::ClusterMember, shard::MetaShard};
 
-/// The time between two checks: what was a day in sight may be a minute late.
+/// The interval between checks. A deadline that was set a day ahead may be handled a minute late.
 pub(crate) const PERIOD: Duration = Duration::from_secs(30);
 
 /// Runs until it is aborted; idles while another node leads meta.
@@ -24,7 +24,7 @@ pub(crate) async fn run(node: &ClusterMember) {
         tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) else { continue };
         let Ok(open) = meta.read_applied(open_acts).await else { continue };
-        // Whoever may object has all of that day, whatever a clock says.
+        // Use the lower bound of the time, so that a clock jump cannot shorten the day allowed for objections.
         let Some(now_us) = node.clocks.surely_us() else { continue };
         for (act, _) in open.into_iter().filter(|(_, act)| act.alone_us != 0 && act.alone_us <= now_us) {
             let confirm = by_system(node, MetaAction::Account(AccountAction::ConfirmAct(act)));
@@ -39,11 +39,11 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// Locks out those whose accounts have come to their end; if there are many, the others a round later.
+/// Deactivates expired accounts, one page per round.
 async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let Ok(over) = meta.read_applied(move |rows| overdue_accounts(rows, MAX_PAGE, now_us)).await else { return };
     for (person, revision) in over {
-        // By the revision it is refused if somebody has given the account more time meanwhile.
+        // The revision makes the change fail if the account has been extended meanwhile.
         let changes = Attributes::default().with(Attribute::Inactive, [1]);
         let lock = MetaAction::Account(AccountAction::ChangeAccount { person, revision, changes });
         match meta.propose(by_system(node, lock)).await {
@@ -54,8 +54,8 @@ async fn end_accounts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     }
 }
 
-/// Ends contacts whose time is over, so that the record's followers learn of it; if there are many, the others a round
-/// later. Those of before the index are brought into it first.
+/// Ends expired contacts, a limited number per round, so that the record's followers learn of it. Contacts older than
+/// the index are added to it first.
 async fn end_contacts(node: &ClusterMember, meta: &MetaShard, now_us: i64) {
     let has_book = meta.view().borrow().book_version > 0;
     while has_book && matches!(meta.read_applied(book::are_indexed).await, Ok(false)) {

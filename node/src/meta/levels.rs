@@ -18,8 +18,8 @@ use crate::{
 /// The release that this node runs.
 pub(crate) const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
-/// How long all nodes must have been running until the level rises by itself: until then one can go back to the release
-/// before.
+/// How long all nodes must have been running before the level rises automatically. Until then a rollback to the
+/// previous release is possible.
 const SETTLED: Duration = Duration::from_secs(24 * 3_600);
 
 /// The time between two checks.
@@ -41,7 +41,7 @@ pub(crate) fn number(level: u64) -> u32 {
     u32::try_from(level).expect("levels are few")
 }
 
-/// Another node has answered: if its cluster is at a level that this one cannot serve, this one must not go on.
+/// Checks a peer's levels. This node must stop if the cluster is at a level that it cannot serve.
 pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     if let Some(levels) = levels.filter(|levels| u64::from(levels.in_force) > node.config.newest_level) {
         let error = RunError::NewerLevel { level: levels.in_force.into(), release: levels.needs.clone() };
@@ -49,7 +49,7 @@ pub(crate) fn check(node: &ClusterMember, levels: Option<&wire::Levels>) {
     }
 }
 
-/// Whether a node that can serve levels up to this one may take part; else which release it needs.
+/// Checks that a node serving levels up to `newest` may take part. The error names the release that it needs.
 pub(crate) fn admit(node: &ClusterMember, newest: u32) -> Result<(), String> {
     let level = node.view().map_or(FIRST, |view| view.level());
     if u64::from(newest).max(FIRST) >= level {
@@ -86,7 +86,8 @@ pub(crate) async fn rise(node: &ClusterMember) {
     }
 }
 
-/// The newest level that all nodes can serve, for an operator who does not wait; none if it is in force.
+/// Returns the newest level that all nodes can serve, for an operator who raises it without waiting. Returns `None` if
+/// that level is already in force.
 ///
 /// # Errors
 /// Names the nodes that cannot serve the next one.
@@ -107,8 +108,8 @@ pub(crate) fn waits_for(node: &ClusterMember, view: &MetaView) -> String {
     }
 }
 
-/// Proposed here or nowhere: this node has looked at the others. The command says the new level already, so that its
-/// entry is of that level's form, which no replica takes that cannot serve it.
+/// Proposes a level rise locally and never forwards it, because this node is the one that checked the others. The
+/// command already carries the new level, so a replica that cannot serve that level rejects the entry.
 pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<MetaOutcome, ProposeError> {
     let MetaAction::RaiseLevel(level) = command.action else { unreachable!("only levels are raised") };
     let outcome = meta.propose(MetaCommand { level, ..command }).await?;
@@ -123,7 +124,7 @@ pub(crate) async fn raise(meta: &MetaShard, command: MetaCommand) -> Result<Meta
 enum Next {
     /// The level is the newest that this node knows.
     Newest,
-    /// It could rise, but for this.
+    /// The level cannot rise yet, for this reason.
     Wait(String),
     /// All nodes can serve this one.
     Rise(u64),
@@ -146,7 +147,8 @@ fn next(node: &ClusterMember, view: &MetaView, settled: Duration) -> Next {
     decide(view.level(), node.config.newest_level, present.collect(), settled)
 }
 
-/// `nodes`: by name, and what they say if they are within reach.
+/// Decides whether the level can rise. `nodes` has each node's name and, if it is reachable, the levels that it
+/// supports.
 fn decide(level: u64, newest: u64, nodes: Vec<(&str, Option<LevelSupport>)>, settled: Duration) -> Next {
     if level >= newest {
         return Next::Newest;

@@ -47,7 +47,7 @@ pub(crate) async fn propose(node: &ClusterMember, command: MetaCommand) -> Resul
     }
 }
 
-/// `None`: this node does not lead.
+/// Proposes on the local replica. Returns `None` if this node does not lead meta.
 async fn propose_here(node: &ClusterMember, command: &MetaCommand) -> Option<Result<MetaOutcome, MetaError>> {
     let meta = node.host.meta().filter(|meta| meta.leadership().borrow().serving)?;
     match meta.propose(command.clone()).await {
@@ -64,7 +64,7 @@ pub(crate) fn targets(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> 
     leader.into_iter().chain(others).collect()
 }
 
-/// `Ok(Err(leader))`: it does not lead, but may know who does.
+/// Proposes on another node. `Ok(Err(leader))` means that it does not lead, and carries its leader hint.
 async fn propose_at(
     node: &ClusterMember,
     target: &NodeInfo,

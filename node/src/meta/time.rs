@@ -17,7 +17,7 @@ use hansard_storage::StoreError;
 use super::commands::by_system;
 use crate::{clocks::TimeBelief, member::ClusterMember, shard::MetaShard};
 
-/// The time between two checks at the clocks.
+/// The interval between checks of the clocks.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted.
@@ -38,8 +38,8 @@ pub(crate) async fn run(node: &ClusterMember) {
     }
 }
 
-/// What the cluster has noted; before it has, its newest entry of before this node's start says what time it was. Later
-/// ones don't: they are dated by the clocks that are judged.
+/// Returns the time that the cluster last recorded. If there is none, the newest entry from before this node's start
+/// stands in. Later entries cannot, because they are dated by the very clocks being judged.
 async fn noted(node: &ClusterMember, meta: &MetaShard) -> Result<Option<BelievedTime>, StoreError> {
     if let Some(noted) = believed(&meta.rows())?.or_else(|| node.clocks.noted()) {
         return Ok(Some(noted));

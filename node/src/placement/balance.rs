@@ -19,11 +19,11 @@ pub(crate) const PERIOD: Duration = Duration::from_millis(1_000);
 /// So many rounds without any change of leaders make a cluster stable.
 const STABLE: u32 = 5;
 
-/// Between two leaderships that a node hands over since it may lead nothing.
+/// The pause between two leadership transfers on a node that must not lead.
 const BREATH: Duration = Duration::from_millis(20);
 
-/// For so many rounds the clock must have been wrong: where all are set at once, each sees the others change at another
-/// moment.
+/// How many rounds the clock must have been wrong. When all clocks are set at once, each node sees the others change at
+/// a different moment.
 const CERTAIN: u32 = 2;
 
 /// Runs until it is aborted.
@@ -62,8 +62,8 @@ pub(crate) async fn run(node: &ClusterMember, directory: &DirectoryHub) {
     }
 }
 
-/// What a node that should lead nothing hands over next, and to whom; another in each try, as one may fail again and
-/// again.
+/// Picks the next shard that a node which must not lead hands over, and its new leader. The choice rotates with each
+/// attempt, because one transfer may keep failing.
 fn next_evacuation(
     view: &MetaView,
     leaders: &BTreeMap<ShardId, NodeId>,

@@ -30,19 +30,19 @@ use crate::{
     shard::MetaShard,
 };
 
-/// The time between two checks at what is to be done.
+/// The interval between checks for placement work.
 pub(crate) const PERIOD: Duration = Duration::from_millis(300);
 
-/// And between two steps: a node that is filled or emptied takes one for each of its shards.
+/// The pause between two steps. It is short because filling or emptying a node takes one step per shard.
 const BREATH: Duration = Duration::from_millis(20);
 
 /// Rounds in an hour.
 const HOURLY: usize = 12_000;
 
-/// How long a shard's leader is looked for, to make a step.
+/// How long to look for a shard's leader when making a step.
 const SEARCH: Duration = Duration::from_secs(8);
 
-/// And to compare its voters.
+/// How long to look for a shard's leader when auditing its voters.
 const AUDIT: Duration = Duration::from_secs(1);
 
 /// Runs until it is aborted; idles while another node leads meta.
@@ -97,15 +97,15 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     Ok(())
 }
 
-/// Makes one shard's voters what placement says, one in each turn: a controller that stopped in the middle of a move
-/// may have left others, or its change may come to pass now. A voter that is out of reach could not catch up: the next
+/// Aligns one shard's voters with its placement, taking the shards in turn. A controller that stopped during a move may
+/// have left other voters, or its change may take effect late. An unreachable voter could not catch up, so the next
 /// step replaces it.
 async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, turn: usize) {
     let Some(place) = view.shards.get(turn % view.shards.len().max(1)) else { return };
     if !place.voters.iter().all(|voter| node.reachable(*voter)) {
         return;
     }
-    // A shard without a leader has its turn again.
+    // A shard without a leader is tried again on its next turn.
     if let Err(why) = align_voters(node, directory, view, place, AUDIT).await {
         tracing::debug!(shard = %place.shard, why, "a shard's voters could not be compared with its placement");
     }
@@ -123,7 +123,7 @@ async fn align_voters(
     adjust(node, directory, view, place.shard, change, search).await
 }
 
-/// Does what is to be done next; whether there was anything.
+/// Takes the next placement step, and returns whether there was one.
 async fn step(
     node: &ClusterMember,
     directory: &DirectoryHub,
@@ -143,7 +143,8 @@ async fn step(
         Some(Next::Voters(ShardId::META, voters)) => meta_voters::move_meta(node, meta, view, &voters).await.map(drop),
         Some(Next::Voters(shard, voters)) => move_shard(node, directory, view, shard, voters).await,
         Some(Next::Retire(id)) => {
-            // Placement knows it no more. Does any shard? A node that still votes must not be switched off.
+            // Placement no longer lists the node, but a shard still might. A node that still votes must not be switched
+            // off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
                     align_voters(node, directory, view, place, SEARCH).await?;
@@ -178,7 +179,7 @@ async fn move_shard(
         let heirs = place.voters.iter().filter(|id| **id != leader && voters.contains(id) && node.reachable(**id));
         let mut handed = Ok(());
         for heir in heirs {
-            // One that has yet to catch up is refused, and another may not be.
+            // A successor that has not caught up is refused, so try the next one.
             handed = adjust(node, directory, view, shard, Change::Leader(*heir), Duration::ZERO).await;
             if handed.is_ok() {
                 break;
@@ -200,14 +201,14 @@ pub(crate) async fn move_replica(
     from: u64,
     to: u64,
 ) -> Result<(), String> {
-    // The wait for a step of the controller's may have been long.
+    // Waiting for the controller's lock may have taken long enough to lose the leadership.
     if !meta.leadership().borrow().serving {
         return Err("this node does not lead meta any more; ask again".to_owned());
     }
     let view = meta.view().borrow().clone();
     let place = view.place(shard).ok_or("there is no such shard")?;
     if !place.voters.contains(&from) && place.voters.contains(&to) {
-        // By an attempt before this one.
+        // An earlier attempt already made the move.
         return Ok(());
     }
     if !place.voters.contains(&from) || place.voters.contains(&to) {

@@ -44,7 +44,7 @@ impl Hosting {
         self.asked.lock().insert(shard, Instant::now());
     }
 
-    /// The replica is gone; a request that came meanwhile gets a new one, which stays.
+    /// Forgets the request for a removed replica. A request that arrived meanwhile is kept, so its new replica stays.
     fn forget(&self, shard: ShardId) {
         self.asked.lock().retain(|other, asked| *other != shard || asked.elapsed() <= self.keep);
     }
@@ -77,7 +77,7 @@ pub(crate) async fn run(node: &ClusterMember, hosting: &Hosting, routers: &Arc<R
         };
         tokio::select! {
             alive = changed => if !alive {
-                // The replica of meta has stopped. It may be opened again; there is nothing to hear of before.
+                // The replica of meta has stopped. It may be reopened, and until then there are no updates to wait for.
                 views = None;
                 tokio::time::sleep(PERIOD).await;
             },
@@ -110,8 +110,8 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     }
 }
 
-/// The first voter of a shard that was never moved begins its group. No other node does, and none does later: from the
-/// second epoch on the group has a membership of its own that replicates.
+/// Bootstraps the Raft group of a shard that was never moved, on its first voter only. From the second epoch on the
+/// group has its own replicated membership and is never bootstrapped again.
 async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, replica: &Replica) {
     let shard = place.shard;
     if place.epoch != FIRST_EPOCH || place.voters.first() != Some(&node.local.id) || !replica.status().voters.is_empty()
@@ -128,7 +128,8 @@ async fn found_group(node: &ClusterMember, view: &MetaView, place: &ShardPlace, 
     }
 }
 
-/// A group counts on each voter's replica, whatever the placement says: so the shard is asked.
+/// Removes a replica that has moved away. The shard is asked first, because a Raft group relies on each of its voters
+/// whatever the placement says.
 async fn remove(node: &ClusterMember, hosting: &Hosting, routers: &Routers, view: &MetaView, shard: ShardId) {
     match leader_calls::is_member(node, &routers.directory, view, shard, node.local.id).await {
         Ok(false) if hosting.may_remove(shard) => {}

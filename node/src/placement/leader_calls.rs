@@ -19,7 +19,7 @@ use crate::{
 /// How long one change may take: a new replica catches up meanwhile. It is asked for again after that, and goes on.
 const CHANGE: Duration = Duration::from_secs(60);
 
-/// How long the answer to a question may take, and the leader be looked for who has it.
+/// The timeout for a query to a shard's leader, and for finding that leader.
 const ANSWER: Duration = Duration::from_secs(2);
 
 /// The time between two rounds through the voters.

@@ -22,8 +22,8 @@ pub(crate) fn leaders(node: &ClusterMember, directory: &DirectoryHub) -> Leaders
     leaders
 }
 
-/// `heard`: what this node's replicas know. `told`: what others say that they lead, and in which term; who says it in
-/// the newest is right, and of a shard that has a voter here, `hosted`, that one knows better.
+/// Merges what the local replicas know (`heard`) with what other nodes claim to lead (`told`). The claim with the
+/// newest term wins, except that the local voter of a `hosted` shard takes precedence.
 fn all(
     heard: Leaders,
     told: impl Iterator<Item = (ShardId, u64, NodeId)>,

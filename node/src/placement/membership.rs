@@ -22,7 +22,7 @@ use crate::{
     shard::{MembershipError, Replica},
 };
 
-/// How long a new replica that says nothing is waited for: a node that only starts again is back before.
+/// How long to wait for a silent new replica. A node that merely restarts is back sooner.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Changes a shard that this node leads. `Some(leader)`: it does not, and that one may (0: unknown).
@@ -63,8 +63,8 @@ pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Resu
     replica.committed_members().await.map(Ok).map_err(|error| failed(&error))
 }
 
-/// Whether nothing that this node knows of the shard's placement speaks against these voters: a change that waits long
-/// may be overtaken by another, of a newer controller.
+/// Whether these voters are consistent with the placement that this node knows. A change that waits long may be
+/// superseded by one from a newer controller.
 fn is_wanted(node: &ClusterMember, shard: ShardId, voters: &BTreeSet<NodeId>, epoch: u64) -> bool {
     let Some(view) = node.view() else { return true };
     let Some(place) = view.place(shard) else { return true };

@@ -34,10 +34,10 @@ fn seats(nodes: usize) -> usize {
     }
 }
 
-/// The next voters, one seat changed at most; `None` if all is well, or must wait. `active`: who may have a seat.
-/// `leader` keeps its own. `answers`: who is within reach, and has the log if it is no voter yet. A removal must leave
-/// a majority that answers: else the change would never end, nor could it be taken back, and meta would have no leader
-/// any more.
+/// Returns meta's next voters, with at most one seat changed, or `None` if nothing should change now. `active` are the
+/// eligible nodes, and `leader` keeps its seat. `answers` says whether a node is reachable and, if it does not vote
+/// yet, caught up. A removal must leave a responsive majority; otherwise the change could neither complete nor be
+/// undone, and meta would stay leaderless.
 pub(super) fn next_voters(
     active: &[Candidate],
     voters: &BTreeSet<u64>,
@@ -64,8 +64,7 @@ pub(super) fn next_voters(
     }
     let others = || voters.iter().copied().filter(|id| *id != leader);
     if let Some(gone) = others().filter(|id| !nodes.contains_key(id)).min_by_key(|id| answers(*id)) {
-        // It waits for a successor that is out of reach: with two voters the next disk that is lost would be one too
-        // many.
+        // Wait for an unreachable successor rather than shrink: with two voters, losing one more disk loses the quorum.
         let spare = active.iter().any(|node| !voters.contains(&node.id));
         let left = Some(without(gone)).filter(|_| voters.len() > seats || !spare);
         return left.filter(|left| has_quorum(left, answers));
@@ -84,8 +83,7 @@ fn has_quorum(voters: &BTreeSet<u64>, answers: impl Fn(u64) -> bool) -> bool {
     voters.iter().filter(|id| answers(**id)).count() > voters.len() / 2
 }
 
-/// Whether a node is within reach, and has the log if it is no voter yet: until a new voter had caught up, meta might
-/// have to wait for it.
+/// Whether a node is reachable and, if it does not vote yet, caught up. A lagging new voter could stall meta.
 fn answers(node: &ClusterMember, meta: &MetaShard, voters: &BTreeSet<u64>, id: u64) -> bool {
     node.reachable(id) && (voters.contains(&id) || meta.keeps_up(id))
 }
@@ -143,8 +141,8 @@ async fn record_voters(node: &ClusterMember, view: &MetaView, voters: &BTreeSet<
     Ok(true)
 }
 
-/// Gives meta these voters, all of which are members already. False: it handed the leadership over first, to one of
-/// them, so it is for the heir to go on.
+/// Changes meta's voters to these nodes, all of which are already members. Returns false if it first transferred the
+/// leadership to one of them, which must then finish the change.
 pub(super) async fn move_meta(
     node: &ClusterMember,
     meta: &MetaShard,

@@ -17,20 +17,20 @@ use crate::{
     shard::Replica,
 };
 
-/// The time between two questions.
+/// The interval between polls of the other nodes.
 pub(crate) const PERIOD: Duration = Duration::from_secs(3);
 
 /// How long an answer may take.
 const ANSWER: Duration = Duration::from_secs(2);
 
-/// An answer counts until the third question after it was not answered.
+/// How long a report stays valid: until three further polls have gone unanswered.
 const COUNTS: Duration = Duration::from_secs(15);
 
 /// Asks all nodes. Runs until it is aborted.
 pub(crate) async fn run(node: &ClusterMember) {
     loop {
         let due = applied(node);
-        // News of what is committed reaches a follower that keeps up in a fraction of it.
+        // A healthy follower learns of a commit in a fraction of this period.
         tokio::time::sleep(PERIOD).await;
         let others = node.registry.all().into_iter().map(|other| other.id);
         let others = others.filter(|id| *id != node.local.id && node.registry.is_heard(*id));
@@ -47,7 +47,7 @@ async fn ask(node: &ClusterMember, other: NodeId, due: &BTreeMap<ShardId, u64>) 
     let Some(info) = node.lookup(other) else { return };
     let Ok(mut client) = node.peer_clients.client(&info.address) else { return };
     let request = wire::ReplicasRequest { cluster: node.binding.to_wire() };
-    // A node that does not answer is out of reach, or of a release that cannot say it.
+    // A node that does not answer is unreachable, or runs a release without this call.
     let Ok(Ok(answer)) = tokio::time::timeout(ANSWER, client.replicas(request)).await else { return };
     let answer = answer.into_inner();
     let held = answer.replicas.into_iter().filter_map(|replica| {
@@ -86,8 +86,8 @@ pub(crate) fn of_peers(node: &ClusterMember, shard: ShardId) -> BTreeMap<NodeId,
     node.registry.replica_reports(shard, COUNTS)
 }
 
-/// Entries that the slowest follower of this leader lacks: those that it never took, or those that it does not have, by
-/// its own word. `None`: this replica does not lead.
+/// Returns how many entries the slowest follower lacks, by this leader's replication progress or by the follower's own
+/// report. Returns `None` if this replica does not lead.
 pub(crate) fn replication_lag(node: &ClusterMember, replica: &Replica) -> Option<u64> {
     let taken = replica.lag().replication?;
     let status = replica.status();

@@ -18,8 +18,8 @@ pub(super) fn active(view: &MetaView) -> impl Iterator<Item = &NodeRow> {
     view.nodes.values().filter(|row| row.state == NodeState::Active)
 }
 
-/// A node that takes its share by itself. A restored cluster begins on one node, and waits for as many as would have
-/// founded it: who restores one has enough to do.
+/// Returns a node to activate without an operator's order. A restored cluster starts on one node and takes in as many
+/// as would have founded it, which spares the operator that step.
 pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -> bool) -> Option<NodeId> {
     if view.before.is_empty() || active(view).count() >= expect as usize {
         return None;

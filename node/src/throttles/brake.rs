@@ -32,7 +32,7 @@ const PATIENCE: Duration = Duration::from_secs(3);
 const ATTEMPT: Duration = Duration::from_secs(1);
 /// The time between two rounds of asking.
 const PAUSE: Duration = Duration::from_millis(50);
-/// Things that one question is about, at most.
+/// The most items that one query to the leader of meta may carry.
 const MOST_CARRIED: usize = 32;
 
 /// Orders a person's messages in a room while the leader of meta is asked about one of them.
@@ -66,7 +66,7 @@ impl Default for Brake {
 }
 
 impl Brake {
-    /// The time by which is counted, seconds.
+    /// The time that the brake counts by, in seconds.
     pub(crate) fn now_s(&self) -> u32 {
         u32::try_from(self.started.elapsed().as_secs()).unwrap_or(u32::MAX)
     }
@@ -107,7 +107,7 @@ impl Drop for HeldMessage {
     fn drop(&mut self) {
         let brake = &self.brake;
         let mut queues = brake.queues.lock();
-        // One is in the list, and one is this.
+        // One reference is held by the map, and the other by this message.
         if Arc::strong_count(&self.queue) <= 2 {
             queues.remove(&(self.person, self.room));
         }
@@ -129,7 +129,7 @@ impl HeldMessage {
                 Some(refusal) => shard.hold_back(request, refusal).await,
             }
         });
-        // Once it is proposed it has its place.
+        // Once the message is proposed its order is fixed, and the next one may go.
         let early = work.as_mut().now_or_never();
         drop((turn, self));
         match early {
@@ -146,7 +146,7 @@ impl HeldMessage {
             BrakeDecision::Refused(number) => return Ok(Refusal::from_number(*number)),
             BrakeDecision::Ask(asks) => asks.clone(),
         };
-        // Whoever answers the same to many is no worm, unless it is a link or a file.
+        // Sending the same reply to many people is not worm behaviour, unless it carries a link or a file.
         if asks.iter().any(|asks| asks.carried.is_text) {
             let since_us = node.seams.clock.now_us() - i64::from(PAUSE_S) * 1_000_000;
             let answers = read::answers(&shard.rows(), *room, *person, since_us);
@@ -218,7 +218,7 @@ fn later() -> ProposeError {
     ProposeError::Overloaded { retry_after: PAUSE * 10 }
 }
 
-/// Counts for all nodes, as the leader of meta; why it goes no further, if it does not.
+/// Counts for the whole cluster, as the leader of meta. Returns the reason if the message must be stopped.
 ///
 /// # Errors
 /// The question makes no sense, or meta's rows cannot be read.

@@ -8,10 +8,9 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// After this time directories have forgotten wrong passwords, unless they were told to take longer than Windows does
-/// by itself.
+/// How long a directory remembers wrong passwords, unless it is configured for longer than the Windows default.
 const FORGOTTEN: Duration = Duration::from_secs(31 * 60);
-/// Accounts, and places from which their owners have come in, that are remembered.
+/// The most accounts remembered, and the most addresses from which their owners have signed in.
 const REMEMBERED: usize = 65_536;
 
 /// The recent attempts of each account.
@@ -21,14 +20,14 @@ pub(crate) struct DirectoryLockouts(Mutex<Attempts>);
 #[derive(Debug, Default)]
 struct Attempts {
     accounts: HashMap<String, Tries>,
-    /// From where an account's owner has come in.
+    /// The addresses from which each account's owner has signed in.
     homes: HashSet<(String, String)>,
 }
 
-/// Of one account.
+/// The attempt counts of one account.
 #[derive(Debug, Clone, Copy)]
 struct Tries {
-    /// From places that are not the owner's.
+    /// Attempts from addresses that the owner has not signed in from.
     elsewhere: Count,
     all: Count,
 }
@@ -53,8 +52,8 @@ impl Count {
 }
 
 impl DirectoryLockouts {
-    /// Counts a try before the directory hears of it; an error says how long to wait. From elsewhere there are `most`,
-    /// so that as many are left for the owner.
+    /// Counts an attempt before it reaches the directory; an error says how long to wait. Unknown addresses get `most`
+    /// attempts, so that as many remain for the owner.
     pub(crate) fn begin(&self, account: &str, address: &str, most: u32, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if known.accounts.len() >= REMEMBERED && !known.accounts.contains_key(account) {
@@ -75,7 +74,7 @@ impl DirectoryLockouts {
         Ok(())
     }
 
-    /// The password was right, by which directories forget the wrong ones.
+    /// Records a correct password, which also resets the directory's own count of failures.
     pub(crate) fn was_right(&self, account: &str, address: &str) {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.accounts.remove(account);

@@ -19,22 +19,22 @@ use crate::{
     shard::{MetaShard, ReadError},
 };
 
-/// For how long those who were locked out count.
+/// How long a lockout that went through counts towards the limit.
 const PASSED: Duration = Duration::from_secs(3_600);
-/// For how long those count who were held: a directory that goes on asking for them is still mistaken when the stop of
-/// before has ended.
+/// How long a held lockout counts towards the limit. A directory that keeps requesting it is still mistaken after the
+/// previous stop has ended.
 const HELD: Duration = Duration::from_secs(12 * 3_600);
-/// So many may always leave within that time, however small the company is.
+/// This many lockouts are always allowed within `PASSED`, however small the company is.
 const FEW: usize = 10;
 /// People who are remembered.
 const REMEMBERED: usize = 100_000;
 
-/// Who was to be locked out lately: when, and whether they were held.
+/// The people recently reported for lockout, with the time and whether the lockout was held.
 #[derive(Default)]
 pub(crate) struct MassLockoutGuard(Mutex<HashMap<PersonId, (Instant, bool)>>);
 
 impl MassLockoutGuard {
-    /// Notes some, and whether there are too many now; how many there are.
+    /// Records these people. Returns the current count and whether it is over the limit.
     fn add(&self, people: &[PersonId], most: usize, stopped: bool, now: Instant) -> (usize, bool) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.retain(|_, (at, held)| now.saturating_duration_since(*at) < if *held { HELD } else { PASSED });
@@ -47,14 +47,14 @@ impl MassLockoutGuard {
         (all, held)
     }
 
-    /// An operator says that it is right.
+    /// Clears the counts once an operator has confirmed that the lockouts are intended.
     fn forget(&self) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).clear();
     }
 }
 
-/// Whether the directory with this account is held to be mistaken if it locks these people out, too. At most `most`
-/// within an hour are not, or half of a small company.
+/// Whether locking out these people as well suggests that the directory is mistaken. Up to `most` lockouts an hour are
+/// accepted, or half of a small company.
 pub(crate) async fn is_suspect(
     node: &ClusterMember,
     guard: &MassLockoutGuard,
@@ -84,7 +84,7 @@ pub(crate) async fn is_suspect(
     Ok(held)
 }
 
-/// Has it committed, so that operators see it and the next leader knows.
+/// Commits the stop, so that operators see it and the next leader knows of it.
 async fn commit_stop(node: &ClusterMember, replica: &MetaShard, directory: PersonId, count: usize) {
     let stop = BrakeAction::Stop { person: directory, what: LEAVERS, host: String::new(), talks: count as u64 };
     match replica.propose(meta::by_system(node, MetaAction::Brake(stop))).await {

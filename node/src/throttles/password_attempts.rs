@@ -11,11 +11,11 @@ use tokio::time::Instant;
 
 use hansard_runtime::bucket::Bucket;
 
-/// Wrong ones for one account: at once, and a minute.
+/// Wrong passwords allowed for one account: the burst, and the rate per minute.
 const ACCOUNT: (u32, u32) = (10, 1);
-/// From one address.
+/// Wrong passwords allowed from one address: the burst, and the rate per minute.
 const ADDRESS: (u32, u32) = (100, 20);
-/// What a guess takes out of a bucket, which fills by the second: so it is one a minute.
+/// The tokens that one attempt costs. Buckets refill per second, so a cost of 60 turns their rate into one per minute.
 const GUESS: u32 = 60;
 /// Accounts and addresses that are remembered, each.
 const REMEMBERED: usize = 65_536;
@@ -26,15 +26,15 @@ pub(crate) struct PasswordAttempts(Mutex<Buckets>);
 
 #[derive(Debug, Default)]
 struct Buckets {
-    /// Those for an account from where it is not known.
+    /// Buckets for attempts on an account from unknown addresses.
     accounts: HashMap<String, Bucket>,
     addresses: HashMap<String, Bucket>,
-    /// Those for an account from where its owner has come in.
+    /// Buckets for attempts on an account from an address where its owner has signed in.
     homes: HashMap<(String, String), Bucket>,
 }
 
 impl PasswordAttempts {
-    /// Counts a guess before it is looked at; an error says how long to wait.
+    /// Counts an attempt before the password is checked; an error says how long to wait.
     pub(crate) fn begin(&self, account: &str, address: &str, now: Instant) -> Result<(), Duration> {
         let known = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let home = known.homes.get_mut(&(account.to_owned(), address.to_owned()));

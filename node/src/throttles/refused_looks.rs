@@ -10,7 +10,7 @@ use hansard_domain::PersonId;
 use tokio::time::Instant;
 
 const MINUTE: Duration = Duration::from_secs(60);
-/// Looks of an auditor that are refused in a minute and are entries of their own.
+/// How many refused accesses of one auditor per minute get a record entry of their own.
 const RECORDED_A_MINUTE: u32 = 10;
 /// People whose refused looks are counted.
 const MAX_PEOPLE: usize = 10_000;
