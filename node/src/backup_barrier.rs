@@ -27,7 +27,7 @@ pub(crate) struct BackupBarrier(Mutex<State>);
 #[derive(Default)]
 struct State {
     holding: Option<Pause>,
-    /// Not to be asked for again before.
+    /// The earliest time at which another pause is granted.
     not_before: Option<Instant>,
 }
 
@@ -56,7 +56,7 @@ impl BackupBarrier {
     /// Holds all shards that this node leads, under a name by which they are released.
     ///
     /// # Errors
-    /// Why they can't stand still; ask again.
+    /// Returns the reason why the shards cannot be paused; the caller may retry.
     #[expect(clippy::disallowed_methods, reason = "ends at its deadline")]
     pub(crate) async fn hold(self: &Arc<Self>, host: &ShardHost, id: u64) -> Result<Vec<ShardPosition>, String> {
         let since = Instant::now();
@@ -66,7 +66,7 @@ impl BackupBarrier {
             if state.not_before.is_some_and(|at| at > since) {
                 return Err("the shards have stood still a moment ago".to_owned());
             }
-            // Waiting for a shard already holds it up. This counts if the call is given up.
+            // Waiting for a shard already delays it, so set the rest period now in case the call is cancelled.
             state.not_before = Some(until + MOST * GO_ON);
         }
         let led = host.shards().into_iter().filter_map(|shard| host.replica(shard));
@@ -84,7 +84,7 @@ impl BackupBarrier {
         Ok(stands)
     }
 
-    /// Lets the shards go on. Whether they have stood still until now: no other node has led them either.
+    /// Resumes the shards. Returns whether they stayed paused until now, with no other node leading them meanwhile.
     pub(crate) async fn release(&self, id: u64) -> bool {
         let Some(shards) = self.let_go(id) else { return false };
         // A quorum that follows this term now has followed no later one.
@@ -96,7 +96,7 @@ impl BackupBarrier {
         join_all(led).await.into_iter().all(|led| led)
     }
 
-    /// The shards that stood still under this name, and the terms in which they were led; none if they went on before.
+    /// Ends the pause with this id and returns its shards with their terms, or `None` if they have already resumed.
     fn let_go(&self, id: u64) -> Option<Vec<(Replica, u64)>> {
         let mut state = self.0.lock();
         let holding = state.holding.take_if(|holding| holding.id == id)?;
@@ -106,7 +106,7 @@ impl BackupBarrier {
 }
 
 impl State {
-    /// Shards that stood still since then go on for a while.
+    /// Starts the rest period after a pause that began at `since`.
     fn go_on(&mut self, since: Instant) {
         let now = Instant::now();
         self.not_before = Some(now + (now - since) * GO_ON);

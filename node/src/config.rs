@@ -18,8 +18,8 @@ pub const DEFAULT_SHARDS: usize = 12;
 /// Most shards that a founding takes: each costs heartbeats (see `docs/adr`), and ordinals are small numbers.
 pub const MAX_SHARDS: usize = 256;
 
-/// How long, by default, the disk may hold what was erased: an hour. Half of it is for what more is erased meanwhile,
-/// so that all of it costs once.
+/// The default for how long erased data may stay on disk: an hour. Half of it is spent collecting further erasures, so
+/// that they share one cleanup.
 const FORGET_WITHIN: Duration = Duration::from_secs(3_600);
 
 /// The shortest such time: followers and the disk need a moment.
@@ -34,8 +34,7 @@ const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
 /// A node's configuration.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
-    /// The node's name, for people, unique in the cluster: one that is taken is registered with digits of the id behind
-    /// it.
+    /// The node's display name, unique in the cluster. If it is taken, digits of the node's id are appended.
     pub name: String,
     /// The site where it stands; replicas are spread over sites.
     pub site: String,
@@ -59,11 +58,10 @@ pub struct NodeConfig {
     pub tls: Option<TlsPaths>,
     /// Plaintext is asked for, beyond loopback.
     pub allow_plaintext: bool,
-    /// Between two signs of life that the node gives each other one. A node that is silent for three of them is held to
-    /// be lost.
+    /// The interval between heartbeats to each other node. A node that misses three counts as lost.
     pub heartbeat: Duration,
-    /// The shortest election timeout; the longest is half as much again. The net below the failure detector: where that
-    /// sees nothing, a follower waits for the leader's lease (the longest) and then for its own timeout.
+    /// The shortest election timeout; the longest is 1.5 times this. It is the fallback for failures that the failure
+    /// detector misses: a follower then waits out the leader's lease (the longest timeout) and its own timeout.
     pub election: Duration,
     /// A shard's state becomes durable, and the log before it may go, every so many entries; a follower that is further
     /// behind gets a snapshot.
@@ -71,8 +69,8 @@ pub struct NodeConfig {
     /// Bytes of the log that the node keeps, of all shards together; what is older is purged, and a follower that is
     /// further behind gets a snapshot.
     pub log_bytes: u64,
-    /// Bytes of snapshots that the node sends in a second, as many that it takes in, and as many of old log entries
-    /// that it sends.
+    /// The rate limit, in bytes per second, that applies separately to snapshots sent, snapshots received and old log
+    /// entries sent.
     pub snapshot_bytes_per_second: u64,
     /// Bytes of a snapshot's chunks.
     pub snapshot_chunk_bytes: usize,
@@ -108,7 +106,7 @@ impl Default for Memory {
     }
 }
 
-/// What a node touches of the world.
+/// The node's interfaces to the outside world, which tests can replace.
 #[derive(Clone)]
 pub struct Seams {
     /// The network.

@@ -47,7 +47,7 @@ pub enum RunError {
         /// The seed.
         seed: String,
     },
-    /// Others have noted more of this node than its data directory has.
+    /// Other nodes have recorded a later state of this node than its data directory holds.
     #[error(
         "this is an older copy of the data of node {node}: {witness} has noted {found}. What was acked since may be missing here, so the \
          node must not vote; nothing was deleted. Put the newest data back; or, if `hansard cluster status` names a leader for each shard, \
@@ -113,19 +113,19 @@ pub(crate) enum HandshakeError {
         /// Theirs.
         theirs: ClusterId,
     },
-    /// We belong nowhere yet.
+    /// This node belongs to no cluster yet.
     #[error("this node belongs to no cluster yet, and cluster {theirs} was not offered to it")]
     Unbound {
         /// Theirs.
         theirs: ClusterId,
     },
-    /// We belong nowhere yet, so we can serve no router.
+    /// This node belongs to no cluster yet, so it cannot serve a router.
     #[error("this node belongs to no cluster yet: try again, or at another node")]
     Homeless,
-    /// It did not say.
+    /// The peer named no cluster.
     #[error("the peer named no cluster")]
     NoCluster,
-    /// It did not say who it is.
+    /// The peer did not identify itself.
     #[error("the peer named no node that speaks")]
     NoSender,
     /// It was decommissioned.

@@ -59,7 +59,7 @@ impl Inspector {
         self.node.upgrade().map(|node| jobs(&node.member.config)).unwrap_or_default()
     }
 
-    /// What its metrics are registered with, for what runs beside it.
+    /// The node's metrics registry, for components that run in the same process.
     pub fn registry(&self) -> Metrics {
         self.metrics.clone()
     }

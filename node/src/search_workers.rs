@@ -33,7 +33,7 @@ const MOST: usize = 32;
 /// Searches that one worker may have under way for this node: it answers a few at a time, each in some milliseconds.
 const UNDER_WAY: usize = 64;
 
-/// Workers that are remembered when they are gone, so that what they lack still shows.
+/// How many disconnected workers are remembered, so that their indexing lag stays visible.
 const REMEMBERED: usize = 64;
 
 type SearchResult = Result<Found, Status>;
@@ -64,7 +64,8 @@ pub(crate) struct SearchWorker {
 }
 
 impl SearchWorkers {
-    /// Takes a worker in by its first message, and says what it is asked from now on. `None`: there are too many.
+    /// Registers a worker from its first message and returns the channel of its queries, or `None` if there are too
+    /// many workers.
     pub(crate) fn open(
         &self,
         hello: &AnswerSearchesRequest,
@@ -119,8 +120,8 @@ impl SearchWorkers {
         self.state.lock().searched_us.clone()
     }
 
-    /// Asks those at this site first, and of these the one that is furthest; then others. `looking`: an auditor, in
-    /// scope.
+    /// Sends a search to the workers at this site first, starting with the most up to date, and then to the others.
+    /// `looking` is set for an auditor's search within their scopes.
     pub(crate) async fn ask(
         &self,
         site: &str,
@@ -135,7 +136,8 @@ impl SearchWorkers {
         let mut refused = unavailable();
         for searcher in present {
             match searcher.ask(person, search, &looking, until).await {
-                // It knows of no scopes, and has searched the auditor's own rooms.
+                // This worker does not support scopes and has searched the auditor's own rooms, so its answer is
+                // discarded.
                 Some(Ok(found)) if looking.is_some() && !found.in_scope => {}
                 Some(Err(why)) if status::code_of(&why) == Code::Unavailable => refused = why,
                 Some(answer) => return answer,
@@ -147,7 +149,7 @@ impl SearchWorkers {
 }
 
 impl SearchWorker {
-    /// `None`: it is gone, has too much to do, or takes too long.
+    /// Asks one worker. Returns `None` if it is gone, overloaded or too slow.
     async fn ask(
         &self,
         person: &Bytes,

@@ -14,13 +14,13 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::{Keys, origin};
 use crate::{member::ClusterMember, sync::Mutex};
 
-/// The time between two checks at what has grown: with a round trip to the next site it stays below a second.
+/// The interval between checks for records that have grown. With a round trip to the next site it stays below a second.
 pub(crate) const PERIOD: Duration = Duration::from_millis(400);
 
 /// How long an answer may take. More than half of them are enough; the others are added when they come.
 const ANSWER: Duration = Duration::from_secs(1);
 
-/// Rounds under way: one is longer than the time between two where a voter does not answer.
+/// The most rounds in flight. Rounds overlap when a voter does not answer.
 const ROUNDS: usize = 4;
 
 /// The newest checkpoints of the records that this node leads, or led.
@@ -37,15 +37,15 @@ pub(crate) struct Signed {
     pub(crate) checkpoint: Checkpoint,
     /// The signed note.
     pub(crate) note: String,
-    /// When the record stood so, microseconds UTC.
+    /// When the record had this size, in microseconds UTC.
     pub(crate) made_us: i64,
 }
 
-/// A checkpoint on its way.
+/// A checkpoint whose signatures are being collected.
 #[derive(Clone)]
 struct Gathered {
     checkpoint: Checkpoint,
-    /// When the record stood so, microseconds UTC.
+    /// When the record had this size, in microseconds UTC.
     made_us: i64,
     /// The keys of the shard's voters. A voter whose key is not known yet still counts towards the majority.
     voters: BTreeMap<NodeId, Option<Verifier>>,
@@ -57,7 +57,7 @@ impl Gathered {
         self.signatures.len() > self.voters.len() / 2
     }
 
-    /// Takes a node's signature, if it is one. Whether it is.
+    /// Adds a node's signature if it is valid, and returns whether it was.
     fn add(&mut self, node: NodeId, signature: &[u8]) -> bool {
         let Some(verifier) = self.voters.get(&node).and_then(Option::as_ref) else { return false };
         let signature = <&[u8; 64]>::try_from(signature).ok();
@@ -105,7 +105,7 @@ impl Checkpoints {
         // Of two rounds under way the earlier one may end later.
         if held.get(&shard).is_none_or(|held| held.checkpoint.size <= gathered.checkpoint.size) {
             held.insert(shard, gathered.clone());
-            // What came since is no older.
+            // Entries that are still uncovered are no older than this checkpoint.
             if let Some(since_us) = self.uncovered_us.lock().get_mut(&shard) {
                 *since_us = gathered.made_us.max(*since_us);
             }
@@ -139,7 +139,7 @@ pub(crate) fn voters(view: &MetaView, shard: ShardId) -> BTreeMap<NodeId, Option
     voters.iter().map(|id| (*id, key(id))).collect()
 }
 
-/// The records that have grown, or whose voters are others.
+/// Returns the records that need a new checkpoint because they have grown or their voters have changed.
 fn due(node: &ClusterMember, checkpoints: &Checkpoints) -> BTreeMap<ShardId, Gathered> {
     let Some(view) = node.view().filter(|view| view.level() >= PROOFS) else { return BTreeMap::new() };
     let led = node

@@ -24,7 +24,7 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
-    /// Those of the data directory; drawn where there are none.
+    /// Loads the keys from the data directory, generating them if there are none.
     pub(crate) fn new(store: Store, entropy: &dyn Entropy) -> Result<Self, OpenError> {
         let seeds = match store.seeds()? {
             Some(seeds) => seeds,
@@ -46,7 +46,7 @@ impl Keys {
         Ok(())
     }
 
-    /// The one that `meta` knows.
+    /// Returns the signer for the key that `meta` knows.
     pub(crate) fn signer(&self, cluster: ClusterId, known: &NodeKey) -> Option<Signer> {
         let Seeds { newest, before } = *self.seeds.lock();
         let name = node_name(cluster, self.store.identity().node);

@@ -12,10 +12,10 @@ use tokio::time::Instant;
 use super::{Keys, origin};
 use crate::{member::ClusterMember, shard::Replica};
 
-/// How long apply may take to come as far as the leader's.
+/// How long to wait for the local replica to apply as far as the leader has.
 const CATCHING_UP: Duration = Duration::from_millis(300);
 
-/// Signs those of the records that are here, and have come so far.
+/// Signs the requested records that this node hosts and has applied far enough.
 pub(crate) async fn answer(
     node: &ClusterMember,
     keys: &Keys,

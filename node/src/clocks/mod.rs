@@ -25,20 +25,19 @@ use hansard_runtime::{Clock, SystemClock};
 
 use crate::sync::Mutex;
 
-/// A clock that is further from the majority's is wrong. Far above what NTP leaves, and what a greeting that was held
-/// up adds: both are below a second or two; and little beside the age of a message that somebody reads.
+/// A clock that differs from the majority's by more than this is wrong. It is far above NTP error and the delay of a
+/// greeting, each under a second or two, yet small compared with the age of a message when it is read.
 const FAR: Duration = Duration::from_secs(10);
 
-/// No clock that anybody looks after is as far off as this: two that agree are enough to say so, where there is no
-/// majority.
+/// No maintained clock is off by this much, so where there is no majority, two clocks that agree suffice to call it
+/// wrong.
 const PLAINLY_FAR: Duration = Duration::from_secs(120);
 
-/// A node's word about its time counts for so long: it greets far more often.
+/// How long a reading of another node's clock stays valid. Nodes greet each other far more often.
 const COUNTS: Duration = Duration::from_secs(10);
 
-/// For so long after its start a node stamps nothing that another one contradicts, until a majority has said what time
-/// it is: those that are missing may come back meanwhile, as after a power cut. A clock that is wrong is so from the
-/// start, more often than not.
+/// For this long after it starts, a node issues no timestamp that a peer contradicts, unless a majority confirms the
+/// time. Missing nodes may return meanwhile, as after a power cut, and a wrong clock is usually wrong from the start.
 const HESITATES: Duration = Duration::from_secs(10);
 
 /// This node's clock, the latest readings of the others', and the time that the cluster believes.
@@ -47,10 +46,10 @@ pub struct Clocks {
     /// This machine's uptime when the process began, microseconds.
     begun_us: i64,
     others: Mutex<BTreeMap<NodeId, ClockReading>>,
-    /// The time on which most of those that were heard agreed last, less this machine's uptime, microseconds. It counts
-    /// as long as one of them says so, as the rest may be silent by now.
+    /// The time on which most of the clocks heard last agreed, minus this machine's uptime, in microseconds. It stays
+    /// valid while one of them still reports it, because the rest may have fallen silent.
     last_agreed: Mutex<Option<i64>>,
-    /// What time it is for what ends for good; none before that was judged for the first time.
+    /// The time trusted for irreversible expiry. `None` until it has been evaluated once.
     trusted: Mutex<Option<TimeBelief>>,
 }
 
@@ -108,7 +107,8 @@ impl Clocks {
         wrong.or_else(|| contradicted(&others).filter(|_| hesitates)).map_or(Ok(now_us), Err)
     }
 
-    /// What is found of this clock, now or before. `epoch_us`: what it says, less this machine's uptime.
+    /// Returns the current or the remembered finding that this clock is wrong. `epoch_us` is its reading minus this
+    /// machine's uptime.
     fn judged(&self, others: &[i64], epoch_us: i64) -> Option<WrongClock> {
         let mut last_agreed = self.last_agreed.lock();
         let is_contradicted = contradicted(others).is_some();
@@ -131,8 +131,8 @@ impl Clocks {
         self.stamp().err()
     }
 
-    /// Judges by what time something may end for good. `nodes`: all that hold shards, this one included; `noted`: what
-    /// the cluster noted last, or is to go on from. What it is to note now, if anything.
+    /// Updates the time trusted for irreversible expiry, and returns what the cluster should record now, if anything.
+    /// `nodes` are all that hold shards, including this one; `noted` is the last recorded time, or the starting point.
     pub(crate) fn update_belief(&self, nodes: &BTreeSet<NodeId>, noted: BelievedTime) -> Option<BelievedTime> {
         let (said, uptime_us) = (self.reached_by_most(nodes), self.clock.uptime_us());
         let mut trusted = self.trusted.lock();
@@ -141,13 +141,13 @@ impl Clocks {
         now.to_note(uptime_us)
     }
 
-    /// What the cluster noted last of the time, as far as was judged here.
+    /// The time that the cluster last recorded, as of the latest evaluation on this node.
     pub(crate) fn noted(&self) -> Option<BelievedTime> {
         self.trusted.lock().map(|trusted| trusted.noted())
     }
 
-    /// The newest time that more than half of these nodes have reached, less this machine's uptime; none while too few
-    /// say theirs.
+    /// The latest time that more than half of these nodes have reached, minus this machine's uptime. `None` while too
+    /// few have reported theirs.
     fn reached_by_most(&self, nodes: &BTreeSet<NodeId>) -> Option<i64> {
         let (now_us, uptime_us) = (self.clock.now_us(), self.clock.uptime_us());
         let others = self.ahead(now_us, uptime_us).into_iter().filter(|(node, _)| nodes.contains(node));
@@ -157,7 +157,7 @@ impl Clocks {
         said.get(nodes.len() / 2).copied()
     }
 
-    /// The time by which something is over for good, microseconds UTC; none before that is known.
+    /// The time to use for irreversible expiry, in microseconds UTC. `None` until it is known.
     pub fn trusted_us(&self) -> Option<i64> {
         if bug::is(Bug::ExpiryByOneClock) {
             return Some(self.clock.now_us());
@@ -165,7 +165,7 @@ impl Clocks {
         self.trusted.lock().map(|trusted| trusted.now_us(self.clock.uptime_us()))
     }
 
-    /// The same for what others may object to for a day or so: the least that the time can be.
+    /// A lower bound of the current time, for objection periods of about a day.
     pub fn surely_us(&self) -> Option<i64> {
         self.trusted.lock().map(|trusted| trusted.surely_us(self.clock.uptime_us()))
     }
@@ -175,16 +175,15 @@ impl Clocks {
         self.trusted.lock().and_then(|trusted| trusted.disbelieved(self.clock.uptime_us()))
     }
 
-    /// Another node answered a question that had been asked at that uptime, and said what time it is (0: it does not
-    /// say).
+    /// Records the time in a peer's reply to a request sent at uptime `asked_us`. A `now_us` of 0 means that the peer
+    /// reported none.
     pub(crate) fn answered(&self, node: NodeId, now_us: i64, asked_us: i64) {
         let at_us = self.clock.uptime_us();
-        // It looked at its clock somewhere on the way there and back.
+        // The peer read its clock during the round trip; assume the midpoint.
         self.told(node, now_us, asked_us + (at_us - asked_us) / 2);
     }
 
-    /// Another node asked something, and said what time it is. How long that was on its way is not known, so an answer
-    /// of its own counts more.
+    /// Records the time in a peer's request. Its transit time is unknown, so a reading from a reply takes precedence.
     pub(crate) fn asked(&self, node: NodeId, now_us: i64) {
         let at_us = self.clock.uptime_us();
         if !self.others.lock().get(&node).is_some_and(|told| told.counts(at_us)) {
@@ -208,8 +207,8 @@ impl Clocks {
         known.map(|(node, told)| (*node, now_us.saturating_sub(told.epoch_us.saturating_add(uptime_us)))).collect()
     }
 
-    /// By how much the clock of each node is ahead of the middle of all, microseconds; `me` is this one. Nothing as
-    /// long as no other has said what time it is.
+    /// Returns each node's offset from the median clock, in microseconds; `me` is this node. Empty until a peer has
+    /// reported its time.
     pub(crate) fn all(&self, me: NodeId) -> BTreeMap<NodeId, i64> {
         let mut ahead = self.ahead(self.clock.now_us(), self.clock.uptime_us());
         if ahead.is_empty() {
@@ -228,7 +227,7 @@ impl ClockReading {
     }
 }
 
-/// By how much this clock is ahead of the middle one of all; `others`: by how much it is ahead of each other.
+/// Returns this clock's offset from the median, given its offset from each of the `others`.
 fn middle(others: &mut Vec<i64>) -> i64 {
     others.push(0);
     others.sort_unstable();

@@ -11,13 +11,14 @@ use hansard_domain::limits::BELIEVED_AFTER_US;
 use hansard_domain::meta::accounts::audit::BelievedTime;
 use hansard_proto::convert::timestamp;
 
-/// By how much time may leap and be believed at once: a cluster may have been off for a night.
+/// The largest forward jump that is believed at once, since a cluster may have been switched off overnight.
 const LEAP_US: i64 = 24 * 3_600 * 1_000_000;
 
-/// Clocks that go right stay as near to where they were for a day. It is also how often the cluster notes the time.
+/// Correct clocks drift by less than this in a day. It is also the interval at which the cluster records the time.
 const NEAR_US: i64 = 3_600 * 1_000_000;
 
-/// What a node believes. Times are kept less the machine's uptime, microseconds: so they go on by themselves.
+/// The time that a node believes. Times are stored in microseconds minus the machine's uptime, so they advance without
+/// updates.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct TimeBelief {
     /// What the cluster has noted last, as far as is known here.
@@ -33,8 +34,8 @@ pub(crate) struct TimeBelief {
 struct Since {
     said: i64,
     uptime_us: i64,
-    /// It is what the cluster has noted, maybe before this node started: time has passed since that its uptime knows
-    /// nothing of.
+    /// The value comes from the cluster's record, possibly from before this node started, so time may have passed that
+    /// the uptime does not include.
     noted: bool,
 }
 
@@ -51,7 +52,7 @@ pub struct DoubtedTime {
 }
 
 impl TimeBelief {
-    /// The cluster has noted nothing yet, and its newest entry is of that time.
+    /// The starting point for a cluster that has recorded no time yet: the time of its newest entry.
     pub(crate) fn since_entry(time_us: i64) -> BelievedTime {
         BelievedTime { revision: 0, believed_us: time_us, said_us: time_us, said_for_us: BELIEVED_AFTER_US }
     }
@@ -61,17 +62,17 @@ impl TimeBelief {
         self.noted
     }
 
-    /// What the cluster has noted is all that is known.
+    /// Starts from the cluster's recorded time alone.
     fn new(noted: BelievedTime, uptime_us: i64) -> Self {
         let said_for_us = noted.said_for_us.clamp(0, BELIEVED_AFTER_US);
         let since = Since { said: noted.said_us - uptime_us, uptime_us: uptime_us - said_for_us, noted: true };
         Self { noted, believed: noted.believed_us - uptime_us, said: None, since }
     }
 
-    /// Judges what is said now. `said`: the time that most clocks have reached, less the uptime, if enough are heard.
+    /// Updates the belief. `said` is the time that most clocks have reached, minus the uptime, if enough were heard.
     pub(crate) fn judge(before: Option<Self>, noted: BelievedTime, said: Option<i64>, uptime_us: i64) -> Self {
         let new = Self::new(noted, uptime_us);
-        // Each node believes by what it has seen itself, unless the cluster has come to believe something else.
+        // Each node keeps to its own observations, unless the cluster has recorded a different belief.
         let mut now = match before {
             Some(before) if before.noted == noted || near(before.believed, new.believed) => Self { noted, ..before },
             _ => new,
@@ -99,14 +100,14 @@ impl TimeBelief {
         now
     }
 
-    /// The time by which something is over, microseconds UTC.
+    /// The time to use for expiry, in microseconds UTC.
     pub(crate) fn now_us(&self, uptime_us: i64) -> i64 {
         let said = self.said.filter(|said| said - self.believed <= LEAP_US);
         uptime_us + said.unwrap_or(self.believed)
     }
 
-    /// The least that the time can be, microseconds UTC: for what waits for a day or so, which a leap that is believed
-    /// at once would end.
+    /// A lower bound of the current time, in microseconds UTC. It is for waits of about a day, which a jump that is
+    /// believed at once would cut short.
     pub(crate) fn surely_us(&self, uptime_us: i64) -> i64 {
         uptime_us + self.said.map_or(self.believed, |said| said.min(self.believed))
     }
@@ -118,7 +119,7 @@ impl TimeBelief {
         Some(DoubtedTime { said_us: said + uptime_us, believed_us: self.believed + uptime_us, left_us })
     }
 
-    /// What the cluster is to note, so that no restart forgets it; none as long as it knows.
+    /// Returns what the cluster should record so that it survives restarts, or `None` if the record is current.
     pub(crate) fn to_note(self, uptime_us: i64) -> Option<BelievedTime> {
         let (believed_us, said) = (self.believed + uptime_us, self.said?);
         if self.noted.revision > 0 && near(believed_us, self.noted.believed_us) {

@@ -78,8 +78,8 @@ impl LinkFeed {
         }
     }
 
-    /// A subscription is in the queue once at most, and stays there when it ends before its turn:
-    /// [`listens`](Self::listens) bounds these.
+    /// Queues a lagging subscription for the pump. Each is queued at most once, and stays queued if it ends before its
+    /// turn; [`listens`](Self::listens) bounds their number.
     fn lag(&self, lag: Lag) {
         self.lagging.lock().push_back(lag);
         self.wake.notify_one();

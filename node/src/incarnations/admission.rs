@@ -21,8 +21,8 @@ pub(super) async fn waiting(node: &ClusterMember) -> Vec<wire::WaitingReplica> {
     waiting
 }
 
-/// Of another node's waiting replicas, the shards whose voters have changed since, as far as this node's log tells, and
-/// of whose new voters a majority has noted that node's life.
+/// Returns those of another node's waiting shards whose voters have changed since, according to the local log, and
+/// where a majority of the new voters has recorded that node's incarnation.
 pub(super) async fn admitted_by_later_voters(
     node: &ClusterMember,
     waiting: Vec<wire::WaitingReplica>,
@@ -40,8 +40,8 @@ pub(super) async fn admitted_by_later_voters(
     admitted
 }
 
-/// Whether a shard's voters of now have noted this node's life: its leader, elected by a majority without this node, or
-/// a majority of those that meta names.
+/// Whether a shard's current voters have recorded this node's incarnation: either its leader, elected by a majority
+/// without this node, or a majority of the voters that meta lists.
 pub(super) fn is_current(node: &ClusterMember, shard: ShardId, has_noted: impl Fn(u64) -> bool) -> bool {
     let Some(view) = node.view() else { return false };
     let leads = |id: &u64| node.registry.leads(*id).iter().any(|(led, _)| *led == shard);

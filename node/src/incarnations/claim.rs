@@ -6,12 +6,12 @@ use hansard_storage::{Life, Noted};
 
 use crate::error::RunError;
 
-/// What a node says of itself.
+/// What a node reports about its own incarnations and log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Claim {
-    /// Its lives: the last one that enough others are known to have noted, and all since then, this one last.
+    /// The node's incarnations, from the last one that enough peers are known to have recorded up to the current one.
     pub(crate) lives: Vec<Life>,
-    /// The last record of its log when this life began.
+    /// The last record of its log when this incarnation began.
     pub(crate) found: u64,
     /// The last record that it has synced.
     pub(crate) synced: u64,
@@ -20,7 +20,7 @@ pub(crate) struct Claim {
 /// Why a node must not go on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Objection {
-    /// This life of it is noted, which came later or went on from the same one.
+    /// This other incarnation of the node is on record; it came later or branched from the same predecessor.
     OtherLife(Life),
     /// It had synced its log up to this record, which it does not have.
     HadSynced(u64),
@@ -29,20 +29,20 @@ pub(crate) enum Objection {
 }
 
 impl Claim {
-    /// What speaks against it, by what is noted of the node.
+    /// Compares the claim with what is recorded of the node, and returns the objection if they conflict.
     pub(crate) fn objection(&self, noted: &Noted) -> Option<Objection> {
         if bug::is(Bug::OlderCopyLetIn) {
             return None;
         }
         let had_synced = |here: u64| (noted.synced > here).then_some(Objection::HadSynced(noted.synced));
         if self.lives.last() == Some(&noted.life) {
-            // Also a process can be put back, with its memory.
+            // A running process can be rolled back too, together with its memory.
             return had_synced(self.synced);
         }
         if self.lives.contains(&noted.life) {
             return had_synced(self.found);
         }
-        // A majority has noted the first one: what another node noted before that has no successor.
+        // A majority has recorded the first incarnation in the claim, so any older one on record is a dead end.
         let first = self.lives.first().map_or(0, |life| life.number);
         (noted.life.number >= first).then_some(Objection::OtherLife(noted.life))
     }

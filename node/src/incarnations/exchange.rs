@@ -41,12 +41,13 @@ pub(crate) async fn run(node: &ClusterMember, ledger: &Ledger) {
 #[derive(Default)]
 struct Witnesses {
     nodes: BTreeSet<u64>,
-    /// Shards of whose voters one of them knows more than this node, and has found a majority among them.
+    /// Shards whose voters a witness knows better than this node does, and for which it found a majority among the
+    /// witnesses.
     admitted_shards: BTreeSet<ShardId>,
 }
 
-/// First all are asked, so that a node which is refused was recorded by none. Then they note it, and as soon as a
-/// majority of a shard's voters has, and all have answered that are within reach, the replica is admitted.
+/// Asks all peers first, so that none records an incarnation that another refuses, and then has them record it. A
+/// replica is admitted once a majority of its shard's voters has recorded it and every reachable peer has answered.
 async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(), RunError> {
     let mut asked = Witnesses::default();
     ask(node, ledger, others(node, ledger), true, &mut asked).await?;
@@ -57,8 +58,8 @@ async fn announce_and_admit(node: &ClusterMember, ledger: &Ledger) -> Result<(),
     let (mut noted, mut all_told_at) = (Witnesses::default(), Instant::now());
     loop {
         let mut others = others(node, ledger);
-        // A node that has noted the life is told again once a round: of how far the log has grown, and of who else has
-        // noted it.
+        // Peers that have recorded the incarnation are updated once per period with how far the log has grown and which
+        // other peers have recorded it.
         if all_told_at.elapsed() >= PERIOD {
             all_told_at = Instant::now();
         } else {
@@ -97,7 +98,7 @@ fn others(node: &ClusterMember, ledger: &Ledger) -> Vec<NodeInfo> {
     others.into_iter().map(|(id, info)| node.lookup(id).unwrap_or(info)).collect()
 }
 
-/// Tells these nodes, or only asks them. Each that has no objection joins the witnesses.
+/// Asks these nodes to record this incarnation, or only to check it. Each that does not object becomes a witness.
 async fn ask(
     node: &ClusterMember,
     ledger: &Ledger,
@@ -128,7 +129,7 @@ async fn ask(
                 let agreed = (answerer.id == other.id).then_some(Ok((other.id, admitted_shards)));
                 objection.map(refused).map(Err).or(agreed)
             }
-            // It is of a release that notes nothing.
+            // The peer runs a release that does not track incarnations.
             Err(status) if status.code() == Code::Unimplemented => Some(Ok((other.id, Vec::new()))),
             Err(_) => None,
         }
@@ -141,7 +142,7 @@ async fn ask(
     Ok(())
 }
 
-/// Answers a node that tells of its life.
+/// Answers a node that announces its incarnation.
 pub(crate) async fn answer(
     node: &ClusterMember,
     ledger: &Ledger,

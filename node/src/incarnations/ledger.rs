@@ -8,8 +8,8 @@ use hansard_storage::{Life, Lives, Noted, Store, StoreError};
 use super::claim::{Claim, Objection};
 use crate::{raft::blocking::blocking, sync::Mutex};
 
-/// Most lives without a majority that notes them: a process that ends every ten seconds for three hours. Beyond it the
-/// older ones are forgotten, and a node that had noted nothing since would refuse this one.
+/// The most incarnations kept while no majority records them: enough for a crash every ten seconds for three hours.
+/// Older ones are then dropped, and a peer that has recorded none of the later ones would refuse this node.
 const LIVES: usize = 1_000;
 
 /// Nodes that are noted at most, beyond any cluster.
@@ -34,7 +34,7 @@ struct State {
 /// Why nothing was noted.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum NoteError {
-    /// Strangers, or a cluster that is too large.
+    /// The ledger is full, because of unknown callers or a cluster that is too large.
     #[error("{NODES} nodes are noted already")]
     Full,
     /// The process is about to end.
@@ -43,7 +43,7 @@ pub(crate) enum NoteError {
 }
 
 impl Ledger {
-    /// What the directory holds.
+    /// Loads the ledger from the data directory.
     pub(crate) fn new(store: Store) -> Self {
         let state = State { lives: store.lives().clone(), changes: 0 };
         Self { store, state: Mutex::new(state), written: tokio::sync::Mutex::new(0) }
@@ -55,12 +55,12 @@ impl Ledger {
         Claim { lives, found: self.store.found(), synced: self.store.synced() }
     }
 
-    /// Where others were, by id.
+    /// The last known addresses of other nodes, by id.
     pub(crate) fn addresses(&self) -> BTreeMap<u64, String> {
         self.state.lock().lives.noted.iter().map(|(id, noted)| (*id, noted.address.clone())).collect()
     }
 
-    /// This life begins, durably.
+    /// Durably starts a new incarnation.
     pub(crate) async fn begin(&self, id: u64) -> Result<(), StoreError> {
         let change = self.change(|lives| {
             let number = lives.own.last().map_or(0, |life| life.number) + 1;
@@ -72,7 +72,7 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// Enough others have noted this life: a node that knows only an older one has no grounds to object.
+    /// Marks this incarnation as recorded by enough peers, so that a node which knows only an older one cannot object.
     pub(crate) async fn confirmed(&self) -> Result<(), StoreError> {
         if self.state.lock().lives.own.len() <= 1 {
             return Ok(());
@@ -81,8 +81,8 @@ impl Ledger {
         self.save(change).await
     }
 
-    /// What speaks against a node. If nothing does and it is not `only_asked`, its life is noted, durably. Room is made
-    /// by those that have `gone`.
+    /// Checks a node's claim and returns any objection. If there is none and `only_asked` is false, records its
+    /// incarnation durably. Nodes that have `gone` are evicted to make room.
     pub(crate) async fn note(
         &self,
         node: u64,
@@ -108,7 +108,7 @@ impl Ledger {
                 state.lives.noted.insert(node, noted);
                 state.changes += 1;
             }
-            // If it is as it was, it may be on its way to the disk.
+            // Even if nothing changed, an earlier change may not have reached the disk yet.
             state.changes
         };
         self.save(change).await?;
@@ -116,7 +116,7 @@ impl Ledger {
         Ok(None)
     }
 
-    /// What speaks against another process that claims to be this node: this one runs.
+    /// Returns the objection to another process that claims to be this node while this one is running.
     pub(crate) fn against_double(&self, claim: &Claim) -> Option<Objection> {
         let life = self.state.lock().lives.own.last().copied()?;
         (claim.lives.last() != Some(&life)).then_some(Objection::OtherLife(life))

@@ -19,7 +19,7 @@ pub(super) const ANSWER: Duration = Duration::from_secs(1);
 /// # Errors
 /// Another node objects to this start.
 pub(crate) async fn ask_before_opening(config: &NodeConfig, calls: &PeerClients) -> Result<(), RunError> {
-    // What can't be read is told when the directory is opened.
+    // An unreadable directory is reported later, when it is opened.
     let preview = blocking(|| Preview::of(&RealDisk::new(&config.data))).ok().flatten();
     let Some(Preview { identity, lives, found }) = preview else { return Ok(()) };
     let Some(cluster) = identity.cluster else { return Ok(()) };

@@ -101,8 +101,8 @@ pub(crate) fn bytes(node: &Node) -> BTreeMap<ShardId, u64> {
     hosted.iter().map(Replica::id).zip(bytes.into_iter().map(|bytes| bytes.unsigned_abs())).collect()
 }
 
-/// All shards' rows are in the same files, so what each takes is told by its entries, and by what those weighed that
-/// came of late.
+/// Estimates each shard's bytes from its number of entries and the size of its recent ones, since all shards' rows
+/// share the same files.
 fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     let weighed = hosted.iter().map(|replica| {
         let progress = replica.progress();
@@ -111,8 +111,8 @@ fn shares(state_bytes: u64, hosted: &[Replica]) -> Vec<i64> {
     spread(state_bytes, &weighed.collect::<Vec<_>>())
 }
 
-/// Spreads bytes over shards, each with its entries and what one weighs. Where none came of late they weigh what others
-/// do.
+/// Divides bytes among shards by entry count times average entry size. A shard without recent entries is assumed to
+/// have entries of the same size as the others.
 fn spread(bytes: u64, shards: &[(u64, Option<f64>)]) -> Vec<i64> {
     let known: Vec<f64> = shards.iter().filter_map(|(_, weight)| *weight).collect();
     let middle = if known.is_empty() { 1.0 } else { known.iter().sum::<f64>() / known.len() as f64 };

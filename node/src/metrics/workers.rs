@@ -10,8 +10,8 @@ use prometheus_client::{
 
 use crate::{raft::blocking::blocking, shard::Replica, state::Node};
 
-/// For how long workers have stood still that have something to do; told by the leaders of the shards that keep their
-/// cursors.
+/// Reports how long each worker with pending work has been stalled. The leader of the shard that keeps a worker's
+/// cursor reports it.
 pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) = ("node_worker_still_seconds", "For how long a worker has had something to do and not moved");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;
@@ -26,8 +26,8 @@ pub(super) fn encode(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result
     Ok(())
 }
 
-/// The cursors that a replica keeps, each with for how long its worker has had something to do and not moved. What
-/// can't be read has ended the process, or will.
+/// Returns a replica's cursors, each with how long its worker has been stalled with work pending. Read errors are
+/// ignored because they end the process anyway.
 pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
     let now_us = node.member.seams.clock.now_us();
     let next_us = |cursor: &Cursor| {
@@ -39,12 +39,12 @@ pub(crate) fn standing(node: &Node, keeper: &Replica) -> Vec<(i64, Cursor)> {
     cursors.map(|cursor| (still_us(now_us, cursor.moved_us, next_us(&cursor)), cursor)).collect()
 }
 
-/// Before the next entry came there was nothing to move for.
+/// A stall counts only from the arrival of the next entry, since there was no work before it.
 fn still_us(now_us: i64, moved_us: i64, next_us: Option<i64>) -> i64 {
     next_us.map_or(0, |next_us| now_us.saturating_sub(next_us.max(moved_us)).max(0))
 }
 
-/// For how long nothing new can be found by each index that has offered to search here, also once it is gone.
+/// Reports the indexing lag of each search worker that has connected to this node, including those that have left.
 pub(super) fn searches(node: &Node, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {
     let (name, help) = ("node_search_behind_seconds", "How old the newest entry is at most that a search index lacks");
     let mut descriptor = encoder.encode_descriptor(name, help, None, ConstGauge::new(0i64).metric_type())?;

@@ -9,7 +9,7 @@ use hansard_proto::{
     convert::bytes,
 };
 
-/// All that a router must know, but for what was revoked.
+/// Builds the full directory for a router, except for revocations.
 pub(crate) fn all(view: &MetaView) -> Directory {
     let (placement, notice) = (view.cluster.map(|_| placement(view)), view.notice.as_ref().map(notice));
     Directory { revision: view.revision, placement, notice, ..Directory::default() }

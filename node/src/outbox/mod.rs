@@ -30,17 +30,17 @@ pub(crate) const MAX_SUBSCRIPTIONS: usize = 262_144;
 /// Bytes of entries that may wait for one link. Beyond it, its subscriptions lag and are fed from storage.
 const FEED_BYTES: usize = 2 << 20;
 
-/// Below so many waiting bytes of entries the pump goes on: half, so that it works in few large steps.
+/// The pump resumes when fewer bytes of entries are queued. Half the limit makes it work in a few large steps.
 const PUMP_BYTES: usize = FEED_BYTES / 2;
 
-/// Items of feeds that may wait for one link when its router subscribes to more: as many as it may have subscriptions.
-/// Each of these begins with an item.
+/// The most feed items that may be queued for a link before new subscriptions wait. It equals the subscription limit
+/// because each subscription starts with one item.
 const FEEDS: usize = MAX_SUBSCRIPTIONS;
 
 /// Typing and presence that may wait for one link; more are dropped, they are worthless when late.
 const SIGNALS: usize = 4_096;
 
-/// Bytes of them in one response, but for the one that crosses the bound: presence may name many rooms.
+/// Bytes of signals in one response, not counting the one that crosses the limit. Presence may name many rooms.
 const SIGNAL_BYTES: usize = 64 << 10;
 
 /// A response is closed at so many bytes: far below gRPC's limit of 4 MiB for a message, and few enough to be encoded
@@ -149,17 +149,18 @@ impl Outbox {
         Ok(())
     }
 
-    /// A subscription stands. Bounded, as the router subscribes to nothing before [`Outbox::listens`].
+    /// Queues the confirmation of a subscription. These are bounded because each subscription first waits for
+    /// [`Outbox::listens`].
     pub(crate) fn subscribed(&self, room: RoomId, after_seq: u64) {
         self.change(|state| state.feeds.push_back((room, Item::Subscribed(after_seq))));
     }
 
-    /// A subscription ended; there are no more of these than of the former.
+    /// Queues the end of a subscription. These are bounded because they cannot outnumber the confirmations.
     pub(crate) fn ended(&self, room: RoomId, why: Status) {
         self.change(|state| state.feeds.push_back((room, Item::Ended(why))));
     }
 
-    /// The first news for the router's directory, and what was revoked before.
+    /// Queues the router's first directory update, with all earlier revocations.
     pub(crate) fn begin_directory(&self, view: Arc<MetaView>, news: Directory) {
         self.change(|state| {
             state.directory.begin(view);

@@ -22,7 +22,7 @@ const FIELD_BYTES: usize = 3;
 /// The updates that wait for one link, merged as far as possible.
 #[derive(Default)]
 pub(super) struct PendingDirectory {
-    /// What was revoked before the link began, as far as it is not told yet.
+    /// Revocations from before the link opened that have not been sent yet.
     before: Option<Before>,
     /// What was revoked since.
     revoked: VecDeque<Revocation>,
@@ -31,7 +31,7 @@ pub(super) struct PendingDirectory {
 }
 
 impl PendingDirectory {
-    /// The link begins: all that was revoked is to be told.
+    /// Queues all existing revocations for a new link.
     pub(super) fn begin(&mut self, view: Arc<MetaView>) {
         self.before = Some(Before { view, token: None, person: None });
     }
@@ -74,12 +74,12 @@ impl PendingDirectory {
             self.before = None;
             return self.news.take().map(|news| Directory { revoked, ..news });
         }
-        // Calls wait for leaders.
+        // Leader changes are sent with the first part, because calls are waiting for them.
         Some(Directory { revoked, leaders: std::mem::take(&mut news.leaders), ..Directory::default() })
     }
 }
 
-/// A view's revocations, told up to here: tokens first, then people.
+/// A cursor over a view's revocations, which are sent tokens first, then people.
 struct Before {
     view: Arc<MetaView>,
     token: Option<String>,

@@ -27,14 +27,14 @@ use crate::raft::{
     types::{Membership, StoredMembership, log_id},
 };
 
-/// No room takes so many entries in a second: a whole cluster takes a third of it.
+/// An upper bound of the entries that one room takes per second. A whole cluster manages a third of it.
 const ENTRIES_A_SECOND: u64 = 100_000;
 
-/// By how much clocks may have differed, and what was under way, in seconds.
+/// The allowance for clock skew and requests in flight, in seconds.
 const SLACK_S: u64 = 60;
 
-/// Rooms go on at the second of the restore, since 2026 began, times this: ten times what a room can take, so that a
-/// later restore is beyond all that this one will give out.
+/// After a restore, a room's seqs resume at the seconds since the start of 2026 times this. It is ten times what a room
+/// can take, so a later restore starts above every seq issued after this one.
 const SEQS_A_SECOND: u64 = 1_000_000;
 const FIRST_SECOND: u64 = 1_767_225_600;
 
@@ -42,7 +42,7 @@ const FIRST_SECOND: u64 = 1_767_225_600;
 /// once.
 const TOKEN_LEEWAY_S: i64 = 5;
 
-/// The worker that takes backups; where there are several, the others' names begin so, too: `backup-bucket`.
+/// The name of the backup worker. Further backup workers use it as a prefix, as in `backup-bucket`.
 pub const BACKUPS: &str = "backup";
 
 /// Whether a worker takes backups.
@@ -50,22 +50,22 @@ pub fn takes_backups(worker: &str) -> bool {
     worker.strip_prefix(BACKUPS).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'))
 }
 
-/// What is said of a restore.
+/// The parameters of a restore.
 #[derive(Clone, Debug)]
 pub struct RestoreOptions {
     /// Where the state comes from: see [`Statement::source`].
     pub source: String,
-    /// The two operators who have it done.
+    /// The two operators who authorize the restore.
     pub by: [String; 2],
-    /// Until when nothing is missing, microseconds UTC; none: of each shard until its newest entry.
+    /// The time up to which the data is complete, in microseconds UTC. `None` means each shard's newest entry.
     pub until_us: Option<i64>,
     /// The time of day, microseconds UTC.
     pub now_us: i64,
     /// Ends all tokens that were issued until now: some may have been revoked since.
     pub end_tokens: bool,
-    /// What was erased since the moment that is gone back to, and must not come back.
+    /// Contents that were erased after the restore point and must not come back.
     pub gone: Vec<Erasure>,
-    /// The cluster's own shard may have had more entries: what was decided by these is not known.
+    /// Whether meta may have had later entries, whose decisions are unknown.
     pub lacks_decisions: bool,
 }
 
@@ -83,13 +83,13 @@ pub struct Erasure {
 pub enum Contents {
     /// Those of a room's entries.
     Said(RoomId, Vec<u64>),
-    /// Texts that were held and never said, by their numbers in the shard's queue. What has another leaf in the record
-    /// than is told here is another text, which got the number after an earlier restore.
+    /// Texts that were held and never posted, by their numbers in the shard's queue. An item whose leaf differs from
+    /// the one given here is another text, which reused the number after an earlier restore.
     Unsaid(ShardId, BTreeMap<u64, Hash>),
 }
 
-/// Where a room goes on whose newest entry is `kept`, if entries were given out for so long since. `drawn`: by which
-/// two restores differ that are made at one moment.
+/// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`. `drawn`
+/// is a random offset that separates two restores made at the same moment.
 fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
     let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
     let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
@@ -120,7 +120,8 @@ fn unsaid(shard: ShardId, rows: &ShardRows, items: &BTreeMap<u64, Hash>) -> Resu
 }
 
 impl Rebuild {
-    /// Ends it: the data directory is that of a node which can be started, alone in its cluster. The cluster's new id.
+    /// Completes the rebuild and returns the new cluster id. The data directory can then be started as a single-node
+    /// cluster.
     ///
     /// # Errors
     /// There is no shard of the cluster itself, or storage failed.
@@ -177,7 +178,7 @@ impl Settling<'_> {
         (RequestId::from_bytes(self.entropy.id()), Salt(salt))
     }
 
-    /// Until when all is there, and what the record says of it.
+    /// Returns the time up to which the data is complete, and the statement about it for the record.
     fn statement(&self, machine: &Machine) -> (i64, String) {
         let last_us = match machine {
             Machine::Rooms(shard) => shard.last_us(),
@@ -239,8 +240,8 @@ impl Settling<'_> {
             }
         }
         actions.append(&mut self.erasures(store.id(), &rows)?);
-        // Workers keep something of their own, such as files, which is of another moment than this: they begin anew.
-        // Backups go on telling what was erased.
+        // Workers keep state of their own, such as files, from another point in time, so they start over. Backup
+        // workers keep their cursors and go on reporting erasures.
         for Cursor { name, of, .. } in read::cursors(&rows)?.into_iter().filter(|cursor| !takes_backups(&cursor.name)) {
             actions.push((Action::EndCursor { of }, Content { name: Some(name), ..Content::default() }));
         }
@@ -273,7 +274,7 @@ impl Settling<'_> {
         })
     }
 
-    /// Erases again what is here and was erased since.
+    /// Builds the actions that erase restored contents which had been erased after the restore point.
     fn erasures(&self, shard: ShardId, rows: &ShardRows) -> Result<Vec<(Action, Content)>, RebuildError> {
         let (holds, mut known, mut found) = (read::keeping::heeded_holds(rows)?, BTreeSet::new(), Vec::new());
         for Erasure { contents, ground } in &self.told.gone {
@@ -307,7 +308,7 @@ impl Settling<'_> {
             actions.extend(people.map(|person| MetaAction::RevokePerson { person, not_before_s }));
         }
         if self.told.lacks_decisions {
-            // By whatever clock it was said.
+            // Add slack, since the contents may have been dated by a clock that was ahead.
             let until_us = self.told.now_us + SLACK_S as i64 * 1_000_000;
             let restored = Restored { cluster, source: &self.told.source, until_us };
             let hold = HoldId::from_bytes(self.entropy.id());

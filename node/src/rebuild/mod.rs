@@ -43,21 +43,20 @@ use crate::config::NodeConfig;
 use crate::error::RunError;
 use crate::raft::MachineError;
 
-/// Where it is made, below the data directory: on the same disk.
+/// The working folder of a rebuild. It is inside the data directory so that both are on the same disk.
 const WORK: &str = "rebuilding";
 
-/// What a directory has that is a node's.
+/// The entries that make a directory a node's data directory.
 const OWNED: [&str; 3] = ["IDENTITY", "log", "state"];
 
-/// Refuses a data directory in which one was begun and not ended. A node would find it empty, and found a cluster of
-/// its own.
+/// Refuses a data directory with an unfinished rebuild. A node would take it for empty and found a new cluster.
 pub(crate) fn refuse_a_half(data: &Path) -> Result<(), RunError> {
-    // Whose it is comes last.
+    // The identity file is put in place last.
     let is_half = data.join(WORK).exists() && !data.join(OWNED[0]).exists();
     if is_half { Err(RunError::HalfMade(data.to_owned())) } else { Ok(()) }
 }
 
-/// Why a state can't be made anew. The directory is as it was, but for what is in `rebuilding`.
+/// Why a rebuild failed. The data directory is unchanged, except for its `rebuilding` folder.
 #[derive(Debug, thiserror::Error)]
 pub enum RebuildError {
     /// The node's settings can't work.
@@ -66,7 +65,7 @@ pub enum RebuildError {
     /// There is data already.
     #[error("{} holds a node's data: give an empty directory, or move that data away", .0.display())]
     Occupied(PathBuf),
-    /// It can't be held by the disk.
+    /// The restored state does not fit on the disk.
     #[error(
         "{} has {} MiB free, and {} MiB are needed: make room, or name a directory on a larger disk",
         data.display(), *free >> 20, *needed >> 20
@@ -85,7 +84,7 @@ pub enum RebuildError {
     /// Storage failed.
     #[error(transparent)]
     Store(#[from] StoreError),
-    /// What came can't be a shard's rows.
+    /// The input is not a valid set of a shard's rows.
     #[error("the rows of shard {shard}: {source}")]
     Rows {
         /// The shard.
@@ -93,7 +92,7 @@ pub enum RebuildError {
         /// What is wrong.
         source: SnapshotError,
     },
-    /// What came can't be a shard's log.
+    /// The input is not a valid log of a shard.
     #[error("the log of shard {shard}: {why}")]
     Log {
         /// The shard.
@@ -101,7 +100,7 @@ pub enum RebuildError {
         /// What is wrong.
         why: String,
     },
-    /// A command has another effect than it must have.
+    /// A command did not have the expected effect.
     #[error("{0}")]
     Wrong(String),
     /// The file system.
@@ -127,7 +126,7 @@ impl RebuildError {
     }
 }
 
-/// Ends the process, as a write that failed is never tried again. No node has any of it yet.
+/// Ends the process, because a failed write is never retried. No node uses this data yet.
 fn abort(what: &str) {
     eprintln!(
         "hansard: storage failed: {what}; nothing is in its place yet: check the disk and its free space, and run this again, which first \
@@ -145,7 +144,7 @@ pub struct Rebuild {
 }
 
 impl Rebuild {
-    /// Whether one can begin there; nothing is changed.
+    /// Checks that a rebuild can begin in the data directory, without changing anything.
     ///
     /// # Errors
     /// As for [`begin`](Self::begin).
@@ -157,8 +156,8 @@ impl Rebuild {
         space::check(&config.data, bytes)
     }
 
-    /// Begins in the data directory of the node with this configuration, which must be empty. What an attempt before
-    /// has left goes. `bytes`: so much will come, as far as that is known.
+    /// Begins a rebuild in the configured data directory, which must be empty. Leftovers of an earlier attempt are
+    /// removed. `bytes` is the expected size of the data, as far as it is known.
     ///
     /// # Errors
     /// There is a node's data, the disk is too small, or the directory can't be used.
@@ -186,8 +185,8 @@ impl Rebuild {
         let options = Options { keys: config.keys.clone(), ..Options::new(&work, fresh) };
         let seams = Seams { fatal: Arc::new(abort), ..Seams::real(&options, rocks) };
         let store = Store::open(options, seams)?;
-        // It ends at that level. Nothing is sealed below the second, so rows that came before would lie there in the
-        // clear.
+        // The rebuild ends at the newest level, so raise it now. Nothing is encrypted below the second level, and rows
+        // written earlier would stay in the clear.
         store.shard(ShardId::META)?.raise_level(NEWEST)?;
         let node = NodeInfo {
             id: fresh.node,
@@ -206,7 +205,7 @@ impl Rebuild {
         Rows::new(self.store.shard(shard)?, self.cache_bytes)
     }
 
-    /// Begins a shard of which there are no rows yet: its log says all, from this entry on.
+    /// Begins a shard that has no rows, to be rebuilt entirely from its log, starting at entry `first`.
     ///
     /// # Errors
     /// Storage failed.
@@ -214,7 +213,7 @@ impl Rebuild {
         Replay::from_nothing(self.store.shard(shard)?, self.cache_bytes, first)
     }
 
-    /// Gives it up. Nothing is left of it.
+    /// Abandons the rebuild and removes its files.
     ///
     /// # Errors
     /// The file system failed.

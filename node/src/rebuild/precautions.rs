@@ -14,11 +14,11 @@ pub(super) struct Restored<'a> {
     pub(super) cluster: ClusterId,
     /// Where its state comes from.
     pub(super) source: &'a str,
-    /// Nothing that is restored was said later, microseconds UTC.
+    /// No restored entry is later than this, in microseconds UTC.
     pub(super) until_us: i64,
 }
 
-/// What the cluster is told, with an id for a hold.
+/// Builds the precautionary actions to apply after a restore, using the given id for the hold.
 pub(super) fn precautions<R: Rows>(
     rows: &R,
     restored: &Restored<'_>,
@@ -33,13 +33,13 @@ pub(super) fn precautions<R: Rows>(
     } else if holds(rows)?.1.len() < MAX_HOLDS {
         keep_all(restored, hold)
     } else {
-        // No hold more is taken, and a restore must not fail by that.
+        // No further hold can be placed, and that must not fail the restore.
         rules.into_iter().map(|of| AuditAction::SetRetention { of, rule: Some(0) }).collect()
     };
     Ok(refused.chain(kept.into_iter().map(AccountAction::Audit)).map(MetaAction::Account).collect())
 }
 
-/// A case of its own, and in it a hold on all that is restored.
+/// Opens a case for the restore and places a hold in it on everything restored.
 fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
     let Restored { cluster, source, until_us } = restored;
     let case = format!("restore-{:.8}", cluster.to_string());
@@ -58,7 +58,7 @@ fn keep_all(restored: &Restored<'_>, hold: HoldId) -> Vec<AuditAction> {
 /// The rule by which a restore does something.
 pub(super) fn rule(action: &MetaAction) -> RuleId {
     match action {
-        // Of whoever keeps the record, apply asks for this one.
+        // Apply requires this rule for audit actions.
         MetaAction::Account(AccountAction::Audit(_)) => RuleId::ClusterKeepsItself,
         _ => RuleId::OperatorsRestore,
     }

@@ -25,10 +25,10 @@ use crate::{
 
 /// Bytes of the log that are read at once.
 const PAGE: usize = 4 << 20;
-/// Entries that are looked at for the time of the newest: few say none.
+/// How many of the newest entries are searched for a timestamp. Few entries lack one.
 const LOOKED_AT: u64 = 100;
 
-/// The best that is left of a shard.
+/// The best surviving copy of a shard.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Left {
     /// The directory that has it: its place in the list that was given.
@@ -39,9 +39,9 @@ pub struct Left {
     pub newest_us: Option<i64>,
     /// Voters of the shard.
     pub voters: BTreeSet<NodeId>,
-    /// Those whose directories are here.
+    /// The voters whose directories are available.
     pub here: BTreeSet<NodeId>,
-    /// The directories are of a majority: nothing that was acknowledged is missing.
+    /// Whether the directories cover a majority of the voters, so that nothing acknowledged is missing.
     pub whole: bool,
 }
 
@@ -72,7 +72,7 @@ impl Remains {
         Ok(Self { directories: directories.to_owned(), ..Self::of(stores)? })
     }
 
-    /// Looks at stores of one cluster that are open already, and have no directories that could be weighed.
+    /// Inspects stores of one cluster that are already open and have no directories whose size could be measured.
     ///
     /// # Errors
     /// One of them is damaged, or none has the shard of the cluster itself.
@@ -82,15 +82,16 @@ impl Remains {
             stores.iter().filter(|store| !is_older_copy(store, &stores)).map(|store| store.identity().node).collect();
         let mut shards: BTreeMap<ShardId, Left> = BTreeMap::new();
         let mut voters: BTreeMap<ShardId, Voters> = BTreeMap::new();
-        // A node whose replica has moved away has nothing of it any more, and can't tell those who missed the move.
+        // A node whose replica has moved away keeps nothing of the shard, so it cannot inform nodes that missed the
+        // move.
         let mut holders: BTreeMap<ShardId, BTreeSet<NodeId>> = BTreeMap::new();
         for (at, store) in stores.iter().enumerate() {
             let node = Some(store.identity().node).filter(|node| nodes.contains(node));
             for shard in store.shards() {
                 let store = store.shard(shard)?;
                 let Some((newest, told)) = look(&store)? else { continue };
-                // The node that knows of the newest change of the voters knows whose disks it takes, whatever else is
-                // on its own.
+                // The node with the newest membership change decides which disks are needed, whatever else its own disk
+                // holds.
                 if voters.get(&shard).is_none_or(|known| known.since < told.since) {
                     voters.insert(shard, told);
                 }
@@ -116,7 +117,7 @@ impl Remains {
         Ok(Self { directories: Vec::new(), stores, view, shards })
     }
 
-    /// Whose directory is at this place in the list.
+    /// The node whose directory is at this position in the list.
     pub fn node(&self, at: usize) -> NodeId {
         self.stores[at].identity().node
     }
@@ -170,7 +171,7 @@ fn open(directory: &Path, cluster: Option<ClusterId>, keys: Option<Arc<Keyring>>
         return Err(RebuildError::Wrong(why));
     }
     let Memory { block_cache, write_buffers, .. } = Memory::default();
-    // It has its own ids.
+    // An existing store has its own ids, so these are never used.
     let fresh = FreshIdentity { store: [0; 16], node: 0 };
     // What is left may be on a full disk.
     let options = Options { cluster, keys, ballast_bytes: 0, end_below: 0, ..Options::new(directory, fresh) };
@@ -197,7 +198,8 @@ fn is_majority(nodes: &BTreeSet<NodeId>, voters: &BTreeSet<NodeId>) -> bool {
     voters.intersection(nodes).count() > voters.len() / 2
 }
 
-/// Whether others have noted more of a node than this directory has, as they would tell it when it starts.
+/// Whether other nodes have recorded a later state of this node than its directory holds, so that they would refuse its
+/// start.
 fn is_older_copy(store: &Store, stores: &[Store]) -> bool {
     let claim = Claim { lives: store.lives().own.clone(), found: store.found(), synced: store.found() };
     let node = store.identity().node;
@@ -235,8 +237,8 @@ fn each_entry(
     Ok(())
 }
 
-/// The newest entry that a directory has of a shard, and who votes, by the newest that says so; nothing if it never had
-/// an entry.
+/// Returns the newest entry that a directory has of a shard and the voters of its newest membership, or `None` if it
+/// never had an entry.
 fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildError> {
     let unreadable = |error: PayloadError| RebuildError::log(store.id(), &error);
     let (mark, last) = (store.rows().applied(), store.log().bounds().last);
@@ -259,7 +261,7 @@ fn look(store: &ShardStore) -> Result<Option<(LogPosition, Voters)>, RebuildErro
     Ok(Some((newest, voters)))
 }
 
-/// The cluster as the log says, which may not be applied. Nothing is written.
+/// Computes meta's state including log entries that may not have been applied. Nothing is written.
 fn view(store: &ShardStore, newest: u64) -> Result<MetaView, RebuildError> {
     let shard = store.id();
     let mut rows = RowOverlay::new(store.rows());

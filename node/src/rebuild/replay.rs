@@ -18,7 +18,7 @@ const GROUP: usize = 64;
 /// Their bytes.
 const GROUP_BYTES: usize = 4 << 20;
 
-/// By how much clocks may differ that are right, microseconds.
+/// The most that correct clocks may differ, in microseconds.
 const RIGHT_US: i64 = 10_000_000;
 
 /// Rows on their way in.
@@ -55,7 +55,7 @@ impl Rows {
     }
 }
 
-/// The rules' state of a shard's rows.
+/// Loads a shard's state machine from its rows.
 pub(super) fn load(store: &ShardStore, cache_bytes: usize) -> Result<Machine, RebuildError> {
     let (view, _) = watch::channel(Arc::new(MetaView::default()));
     let machine = Machine::load(store.id(), &store.rows(), &view, cache_bytes);
@@ -86,11 +86,11 @@ pub struct Replay {
     last: Option<u64>,
 }
 
-/// An entry was proposed after the moment, or so it seems.
+/// Tracks entries that appear to have been proposed after the restore point.
 struct Beyond {
     /// The earliest time of such entries.
     least_us: i64,
-    /// The last entry that is known to be of before the moment.
+    /// The last entry that is known to precede the restore point.
     in_time: u64,
 }
 
@@ -125,7 +125,7 @@ impl Replay {
             return Err(RebuildError::log(shard, &why));
         }
         let payload = decode_payload(entry.payload.clone()).map_err(|error| RebuildError::log(shard, &error))?;
-        // Who voted is no matter any more.
+        // Membership entries no longer matter.
         let proposal = if let Payload::Normal(proposal) = payload { Some(proposal) } else { None };
         let batch = proposal.as_ref().map(|proposal| self.machine.decode(&proposal.payload)).transpose();
         let batch = batch.map_err(|error| RebuildError::machine(shard, error))?;
@@ -149,8 +149,8 @@ impl Replay {
         if self.waiting.len() >= GROUP || self.bytes >= GROUP_BYTES { self.commit() } else { Ok(()) }
     }
 
-    /// Whether the log is to be taken once more, from its beginning: an entry seemed to be later than the moment, as a
-    /// clock was ahead, and some that follow are not. What was acknowledged by then is not left out.
+    /// Whether the log must be fed again from its beginning. That happens when a fast clock made an entry appear later
+    /// than the restore point although some after it are not; nothing acknowledged by then may be left out.
     pub fn goes_on(&mut self) -> bool {
         self.last = self.beyond.take().map(|beyond| beyond.in_time).filter(|last| *last >= self.next);
         self.last.is_some()

@@ -19,8 +19,8 @@ pub(super) fn check(data: &Path, bytes: u64) -> Result<(), RebuildError> {
     if free < needed { Err(RebuildError::Full { data: data.to_owned(), free, needed }) } else { Ok(()) }
 }
 
-/// What `copied` shards take of the `held` ones in a directory. Its files hold all of them together, so each counts the
-/// same.
+/// Estimates the bytes that `copied` of a directory's `held` shards take. All shards share the same files, so each is
+/// assumed to be the same size.
 pub(super) fn share(directory: &Path, copied: usize, held: usize) -> Result<u64, RebuildError> {
     let what = || format!("looking at the size of {}", directory.display());
     let bytes = taken(directory).map_err(|source| RebuildError::Io { what: what(), source })?;
@@ -37,7 +37,7 @@ fn taken(data: &Path) -> io::Result<u64> {
         };
         for file in files {
             match file?.metadata() {
-                // The store is open, and tidies up meanwhile.
+                // The store is open and may delete files meanwhile.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
                 found => bytes = bytes.saturating_add(found?.len()),
             }

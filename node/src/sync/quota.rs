@@ -23,7 +23,7 @@ impl Quota {
 
     /// A part of this size, if so much is left.
     pub(crate) fn take(&self, size: usize) -> Option<Share> {
-        // It guards no memory, so no order is asked for.
+        // The counter guards no other memory, so relaxed ordering suffices.
         let taken = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |left| left.checked_sub(size));
         taken.is_ok().then(|| Share { quota: self.clone(), size })
     }

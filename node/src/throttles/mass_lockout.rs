@@ -34,7 +34,8 @@ const REMEMBERED: usize = 100_000;
 pub(crate) struct MassLockoutGuard(Mutex<HashMap<PersonId, (Instant, bool)>>);
 
 impl MassLockoutGuard {
-    /// Records these people. Returns the current count and whether it is over the limit.
+    /// Records these people. Returns the current count and whether their lockout is held, because the count is over the
+    /// limit or a stop is in force.
     fn add(&self, people: &[PersonId], most: usize, stopped: bool, now: Instant) -> (usize, bool) {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         known.retain(|_, (at, held)| now.saturating_duration_since(*at) < if *held { HELD } else { PASSED });
