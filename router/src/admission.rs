@@ -22,7 +22,7 @@ use tracing::Span;
 pub(crate) struct CallSlots {
     all: Arc<Semaphore>,
     of_people: Shares<PersonId>,
-    /// Collections that are made into archives, or sent as such.
+    /// Limits how many collection archives are being built or sent at once.
     archives: Arc<Semaphore>,
 }
 

@@ -10,17 +10,18 @@ use tonic::Code;
 
 use crate::edge::Edge;
 
-/// Time between two bursts of orders.
+/// Time between two bursts of reconnect orders.
 const PACE: Duration = Duration::from_millis(50);
 /// Orders in a burst, at least.
 const BURST: usize = 50;
-/// The longest that a client is asked to wait before it reconnects, besides what it waited for its order. The clients of a burst come back
-/// one a millisecond: nobody says anything while they wait, so where they are few it is short.
+/// The maximum reconnect delay given to a client, on top of its wait for the order. A burst's clients return at one per
+/// millisecond. They cannot send while they wait, so small bursts get a short delay.
 const JITTER_MS: usize = 1_000;
-/// How long connections have to say farewell after the last order.
+/// How long connections have to send their final frame after the last reconnect order.
 const FAREWELL: Duration = Duration::from_secs(3);
 
-/// Orders all sessions elsewhere within `time`, and waits until they are gone and calls are answered, or the time is over.
+/// Tells all sessions to reconnect elsewhere, then waits until they have closed and all calls are answered, or until
+/// `time` has passed.
 pub(crate) async fn drain(edge: &Edge, time: Duration) {
     let inboxes = edge.sessions.inboxes();
     // Half of the time for the orders; the rest for clients to go.

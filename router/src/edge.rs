@@ -93,13 +93,14 @@ impl Edge {
         self.upstream.signal(Target::Room(room), signal);
     }
 
-    /// A person was added to a room, or is written to for the first time. Their sessions on all routers learn of the
-    /// room by a read mark at its creation.
+    /// Notifies a person's sessions on all routers that they were added to a room, or written to for the first time.
+    /// The notification is a read mark at the room's creation.
     pub(crate) fn added(&self, person: PersonId, room: RoomId) {
         self.read(0, person, room, 1);
     }
 
-    /// A person has left a room that stays theirs, whose newest seq this is: the person's sessions follow it no more.
+    /// Stops a person's sessions from following a room that they left but still have access to. `seq` is its newest
+    /// seq.
     pub(crate) fn left(&self, person: PersonId, room: RoomId, seq: u64) {
         self.sessions.tell(person, None, &SoftEvent::Left { room });
         let signal =

@@ -18,7 +18,7 @@ use tonic::Code;
 const UPLOADS: usize = 32;
 /// Files that are sent to clients at a time: each needs 2 MiB.
 const DOWNLOADS: usize = 64;
-/// Of either, those of one person; further ones wait.
+/// Maximum concurrent uploads, and likewise downloads, per person. Further ones wait.
 const OF_PERSON: usize = 6;
 /// How long a transfer waits for its slot.
 pub(crate) const WAIT: Duration = Duration::from_secs(10);
@@ -26,11 +26,11 @@ pub(crate) const WAIT: Duration = Duration::from_secs(10);
 /// The store, and what one router does with it at a time.
 pub(crate) struct Store {
     pub(crate) files: Files,
-    /// Bytes of a file.
+    /// Maximum size of a file, in bytes.
     pub(crate) most_bytes: u64,
     pub(crate) uploads: TransferSlots,
     pub(crate) downloads: TransferSlots,
-    /// Who begins an upload: one after the other, so that they are counted.
+    /// Serializes the creation of each person's uploads, so that they are counted correctly.
     pub(crate) begins: Shares<PersonId>,
 }
 
@@ -59,7 +59,7 @@ impl Store {
         let Some(place) = place.filter(|place| !place.is_empty()) else { return Ok(None) };
         let (uploads, downloads, begins) = (TransferSlots::new(UPLOADS), TransferSlots::new(DOWNLOADS), Shares::new(1));
         let files = Files::open(place)?;
-        // Uploads ask for it, too; an operator should know at once.
+        // Probe the store now. Uploads would find a failure too, but an operator should learn of it at startup.
         let tried = files.clone();
         #[expect(clippy::disallowed_methods, reason = "tries the store once")]
         tokio::spawn(async move {
@@ -76,7 +76,7 @@ impl Store {
     }
 }
 
-/// Checks whether the store of a router's settings could be opened; nobody is asked for anything.
+/// Checks that the configured file store could be opened, without contacting it.
 ///
 /// # Errors
 /// When a router would not start with it.

@@ -15,7 +15,8 @@ use hansard_router_base::upstream::Upstream;
 use hansard_router_base::{reason, refuse};
 use tonic::Code;
 
-/// Whoever has not accepted it reads it and accepts it by these, and may know who they are.
+/// The methods allowed before the notice is accepted: reading it, accepting it, and getting one's own account and the
+/// cluster's status.
 pub(crate) const OPEN: [&str; 4] = [
     "hansard.v1.AuditService/GetNotice",
     "hansard.v1.AuditService/AcceptNotice",
@@ -23,7 +24,8 @@ pub(crate) const OPEN: [&str; 4] = [
     "hansard.v1.ClusterService/GetClusterStatus",
 ];
 
-/// Whether the person has accepted the notice, if there is one. What is remembered is asked for again before anybody is refused.
+/// Checks that the person has accepted the notice, if there is one. Before refusing, it reads their acceptance from
+/// `meta`, because the cached state may be stale.
 ///
 /// # Errors
 /// `NOTICE_NOT_ACCEPTED`, with the address where to accept it.
@@ -41,7 +43,7 @@ pub(crate) async fn check(directory: &Directory, upstream: &Upstream, who: &Prin
     Ok(())
 }
 
-/// There is a new notice: those who are here are judged by it.
+/// Re-checks all open sessions against a newly published notice, and closes those that it affects.
 pub(crate) fn published(directory: &Directory, sessions: &Sessions) {
     let judge = |who: &Principal| match directory.judge(who) {
         NoticeStanding::Free => None,

@@ -213,8 +213,8 @@ pub(crate) async fn build(
     })
 }
 
-/// What clients are told to dial: what the configuration says, or else the listener's address. One that stands for all of the machine's
-/// addresses means another machine to each client: then they are told none.
+/// The address that clients are told to dial: the configured one, or else the listener's. A wildcard address is not
+/// advertised, because each client would take it for a different machine.
 fn advertised(said: &Option<String>, listens: &str, url: impl FnOnce() -> String) -> String {
     let for_all = listens.parse::<SocketAddr>().is_ok_and(|address| address.ip().is_unspecified());
     said.clone().unwrap_or_else(|| if for_all { String::new() } else { url() })

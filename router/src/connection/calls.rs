@@ -11,9 +11,9 @@ use crate::unary;
 #[derive(Debug, Default)]
 pub(super) struct Calls {
     waiting: VecDeque<Call>,
-    /// Those with long answers, which hold up no others.
+    /// Calls with potentially large replies, queued separately so that they do not block the others.
     long: VecDeque<Call>,
-    /// Bytes that those under way are expected to be answered with.
+    /// Bytes reserved for the replies of the calls in flight.
     reserved: usize,
 }
 
@@ -24,7 +24,8 @@ impl Calls {
         if long { &mut self.long } else { &mut self.waiting }.push_back(call);
     }
 
-    /// The next call that may start while so many bytes wait for the client, and what is reserved for its answer.
+    /// Returns the next call that may start while `outbound` bytes are queued for the client, and the bytes reserved
+    /// for its reply.
     pub(super) fn start(&mut self, outbound: usize) -> Option<(Call, usize)> {
         if outbound >= OUTBOUND_HARD_BYTES {
             return None;

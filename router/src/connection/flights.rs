@@ -9,7 +9,7 @@ use tracing::Span;
 /// A proposal under way.
 #[derive(Debug)]
 pub(super) struct Flight {
-    /// What the client calls it.
+    /// The ids by which the client identifies the proposal.
     pub(super) tag: Tag,
     pub(super) proposal: Proposal,
     pub(super) started: Instant,
@@ -26,7 +26,7 @@ pub(super) struct Flights {
 }
 
 impl Flights {
-    /// A number for a proposal; it is to be put, or given back.
+    /// Allocates a slot number for a proposal. The caller must either `put` a proposal there or release it with `take`.
     pub(super) fn number(&mut self) -> u32 {
         self.free.pop().unwrap_or_else(|| {
             self.places.push(None);
@@ -34,7 +34,7 @@ impl Flights {
         })
     }
 
-    /// The proposal that the number is for.
+    /// Stores a proposal under its allocated number.
     pub(super) fn put(&mut self, number: u32, flight: Flight) {
         self.places[number as usize] = Some(flight);
     }

@@ -23,7 +23,7 @@ pub(crate) trait FrameSink: Send {
     fn ready(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;
     /// Takes a frame; only after `ready`.
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected>;
-    /// Asks the client for a sign of life, where the carrier has a way that clients answer by themselves; only after `ready`.
+    /// Sends a keepalive probe if the transport has one that clients answer automatically. Call only after `ready`.
     fn probe(&mut self) -> Result<(), Disconnected>;
     /// Returns when all that was pushed has been handed on. Cancel safe.
     fn flush(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;

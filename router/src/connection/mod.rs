@@ -35,9 +35,9 @@ use hansard_proto::status;
 use perform::Performer;
 use read_deadline::ReadDeadline;
 
-/// Frames that are taken from a client before the session's effects are done: few, as each may have several.
+/// Maximum frames read from a client before the session's effects run. It is small, as each frame may cause several.
 const FRAMES_AT_ONCE: usize = 32;
-/// Live entries that are taken before their bytes are looked at: at most 1 MiB of texts.
+/// Maximum live entries taken between checks of the outbound size. They hold at most 1 MiB of text.
 const ENTRIES_AT_ONCE: usize = 64;
 
 /// Drives a session until it ends.
@@ -55,7 +55,7 @@ pub(crate) async fn serve(
     let end = connection.run(&mut source, &mut sink).await;
     match &end {
         Some(end) => connection.leave(&mut sink, end).await,
-        // The carrier's own answer to a client that closes.
+        // Flush the transport's own reply to the client's close.
         None => drop(tokio::time::timeout(perform::LAST_WORDS, sink.flush()).await),
     }
     gauge.dec();
@@ -100,7 +100,7 @@ impl Connection {
             }
             self.performer.start_calls(&self.outbound);
             if (full || progress) && !self.is_full() {
-                // There is room, and there may be more: nobody else will say so.
+                // The outbound queue has room again and more may be pending. No other wakeup will report that.
                 if full {
                     let waited = self.performer.inbox.take();
                     self.take(waited, &mut effects);
@@ -116,7 +116,7 @@ impl Connection {
                 self.session.excuse_silence(now);
             }
             let tick = self.next_tick();
-            // One that fires too early costs less than one that is set anew with every frame.
+            // A timer that fires too early is cheaper than resetting it for every frame.
             if tick < timer.deadline() || timer.is_elapsed() {
                 timer.as_mut().reset(tick);
             }
@@ -126,7 +126,7 @@ impl Connection {
                 frame = source.next(), if listens => match frame {
                     Some(frame) => {
                         self.frame(now, frame, &mut effects);
-                        // Whatever else has come already, so that it goes on together.
+                        // Also read the frames that have already arrived, so that they are processed as one batch.
                         for _ in 1..FRAMES_AT_ONCE {
                             let Some(Some(frame)) = source.next().now_or_never() else { break };
                             self.frame(now, frame, &mut effects);
@@ -136,7 +136,7 @@ impl Connection {
                 },
                 Some(done) = self.performer.work.next(), if !self.performer.work.is_empty() => {
                     self.performer.done(done, &mut self.session, &mut effects);
-                    // Whatever else is done already, without asking the others in between.
+                    // Also collect all other finished work, without polling the other event sources in between.
                     while let Some(Some(done)) = self.performer.work.next().now_or_never() {
                         self.performer.done(done, &mut self.session, &mut effects);
                     }
@@ -249,13 +249,13 @@ impl Connection {
         None
     }
 
-    /// Says why, as far as the client listens.
+    /// Sends the client the reason for closing, on a best-effort basis.
     async fn leave(&mut self, sink: &mut impl FrameSink, end: &End) {
         if let Some(status) = &end.status {
             Metrics::count(&self.performer.edge.metrics.ended, status);
         }
         let last_words = async {
-            // What was acked before must not get lost behind the end.
+            // Flush queued frames first, so that earlier acks are not lost when the stream closes.
             while !self.outbound.is_empty() {
                 sink.ready().await?;
                 self.push_one(sink);

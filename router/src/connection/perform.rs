@@ -41,14 +41,14 @@ use crate::{notice, unary};
 /// How long a connection tries to say why it ends.
 pub(super) const LAST_WORDS: Duration = Duration::from_secs(2);
 
-/// Whether it is a read mark that was to be committed, and what came of it.
+/// Whether the proposal was a read mark, and the result of committing it.
 pub(super) type Commit = (bool, Result<Committed, Status>);
 
-/// Something that was under way.
+/// The result of a finished asynchronous operation.
 pub(super) enum Done {
     Admitted(Result<Admission, Status>),
     Committed(Tag, Commit),
-    /// With what was reserved for it.
+    /// The reply to a call, with the bytes that were reserved for it.
     Reply(u64, usize, Result<prost_types::Any, Status>),
     Page(PageRequest, Result<Page, Status>),
 }
@@ -67,9 +67,9 @@ pub(super) struct Performer {
     peer: PeerInfo,
     websocket: bool,
     principal: Option<Arc<Principal>>,
-    /// The person's, over all sessions.
+    /// The person's rate limiter, shared by all their sessions.
     pace: Option<Arc<Mutex<Pace>>>,
-    /// Until when nothing is taken from the client, as its person has written more than they may.
+    /// Reading from the client is paused until this time, because the person has exceeded their write rate.
     pub(super) paused: Option<Instant>,
 }
 
@@ -180,7 +180,7 @@ impl Performer {
         HubRings { edge: self.edge.clone(), session: self.inbox.session }
     }
 
-    /// Gives up all that the session held.
+    /// Releases everything that the session held.
     pub(super) fn leave(&mut self, session: &Session) {
         self.flights.drain().for_each(|flight| flight.ticket.conn.forget(flight.ticket.call));
         for room in session.follows().into_iter().flat_map(|follows| follows.rooms()) {
@@ -222,7 +222,7 @@ impl Performer {
         }
     }
 
-    /// Tries a proposal again, or tells why not.
+    /// Retries a proposal whose first attempt failed, or reports why it cannot be retried.
     fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
         let (edge, mark) = (self.edge.clone(), is_mark(&proposal));
@@ -231,7 +231,7 @@ impl Performer {
         self.work.push(Box::pin(work.instrument(span)));
     }
 
-    /// Starts the calls whose answers have room.
+    /// Starts the queued calls whose replies fit into the outbound queue.
     pub(super) fn start_calls(&mut self, out: &Outbound) {
         while let Some((call, reserve)) = self.calls.start(out.bytes()) {
             self.call(call, reserve);
@@ -241,7 +241,7 @@ impl Performer {
     fn call(&self, call: hansard_proto::v1::Call, reserve: usize) {
         let Some(who) = self.principal.clone() else { return };
         let (edge, session) = (self.edge.clone(), self.inbox.session);
-        // Only methods that exist are shown: the others are the caller's text.
+        // Trace only known method names: any other name is arbitrary text from the caller.
         let span = tracing::debug_span!("call", method = unary::method(&call.method).unwrap_or("unknown"));
         let work = async move {
             let answer = unary::call_any(&edge, &who, session, &call.method, call.body).await;
@@ -281,7 +281,7 @@ async fn admit(
     }
     let session = inbox.session;
     edge.sessions.enter(principal.clone(), inbox)?;
-    // Once more: a revocation that came meanwhile did not find the session.
+    // Check again: a revocation that arrived before the session was registered would have missed it.
     if let Err(error) = edge.identity.auth.check_revoked(&principal, 0) {
         edge.sessions.leave(session);
         return Err(error.into_status());

@@ -3,13 +3,14 @@
 use hansard_router_base::limits::{BACKLOG_BYTES, BACKLOG_TIMEOUT, STALLED_TIMEOUT};
 use tokio::time::Instant;
 
-/// A client must take something in [`STALLED_TIMEOUT`]. While more than [`BACKLOG_BYTES`] wait, it must in
-/// [`BACKLOG_TIMEOUT`] take all that waited at its beginning: else one small frame now and then would keep them for ever.
+/// Detects clients that read too slowly. A client must read something within [`STALLED_TIMEOUT`]. While more than
+/// [`BACKLOG_BYTES`] are queued, it must also read, within [`BACKLOG_TIMEOUT`], all that was queued when that period
+/// began. Otherwise an occasional small read would pin the backlog for ever.
 #[derive(Debug, Default)]
 pub(super) struct ReadDeadline {
     /// Since when nothing was taken, though something waits.
     stalled: Option<Instant>,
-    /// Since when there is a backlog, or since its last frames left; and how many of those that waited then still do.
+    /// When the current backlog period began, and how many of the frames queued at that time are still queued.
     backlog: Option<(Instant, usize)>,
 }
 
@@ -27,8 +28,8 @@ impl ReadDeadline {
         self.stalled = None;
     }
 
-    /// So much waits after all was written that could be; `unflushed`: the carrier holds some of what it took. The time is
-    /// asked for only when it matters.
+    /// Records what is still queued after writing as much as possible. `unflushed` means that the transport still
+    /// buffers data. `now` is called only when the time is needed.
     pub(super) fn waits(&mut self, frames: usize, bytes: usize, unflushed: bool, now: impl Fn() -> Instant) {
         let waits = frames > 0 || unflushed;
         self.stalled = waits.then(|| self.stalled.unwrap_or_else(&now));
@@ -39,7 +40,7 @@ impl ReadDeadline {
         };
     }
 
-    /// Why the client is to be cut, if it is.
+    /// The reason to disconnect the client, if a deadline has passed.
     pub(super) fn lost(&self, now: Instant) -> Option<&'static str> {
         if self.stalled.is_some_and(|since| now >= since + STALLED_TIMEOUT) {
             return Some("the client took nothing for 30 s");
@@ -48,7 +49,7 @@ impl ReadDeadline {
         late.then_some("the client did not take within 90 s what waited for it")
     }
 
-    /// When `lost` may have something to say.
+    /// The next time at which `lost` may report a missed deadline.
     pub(super) fn next_tick(&self) -> Option<Instant> {
         let stalled = self.stalled.map(|since| since + STALLED_TIMEOUT);
         let backlog = self.backlog.map(|(since, _)| since + BACKLOG_TIMEOUT);

@@ -17,8 +17,8 @@ use super::fault;
 use super::uploads::{LIFE_S, ticket};
 use crate::file_store::{self, Store};
 
-/// What is to be committed of a message that comes with files. Where nothing is said besides, their names are its text, so that programs which
-/// know nothing of files show them.
+/// Builds the proposal for a message with attachments. If the message has no text, the file names become its text, so
+/// that clients without file support still show something.
 pub(crate) async fn with_files(
     store: Option<&Store>,
     clock: &dyn Clock,
@@ -29,7 +29,7 @@ pub(crate) async fn with_files(
     if refs.len() > MAX_FILES {
         return Err(too_long(reason::TOO_MANY_ITEMS, "files", refs.len(), MAX_FILES, "items"));
     }
-    // What can't be sent takes no file.
+    // Validate the message first, so that an invalid one claims no upload.
     let text = if send.text.is_empty() { "-" } else { &send.text };
     let Proposal { room, request, .. } = proposals::send(&v1::Send { text: text.to_owned(), ..send.clone() })?;
     let (store, message) = (file_store::required(store)?, [room.as_bytes(), request.as_bytes()]);
@@ -43,7 +43,7 @@ pub(crate) async fn with_files(
                 }
             }
             Err(fault) => {
-                // The others can be sent with another message.
+                // Release the uploads claimed so far, so that they can be sent with another message.
                 release_files(Some(store), room, request, &taken).await;
                 return Err(fault);
             }
@@ -81,7 +81,7 @@ async fn take(
     if about.uploader != *who.person.as_bytes() {
         return Err(Fault::Here(status::from_refusal(Refusal::FileUnknown)));
     }
-    // What is older is being deleted, unless it is this message's: a request may be repeated much later.
+    // An expired upload is being deleted, unless this message has already claimed it: a retry may come much later.
     let is_new = about.begun_s.saturating_add(LIFE_S) > clock.now_us().div_euclid(1_000_000);
     let claimed = store.files.claim(&ticket.id, message, is_new).await.map_err(fault)?;
     if claimed == Claimed::Never {

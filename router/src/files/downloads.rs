@@ -42,12 +42,12 @@ use super::{export_fault, fault};
 use crate::edge::Edge;
 use crate::file_store::Store;
 
-/// So that nothing in a file acts for the site that it comes from.
+/// Response headers that stop a file's content from running with the privileges of this origin.
 const GUARDED: [(HeaderName, &str); 4] = [
     (X_CONTENT_TYPE_OPTIONS, "nosniff"),
     (CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'"),
     (HeaderName::from_static("cross-origin-resource-policy"), "same-origin"),
-    // Who may see it is asked each time.
+    // Force revalidation, so that access is checked on every request.
     (CACHE_CONTROL, "private, no-cache"),
 ];
 
@@ -157,7 +157,7 @@ async fn asked(edge: &Edge, who: &Principal, (room, seq, place): (RoomId, u64, u
     files(&view.file).and_then(|files| files.into_iter().next()).ok_or_else(wrong_answer)
 }
 
-/// The file, for an auditor whose scope shows the message. The look is an entry before anything is shown.
+/// Returns the file for an auditor whose scope covers the message. The access is recorded before anything is shown.
 async fn looked_at(
     edge: &Edge,
     who: &Principal,
@@ -191,12 +191,14 @@ async fn looked_at(
     opened.map_err(|refusal| Fault::Here(status::from_refusal(refusal)))
 }
 
-/// Whether a list of `If-None-Match` has this tag. Proxies that change how bytes are packed on their way make tags weak (RFC 9110, 13.1.2).
+/// Whether an `If-None-Match` list contains this tag. Weak tags match too, because proxies that change the content
+/// encoding weaken tags (RFC 9110, 13.1.2).
 fn is_among(known: &str, tag: &str) -> bool {
     known.trim() == "*" || known.split(',').any(|one| one.trim().trim_start_matches("W/") == tag)
 }
 
-/// To be stored by this name: in letters that every program reads, and as it is for those that know how (RFC 6266, appendix D).
+/// Builds the `Content-Disposition` value: an ASCII fallback name for all clients, and the exact name for those that
+/// support it (RFC 6266, appendix D).
 fn disposition(name: &str) -> String {
     let plain = |letter: char| if letter.is_ascii_alphanumeric() || " .-_()".contains(letter) { letter } else { '_' };
     let plain: String = name.chars().map(plain).collect();

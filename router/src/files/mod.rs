@@ -45,7 +45,7 @@ const PATH: &str = "/v1/files";
 /// The version of tus that is spoken, and the header that says so.
 const TUS: (HeaderName, HeaderValue) = (HeaderName::from_static("tus-resumable"), HeaderValue::from_static("1.0.0"));
 
-/// How long somebody waits for a store that does not answer.
+/// How long a request waits for an unresponsive store.
 const PATIENCE: Duration = Duration::from_secs(45);
 /// For how long the store is listed to measure it: less than a call may take.
 const MEASURING: Duration = Duration::from_secs(10);
@@ -74,7 +74,7 @@ async fn answer(State(edge): State<Arc<Edge>>, request: Request<Body>) -> Respon
     answer
 }
 
-/// Who asks: by a token, or else by the browser's own session.
+/// Authenticates the caller by a token, or else by the browser's session.
 async fn admit(edge: &Edge, head: &Parts) -> Result<Principal, Status> {
     let visitor = match bearer(&head.headers) {
         Some(_) => None,
@@ -98,7 +98,7 @@ async fn dispatch(edge: &Arc<Edge>, who: &Principal, head: &Parts, body: Body) -
     let store = edge.store()?;
     let path: Vec<&str> = head.uri.path()[PATH.len()..].split('/').skip(1).collect();
     if let ("PATCH", [upload]) = (head.method.as_str(), &path[..]) {
-        // It takes as long as its body needs to come.
+        // An upload may take as long as its body needs to arrive.
         return uploads::go_on(edge, who, head, upload, body).await;
     }
     let done = async {
@@ -148,7 +148,7 @@ fn fault(error: FilesError) -> Fault {
         FilesError::NoPreview => status::new(Code::NotFound, reason::NO_PREVIEW, text),
         FilesError::Damaged | FilesError::Store(_) => {
             tracing::error!(error = text, "the store of files fails");
-            // Where it is, and what it says, is for operators.
+            // The store's location and its error text are for operators, not for clients.
             let text = "the store of files fails: try again, and tell an operator if it goes on";
             refuse::unavailable(reason::STORE_FAILED, text)
         }

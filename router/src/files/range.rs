@@ -5,11 +5,11 @@ use std::ops::Range;
 /// What a `Range` header asks for.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) enum RequestedRange {
-    /// All of it: nothing was asked for, or something that need not be known.
+    /// The whole file: no range was requested, or the header is of a form that may be ignored.
     All,
     /// These bytes, at least one.
     Part(Range<u64>),
-    /// Nothing that is there.
+    /// The range lies outside the file.
     Nothing,
 }
 

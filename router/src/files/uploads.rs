@@ -28,7 +28,7 @@ use crate::file_store::{Store, WAIT};
 
 /// Seconds after which an upload can be sent no more, and is deleted soon.
 pub(super) const LIFE_S: i64 = 24 * 3_600;
-/// How long nothing may come.
+/// How long an upload may go without receiving any bytes.
 const SILENCE: Duration = Duration::from_secs(30);
 
 /// Bytes of a refused request that are still read.
@@ -39,7 +39,7 @@ const LENGTH: HeaderName = HeaderName::from_static("upload-length");
 const METADATA: HeaderName = HeaderName::from_static("upload-metadata");
 const EXPIRES: HeaderName = HeaderName::from_static("upload-expires");
 
-/// What is taken, for whoever asks.
+/// Answers an `OPTIONS` request with the server's upload capabilities.
 pub(super) fn options(most_bytes: Option<u64>) -> Response {
     let told = [
         (HeaderName::from_static("tus-version"), "1.0.0".to_owned()),
@@ -79,7 +79,8 @@ pub(super) async fn tell(store: &Store, who: &Principal, upload: &str) -> Result
     Ok((StatusCode::OK, told).into_response())
 }
 
-/// Takes the next bytes. What came is stored, also when the client is gone by then: so this ends in a task of its own.
+/// Appends bytes to an upload. It finishes in its own task, so that received bytes are stored even if the client
+/// disconnects.
 pub(super) async fn go_on(
     edge: &Arc<Edge>,
     who: &Principal,
@@ -113,7 +114,7 @@ pub(super) async fn go_on(
     Ok((StatusCode::NO_CONTENT, [(OFFSET, now.to_string())]).into_response())
 }
 
-/// The upload, if it is as far as its client believes.
+/// Returns the upload if its stored offset matches the one that the client gave.
 async fn at(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result<Upload, Fault> {
     let upload = own(store, who, upload).await?;
     if upload.offset() == offset {
@@ -123,7 +124,7 @@ async fn at(store: &Store, who: &Principal, upload: &str, offset: u64) -> Result
     Err(Fault::Here(status::new(Code::Aborted, reason::UPLOAD_OFFSET, text)))
 }
 
-/// Reads on for a while, so that the client hears why it is refused, and not of a broken connection.
+/// Drains part of a refused request's body, so that the client sees the refusal instead of a broken connection.
 async fn discard(body: Body) {
     let (mut chunks, mut left) = (body.into_data_stream(), DISCARDED);
     while left > 0
@@ -133,7 +134,7 @@ async fn discard(body: Body) {
     }
 }
 
-/// Stores what comes; how far the upload is then.
+/// Stores the request body and returns the upload's new offset.
 async fn take(mut upload: Upload, body: Body) -> Result<u64, Fault> {
     let mut chunks = body.into_data_stream();
     let ended = loop {
@@ -169,7 +170,7 @@ pub(super) async fn give_up(store: &Store, who: &Principal, upload: &str) -> Res
     }
 }
 
-/// The upload, if it is this person's. Of others' nothing is told.
+/// Returns the upload if it belongs to the caller. Nothing is revealed about other people's uploads.
 async fn own(store: &Store, who: &Principal, upload: &str) -> Result<Upload, Fault> {
     let upload = store.files.upload(&ticket(upload)?).await.map_err(fault)?;
     let is_own = upload.about().uploader == *who.person.as_bytes();
@@ -197,7 +198,7 @@ fn number(head: &Parts, name: &HeaderName) -> Result<u64, Fault> {
 const TURNING: [RangeInclusive<char>; 4] =
     ['\u{61c}'..='\u{61c}', '\u{200e}'..='\u{200f}', '\u{202a}'..='\u{202e}', '\u{2066}'..='\u{2069}'];
 
-/// What people call the file, by tus's list of words with their values in Base64.
+/// Extracts the file name from tus metadata, which is a list of keys with Base64 values.
 fn name(metadata: &str) -> String {
     let mut pairs = metadata.split(',').filter_map(|pair| pair.trim().split_once(' '));
     let named = pairs.find(|(key, _)| matches!(*key, "filename" | "name"));

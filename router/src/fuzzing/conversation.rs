@@ -15,7 +15,7 @@ use hansard_router_session::hub::Read;
 use hansard_router_session::session::{Admission, Effect, Page, PageRequest, Rings, Session};
 use tokio::time::Instant;
 
-/// A client's conversation with a router that has no nodes: frames go in, what the router does comes out.
+/// A simulated client session with a router that has no nodes. It takes frames and returns the router's actions.
 pub struct Conversation {
     session: Session,
     codec: Codec,
@@ -67,7 +67,7 @@ impl Conversation {
         self.deeds(effects)
     }
 
-    /// A node answers with a page what was asked longest ago; nothing if nothing was.
+    /// Answers the oldest pending page request with this page. Does nothing if none is pending.
     pub fn page(&mut self, page: &HistoryPage) -> Vec<Deed> {
         let Some(request) = self.pages.pop_front() else { return vec![] };
         let mut effects = Vec::new();
@@ -118,7 +118,8 @@ impl Conversation {
             }
             Effect::Typing(_) => Deed::Tell(None),
             Effect::Presence { availability, answer_at_s } => {
-                // As another session of somebody's hears of it: this one will do.
+                // Render the presence as another person's session would receive it. This session can stand in for that
+                // one.
                 let soft = SoftEvent::Presence { person: PersonId::from_bytes([8; 16]), availability, answer_at_s };
                 let mut told = Vec::new();
                 self.session.on_soft(soft, &mut told);

@@ -80,7 +80,7 @@ pub fn directory_change(filter: &str, change: &str) -> Result<(), String> {
     scim::read(filter, change).map_err(|refused| refused.detail)
 }
 
-/// Where calls about a room go: the shard, and the node that leads it. None: nobody knows.
+/// Where calls about a room go: the shard, and the node that leads it. `None` means that this is unknown.
 pub type Routed = Option<([u8; 16], Option<u64>)>;
 
 /// Where calls about rooms go after a directory took in messages.

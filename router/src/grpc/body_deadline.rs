@@ -14,12 +14,12 @@ use tonic::codegen::StdError;
 pub(super) struct DeadlineBody<B> {
     body: Pin<Box<B>>,
     within: Duration,
-    /// Set once the body is waited for: most are there already.
+    /// Created only when the body has to be awaited, as most bodies have already arrived.
     timer: Option<Pin<Box<Sleep>>>,
 }
 
 impl<B> DeadlineBody<B> {
-    /// All of `body` within so long from the first look at it, or an error.
+    /// Wraps `body` so that it fails unless it is complete `within` this time of its first poll.
     pub(super) fn new(body: B, within: Duration) -> Self {
         Self { body: Box::pin(body), within, timer: None }
     }

@@ -35,10 +35,10 @@ where
     ServiceBuilder::new()
         // A call that takes too long becomes a status.
         .layer_fn(Answered)
-        // A session's streams live on; this bounds the way to their start, and unary calls as a whole.
+        // For a session this limits only the time until its streams start. For a unary call it limits the whole call.
         .timeout(UNARY_TIMEOUT)
-        // A span, then a good token, a place, who calls, how fast, and a place among the person's; sessions have bounds
-        // of their own and say who they are in their hello.
+        // Admission: open a span, verify the token, take a slot, identify the caller, apply the rate limit and take a
+        // per-person slot. Sessions have their own limits and authenticate in their hello.
         .layer_fn(move |inner| Admitted { inner, edge: edge.clone() })
         .service(calls)
 }
@@ -76,7 +76,7 @@ fn refused(error: &BoxError) -> Response<Body> {
     status::to_tonic(&status).into_http()
 }
 
-/// Gives every call a span, and unary ones a place and a principal.
+/// Gives every call a span, and every unary call a slot and a principal.
 #[derive(Clone)]
 struct Admitted<S> {
     inner: S,
@@ -102,7 +102,7 @@ where
     fn call(&mut self, mut request: Request<B>) -> ResponseFuture {
         let path = request.uri().path();
         let session = grpc::is_session(path);
-        // Only paths that are known are shown: the others are the caller's text.
+        // Trace only known paths: any other path is arbitrary text from the caller.
         let known = crate::unary::method(path).unwrap_or(if session { "session" } else { "unknown" });
         let shows_status = known == crate::unary::STATUS;
         let span = tracing::info_span!("grpc", method = known);

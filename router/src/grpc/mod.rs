@@ -69,7 +69,7 @@ pub(crate) async fn serve(
     tokio::spawn(follow_drain);
     let files = files::routes().with_state(edge.clone());
     let calls = layers::stack(edge.clone(), Calls { edge });
-    // Files come and go by the connection that a program has already.
+    // File transfers are served here too, so that a client can reuse its gRPC connection.
     let mut routes = Routes::from(files.fallback_service(calls)).add_service(health);
     if reflects {
         routes = reflection::add_to(routes);

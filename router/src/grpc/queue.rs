@@ -20,18 +20,18 @@ type Item = Result<Bytes, Status>;
 struct State {
     items: VecDeque<Item>,
     bytes: usize,
-    /// Of HTTP/2, while there is nothing to take.
+    /// Wakes the HTTP/2 task, which waits while the queue is empty.
     taker: Option<Waker>,
-    /// Of the session, while there is no room.
+    /// Wakes the session task, which waits while the queue is full.
     giver: Option<Waker>,
     closed: bool,
 }
 
-/// The session's end. Dropped, it ends the stream after what waits.
+/// The session's side of the queue. Dropping it ends the stream after the queued items.
 #[derive(Debug)]
 pub(super) struct QueueSender(Arc<Mutex<State>>);
 
-/// HTTP/2's end. Dropped, the client is gone.
+/// The HTTP/2 side of the queue. It is dropped when the client disconnects.
 #[derive(Debug)]
 pub(super) struct QueueReceiver {
     shared: Arc<Mutex<State>>,
@@ -84,7 +84,7 @@ impl QueueSender {
         Ok(())
     }
 
-    /// Has what waits taken.
+    /// Wakes the receiver to take the queued items.
     pub(super) fn flush(&self) -> Result<(), Disconnected> {
         let mut state = lock(&self.0);
         if state.closed {

@@ -4,7 +4,7 @@ use hansard_proto::pool;
 use tonic::service::Routes;
 use tonic_reflection::server::Builder;
 
-/// Adds it in the version that is current, and in the one that older tools speak.
+/// Adds gRPC reflection, in both the current version and the one that older tools use.
 pub(super) fn add_to(routes: Routes) -> Routes {
     let public = pool::public();
     let builder = || {

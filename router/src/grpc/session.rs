@@ -54,7 +54,8 @@ impl FrameSink for Sink {
         self.0.push(Ok(frame))
     }
 
-    /// The server asks whole connections (see `KEEPALIVE_INTERVAL`); who is behind a proxy answers `ping`s of its own.
+    /// Does nothing: the server pings whole connections (see `KEEPALIVE_INTERVAL`), and a client behind a proxy answers
+    /// the protocol's own `ping` frames.
     fn probe(&mut self) -> Result<(), Disconnected> {
         Ok(())
     }

@@ -37,18 +37,18 @@ use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{admission, files, unary};
 
-/// As the table of routes has it.
+/// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/collections/archive";
 
-/// Bytes of a request, most of which are its table of what is kept back.
+/// Maximum size of a request, in bytes. Most of a large request is its table of passages to withhold.
 const REQUEST_BYTES: usize = 1 << 20;
 
 /// Letters of the name of the archive's folder.
 const FOLDER_LETTERS: usize = 100;
 
-/// How many files are left out, as nobody may open them.
+/// Response header with the number of files omitted because they may not be opened.
 const LEFT_OUT: HeaderName = HeaderName::from_static("hansard-files-left-out");
-/// Where passages that are kept back stand as well, a line each, percent-encoded.
+/// Response header that lists where withheld passages also appear, one per line, percent-encoded.
 const ELSEWHERE: HeaderName = HeaderName::from_static("hansard-shown-elsewhere");
 /// What the archive's folder is called, percent-encoded.
 const FOLDER: HeaderName = HeaderName::from_static("hansard-folder");
@@ -69,7 +69,7 @@ struct ArchiveRequest {
     blacken: Option<String>,
 }
 
-/// The cluster, as one auditor reaches it from within this router.
+/// The exporter's access to the cluster from inside this router, on behalf of one auditor.
 struct Within<'a> {
     edge: &'a Edge,
     who: &'a Principal,
@@ -90,7 +90,7 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
     let (who, [place, _of_person]) =
         admission::admit(&edge.identity, &edge.call_slots, request.headers(), Some(peer), false).await?;
     let options = options(&body::read(request.into_body(), REQUEST_BYTES).await?).map_err(Fault::into_status)?;
-    // Whoever has no such collection is refused before they can take the one place from those who have.
+    // Check access to the collection first, so that a caller without it cannot occupy the only archive slot.
     let (look, collection) = (Some(options.look.clone()), options.collection.clone());
     let first = hansard_proto::v1::ListCollectedRequest { look, collection, page_size: 1, ..Default::default() };
     let listed = unary::call_bytes(&edge, &who, "hansard.v1.AuditService/ListCollected", first.encode_to_vec().into());
@@ -108,7 +108,7 @@ async fn archive(edge: Arc<Edge>, peer: &PeerInfo, request: Request<Body>) -> Re
                 made = make(&edge, &who, &options, &inside) => made,
             }
         });
-        // Nobody waits for it any more if that fails.
+        // The send fails only if the request is no longer waiting for the result.
         let _ = done.send((made, of_archive));
     });
     let (made, of_archive) = made.await.map_err(|_| refuse::unanswered())?;
@@ -150,7 +150,7 @@ async fn make(edge: &Edge, who: &Principal, options: &Options, folder: &str) -> 
     Ok((memory.into_archive(folder).map_err(files::export_fault)?, written))
 }
 
-/// A collection's name, as far as that is the name of a folder on any computer.
+/// Turns a collection's name into a folder name that is valid on any system.
 fn folder_of(collection: &str) -> String {
     let name: String = collection.to_lowercase().chars().take(FOLDER_LETTERS).collect();
     let words: Vec<&str> = name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).collect();
@@ -208,7 +208,7 @@ impl Cluster for Within<'_> {
         let place = (fields::room(&message.room)?, message.seq, place as u32);
         let Err(fault) = files::copy_in_scope(self.edge, self.who, look, place, into).await else { return Ok(None) };
         let refused = fault.into_status();
-        // A scanner's verdict, or none yet: nobody may open it.
+        // The file may not be opened, either because of a scanner's verdict or because it has none yet.
         let is_closed = status::reason_of(&refused).is_some_and(|reason| reason.starts_with("FILE_"));
         if is_closed { Ok(Some(refused.message)) } else { Err(Fault::There(refused).into()) }
     }

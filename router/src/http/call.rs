@@ -20,9 +20,9 @@ use super::permit_body::PermitBody;
 use crate::edge::Edge;
 use crate::{admission, unary};
 
-/// As the table of routes has it.
+/// The path pattern in the route table.
 pub(super) const PATH: &str = "/v1/call/{service}/{method}";
-/// What stands before a method.
+/// The path prefix before the method name.
 const BEFORE: &str = "/v1/call/";
 /// The package that may be left out of a service's name.
 const PACKAGE: &str = "hansard.v1.";
@@ -34,7 +34,7 @@ pub(super) async fn answer(
     request: Request<Body>,
 ) -> Response {
     let method = method(request.uri().path()).into_owned();
-    // Only methods that are known are shown: the others are the caller's text.
+    // Trace only known method names: any other name is arbitrary text from the caller.
     let span = tracing::info_span!("http", method = unary::method(&method).unwrap_or("unknown"));
     admission::link_trace(&span, request.headers());
     let called = timeout(UNARY_TIMEOUT, called(&edge, &peer, &method, request)).instrument(span).await;

@@ -20,9 +20,9 @@ use crate::websocket;
 const PAGE: &str = "index.html";
 /// How the names of workers begin.
 const WORKER: &str = "assets/worker";
-/// What is programs' own: a browser that goes there has made a mistake.
+/// Path prefixes for APIs and assets. A browser that navigates there is not served the web client.
 const PROGRAMS: [&str; 3] = ["/v1/", "/scim/", "/assets/"];
-/// In the place of a page that was not built in.
+/// The text served when the web client was not built into the binary.
 const MISSING: &str = "This router serves no web client: it was built while web/dist was empty. `make web` fills it.\n\
     Sessions, calls and command lines work all the same.\n";
 /// How long a browser keeps what never changes: a year.
@@ -50,21 +50,22 @@ fn nothing() -> Response {
     (StatusCode::NOT_FOUND, format!("There is nothing here; sessions are at {}.\n", websocket::PATH)).into_response()
 }
 
-/// Whether a browser goes to a place within the client, such as a room.
+/// Whether this is a browser navigation to a route inside the web client, such as a room.
 fn is_visit(path: &str, headers: &HeaderMap) -> bool {
     let wants_page =
         headers.get_all(ACCEPT).iter().any(|value| value.as_bytes().windows(9).any(|part| part == b"text/html"));
     wants_page && !PROGRAMS.iter().any(|start| path.starts_with(start))
 }
 
-/// The policy of a file whose scripts connect to routers: the page, and the worker that holds its session.
+/// The content security policy for files whose scripts connect to routers: the page and its session worker.
 fn connecting(file: &File, edge: &Edge) -> Option<HeaderValue> {
     let connects = file.name == PAGE || file.name.starts_with(WORKER);
     connects.then(|| policy::with_routers(&edge.directory.ws_alternates(&edge.advertise_ws)))
 }
 
 fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Response {
-    // Weak, as it stands for the compressed forms, too. Browsers take no new policy with a 304, so another one makes another tag.
+    // The tag is weak because it also covers the compressed forms. It includes a hash of the policy, because browsers
+    // do not take a new policy from a 304.
     let version = policy.as_ref().map(|policy| {
         let mut hash = DefaultHasher::new();
         policy.hash(&mut hash);
@@ -93,7 +94,7 @@ fn serve(file: &File, headers: &HeaderMap, policy: Option<HeaderValue>) -> Respo
     answer
 }
 
-/// The smallest form of a file that the client takes.
+/// Picks the smallest encoding of a file that the client accepts.
 fn form(file: &File, headers: &HeaderMap) -> (Option<&'static str>, &'static [u8]) {
     let forms = [("br", file.brotli), ("gzip", file.gzip)];
     let taken =

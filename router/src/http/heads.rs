@@ -11,25 +11,25 @@ use hansard_router_base::limits::HEAD_TIMEOUT;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-/// What the connection's reader and whoever answers its requests share.
+/// State shared between a connection's reader and its request handler.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Answering(Arc<State>);
 
 #[derive(Debug, Default)]
 struct State {
     is_answering: AtomicBool,
-    /// Heads that were here as a whole.
+    /// The number of request heads received completely.
     heads: AtomicU64,
 }
 
 impl Answering {
-    /// The head is here: what comes from now on belongs to its request.
+    /// Marks a request head as complete. Further bytes belong to that request.
     pub(super) fn begin(&self) {
         self.0.heads.fetch_add(1, Ordering::Relaxed);
         self.0.is_answering.store(true, Ordering::Relaxed);
     }
 
-    /// It is answered: what comes next is another head.
+    /// Marks the request as answered. Further bytes start the next head.
     pub(super) fn end(&self) {
         self.0.is_answering.store(false, Ordering::Relaxed);
     }
@@ -39,7 +39,7 @@ impl Answering {
 pub(super) struct Heads<T> {
     io: T,
     answering: Answering,
-    /// Those for which the timer does not run any more.
+    /// The number of request heads that are no longer being timed.
     heads: u64,
     /// Runs while a head is on its way: the first one from the connection's beginning, others from their first byte.
     timer: Option<Pin<Box<Sleep>>>,

@@ -74,12 +74,12 @@ async fn serve_one(io: PeerIo, routes: Router, mut drain: Drain) {
     let ended = tokio::select! {
         ended = &mut connection => ended,
         () = drain.wait() => {
-            // What is being answered is answered.
+            // Let the request in progress finish.
             connection.as_mut().graceful_shutdown();
             connection.await
         }
     };
-    // Clients come and go in every way; their errors are theirs.
+    // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
     if let Err(error) = ended {
         tracing::debug!(%error, "an HTTP connection broke");
     }

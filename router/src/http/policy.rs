@@ -4,7 +4,7 @@
 use ::http::header::{CONTENT_SECURITY_POLICY, REFERRER_POLICY, X_CONTENT_TYPE_OPTIONS, X_FRAME_OPTIONS};
 use ::http::{HeaderMap, HeaderName, HeaderValue};
 
-/// What stands before and behind the places that scripts may connect to.
+/// The parts of the content security policy before and after the origins that scripts may connect to.
 const BEFORE: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' blob: data:; font-src 'self'; \
     media-src 'self'; worker-src 'self'; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'; \
     require-trusted-types-for 'script'; trusted-types hansard; connect-src 'self'";
@@ -16,7 +16,7 @@ const OTHERS: [(HeaderName, HeaderValue); 4] = [
     (HeaderName::from_static("cross-origin-opener-policy"), HeaderValue::from_static("same-origin")),
 ];
 
-/// The policy of what may go on at other routers, whose WebSocket URLs these are.
+/// Builds the content security policy that also allows connections to the routers at these WebSocket URLs.
 pub(super) fn with_routers(urls: &[String]) -> HeaderValue {
     let mut origins: Vec<&str> = urls.iter().filter_map(|url| origin(url)).collect();
     origins.sort_unstable();
@@ -25,7 +25,7 @@ pub(super) fn with_routers(urls: &[String]) -> HeaderValue {
     HeaderValue::try_from(format!("{BEFORE}{places}")).unwrap_or(HeaderValue::from_static(BEFORE))
 }
 
-/// Adds what an answer does not say itself.
+/// Adds the security headers that the response does not already set.
 pub(super) fn add_to(headers: &mut HeaderMap) {
     let policy = (CONTENT_SECURITY_POLICY, HeaderValue::from_static(BEFORE));
     for (name, value) in OTHERS.into_iter().chain([policy]) {
@@ -33,7 +33,7 @@ pub(super) fn add_to(headers: &mut HeaderMap) {
     }
 }
 
-/// A URL's beginning, if it can stand in a policy.
+/// Returns a URL's origin, if it is safe to put into a content security policy.
 fn origin(url: &str) -> Option<&str> {
     let (scheme, rest) = url.split_once("://")?;
     let authority = rest.split('/').next().filter(|authority| !authority.is_empty())?;

@@ -20,7 +20,7 @@ use tokio::time::timeout;
 use crate::admission;
 use crate::edge::Edge;
 
-/// As the table of routes has it.
+/// The path pattern in the route table.
 pub(super) const PATH: &str = "/scim/v2/{*rest}";
 
 /// Answers a request.

@@ -20,7 +20,7 @@ impl<T: AsyncWrite + Unpin> Stall<T> {
         Self { io, timer: None }
     }
 
-    /// Does what writes, in time.
+    /// Polls a write operation, and fails it if it has been stalled for too long.
     fn timely<R>(
         &mut self,
         cx: &mut Context<'_>,

@@ -51,7 +51,7 @@ pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
     edge.presence.joined(room, fed.members);
 }
 
-/// Passes on typing, presence, a read mark or a leaving. Which it is shows in the fields that are zero.
+/// Dispatches a typing, presence, read mark or leave signal. The kind is inferred from which fields are zero.
 pub(super) fn signal(edge: &Edge, signal: Signal) {
     let Some(person) = convert::person(&signal.person) else { return };
     match (convert::room(&signal.room), signal.read_seq) {

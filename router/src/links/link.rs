@@ -14,12 +14,12 @@ use tonic::Streaming;
 use super::dispatch;
 use crate::edge::Edge;
 
-/// How often calls whose time is over are looked for.
+/// How often to check for calls that have timed out.
 const EXPIRY: Duration = Duration::from_millis(250);
-/// Pause before an address is tried again whose node is linked by another address, unless a link breaks meanwhile.
+/// Delay before retrying an address whose node is already linked under another address. A broken link ends it early.
 const ALIAS_PAUSE: Duration = Duration::from_secs(30);
 
-/// Links to the node at `address`, for ever.
+/// Maintains a link to the node at `address`, reconnecting for ever.
 pub(super) async fn keep(edge: Arc<Edge>, address: String) {
     let upstream = &edge.upstream;
     let mut pause = LINK_PAUSE.0;
@@ -55,7 +55,7 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
     }
 }
 
-/// Links once. `Ok`: the link stood, and then broke for this reason.
+/// Runs one link. `Ok` means that it was established and later broke, and holds the reason.
 async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
     let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
     let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
@@ -97,7 +97,7 @@ async fn read(conn: &Conn, mut stream: Streaming<Bytes>, edge: &Edge) -> LinkErr
     }
 }
 
-/// The connection among those that can be used, until dropped.
+/// Keeps a connection registered as usable until this guard is dropped.
 struct Registered<'a> {
     conn: Arc<Conn>,
     edge: &'a Edge,

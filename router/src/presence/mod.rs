@@ -16,24 +16,24 @@ use tokio::time::Instant;
 
 pub(crate) use relay::PresenceRelay;
 
-/// Availability and the time when an answer can be had, seconds since 1970.
+/// An availability, and when the person expects to be able to reply, in seconds since 1970.
 pub(crate) type Presence = (i32, i64);
 
 /// No session is left.
 const OFFLINE: Presence = (Availability::Offline as i32, 0);
-/// How long presence holds whose router says it once alone: longer than a day at work.
+/// Lifetime of a presence that its router announces once and never repeats. It is longer than a working day.
 const SAID_ONCE: Duration = Duration::from_secs(12 * 3_600);
 
 /// A change that is to be passed on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Change {
-    /// Whose.
+    /// The person whose presence changed.
     pub(crate) person: PersonId,
     /// What it is now.
     pub(crate) presence: Presence,
-    /// To those who follow a room here of which the person is a member.
+    /// Whether to notify local followers of the rooms that the person is a member of.
     pub(crate) tell: bool,
-    /// To the other routers.
+    /// Whether to announce the change to the other routers.
     pub(crate) announce: bool,
 }
 
@@ -44,7 +44,7 @@ pub(crate) struct RemotePresence {
     pub(crate) presence: Presence,
     /// When the person said so, milliseconds since 1970; 0 if that is not known.
     pub(crate) said_ms: i64,
-    /// How long it holds if it is not said again; zero if it never will be.
+    /// How long the presence stays valid unless repeated; zero if its router never repeats it.
     pub(crate) holds: Duration,
 }
 
@@ -59,7 +59,7 @@ struct PresenceEntry {
 struct Passed {
     /// When a change of this person's was last passed on.
     at: Instant,
-    /// The newest that came since.
+    /// The newest change since then, held back by the rate limit.
     held: Option<Change>,
 }
 
@@ -67,7 +67,7 @@ struct Passed {
 #[derive(Debug, Default)]
 pub(crate) struct Presences {
     known: HashMap<PersonId, PresenceEntry>,
-    /// Those who changed lately.
+    /// Rate limit state for the people whose presence changed recently.
     passed: HashMap<PersonId, Passed>,
 }
 
@@ -77,15 +77,15 @@ impl Presences {
         self.known.get(&person).map(|known| (known.presence, known.said_ms))
     }
 
-    /// A person says so at this router. What may be passed on now.
+    /// Records a presence that a person set on this router. Returns the change to pass on now, if any.
     pub(crate) fn say(&mut self, person: PersonId, presence: Presence, now_ms: i64, now: Instant) -> Option<Change> {
-        // Newer than what was said before, also by a router whose clock is ahead.
+        // Order this after the previous presence, even if that came from a router whose clock is ahead.
         let said_ms = self.known.get(&person).map_or(now_ms, |known| now_ms.max(known.said_ms + 1));
         let tell = self.remember(person, PresenceEntry { presence, said_ms, until: now + SAID_ONCE });
         self.pace(Change { person, presence, tell, announce: true }, now)
     }
 
-    /// Another router says so. What may be passed on now.
+    /// Records a presence announced by another router. Returns the change to pass on now, if any.
     pub(crate) fn hear(&mut self, person: PersonId, heard: RemotePresence, now: Instant) -> Option<Change> {
         let RemotePresence { presence, said_ms, holds } = heard;
         let holds = if holds.is_zero() { SAID_ONCE } else { holds };
@@ -93,19 +93,20 @@ impl Presences {
         if tell { self.pace(Change { person, presence, tell, announce: false }, now) } else { None }
     }
 
-    /// More people than before are to hear of a person who is here. What may be passed on now.
+    /// Re-announces a local person's presence because its audience has grown. Returns the change to pass on now, if
+    /// any.
     pub(crate) fn say_again(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         let (presence, _) = self.get(person)?;
         self.pace(Change { person, presence, tell: false, announce: true }, now)
     }
 
-    /// A person's last session here has ended. What may be passed on now.
+    /// Records that a person's last local session has ended. Returns the change to pass on now, if any.
     pub(crate) fn gone(&mut self, person: PersonId, now: Instant) -> Option<Change> {
         self.known.remove(&person)?;
         self.pace(Change { person, presence: OFFLINE, tell: true, announce: true }, now)
     }
 
-    /// What was held for long enough.
+    /// Returns the held-back changes whose delay has passed.
     pub(crate) fn due(&mut self, now: Instant) -> Vec<Change> {
         let mut due = Vec::new();
         self.passed.retain(|_, passed| {
@@ -121,7 +122,7 @@ impl Presences {
         due
     }
 
-    /// Ends what no router has said again in time, but of those who are here.
+    /// Expires presences that no router has repeated in time, except those of people connected to this router.
     pub(crate) fn over(&mut self, is_here: impl Fn(PersonId) -> bool, now: Instant) -> Vec<Change> {
         let mut over = Vec::new();
         self.known.retain(|person, known| {
@@ -138,7 +139,7 @@ impl Presences {
         over.into_iter().filter_map(|change| self.pace(change, now)).collect()
     }
 
-    /// Returns whether it is a change.
+    /// Stores a presence. Returns whether it changed.
     fn remember(&mut self, person: PersonId, mut now: PresenceEntry) -> bool {
         if let Some(known) = self.known.get(&person) {
             match now.said_ms {
@@ -150,7 +151,7 @@ impl Presences {
             return false;
         }
         if now.presence.0 == OFFLINE.0 {
-            // Each node says it: only the first is news.
+            // Every node reports this, so only the first report counts as a change.
             return self.known.remove(&person).is_some();
         }
         self.known.insert(person, now).map(|before| before.presence) != Some(now.presence)

@@ -46,7 +46,7 @@ impl PresenceRelay {
         Self { presences, repeats, hubs, sessions, upstream, clock }
     }
 
-    /// A person of this router says whether an answer can be had.
+    /// Sets the availability of a person connected to this router.
     pub(crate) fn set(&self, person: PersonId, availability: i32, answer_at_s: i64) {
         let change = self.presences().say(person, (availability, answer_at_s), self.now_ms(), Instant::now());
         self.pass(change);
@@ -67,15 +67,15 @@ impl PresenceRelay {
             .for_each(|soft| inbox.soft(soft));
     }
 
-    /// A follower was a member at this seq, and has read of others.
+    /// Records that a follower was a member at this seq, along with the other members seen in its pages.
     pub(crate) fn saw(&self, room: RoomId, person: PersonId, seq: u64, mut people: People) {
         people.is_in(person, seq);
         let members = self.hubs.see(room, &people);
         self.joined(room, members);
     }
 
-    /// These people are known to be members only now. Presence is told once, when it changes: of theirs the room is told now, and so are
-    /// the other routers of the room.
+    /// Handles people newly known to be members of a room. Presence is sent only when it changes, so theirs is sent
+    /// now, to the room's followers and to its other routers.
     pub(crate) fn joined(&self, room: RoomId, members: Vec<PersonId>) {
         for person in members.iter().filter(|person| self.sessions.has(**person)) {
             let change = self.presences().say_again(*person, Instant::now());
@@ -84,11 +84,11 @@ impl PresenceRelay {
         self.presence_events(members).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
     }
 
-    /// Another router, or a node in the place of one that is gone, says whether a person can be reached.
+    /// Handles a presence signal from another router, or from a node on behalf of a router that is gone.
     pub(crate) fn on_signal(&self, person: PersonId, signal: &Signal) {
         let presence = (i32::try_from(signal.availability).unwrap_or(0), signal.answer_at_s);
         if presence.0 == OFFLINE.0 && self.sessions.has(person) {
-            // Gone elsewhere, but still here: say so again, later than that.
+            // The person went offline elsewhere but is still connected here. Re-announce them with a later timestamp.
             let Some((here, _)) = self.presences().get(person) else { return };
             let now_ms = self.now_ms().max(signal.said_ms.saturating_add(1));
             let change = self.presences().say(person, here, now_ms, Instant::now());
@@ -107,7 +107,7 @@ impl PresenceRelay {
         self.pass(change);
     }
 
-    /// Passes on what was held back for as long as is needed, ends what nobody says any more, and says again what holds.
+    /// Passes on held-back changes that are due, expires presences that were not repeated, and repeats local ones.
     pub(crate) fn tick(&self) {
         let now = Instant::now();
         let due = self.presences().due(now);
@@ -123,7 +123,7 @@ impl PresenceRelay {
         }
     }
 
-    /// A node may know of nobody yet.
+    /// Schedules all local presences for repetition, because a node may not know any of them yet.
     pub(crate) fn renew(&self) {
         self.repeats().renew(Instant::now());
     }
@@ -149,7 +149,8 @@ impl PresenceRelay {
         }
     }
 
-    /// Tells the person's home node, which tells the other routers; of an end, every node.
+    /// Sends a presence to the person's home node, which relays it to the other routers. Going offline is sent to every
+    /// node.
     fn announce(&self, person: PersonId, presence: Presence) {
         let (signal, now) = (self.signal_of(person, presence), Instant::now());
         let (bytes, ends) = (signal.encoded_len(), presence.0 == OFFLINE.0);
@@ -167,7 +168,7 @@ impl PresenceRelay {
         }
     }
 
-    /// With the rooms that are concerned, unless it is an end.
+    /// Builds a presence signal. It lists the rooms concerned unless the person is going offline.
     fn signal_of(&self, person: PersonId, (availability, answer_at_s): Presence) -> Signal {
         let said_ms = self.presences().get(person).map_or_else(|| self.now_ms(), |(_, said_ms)| said_ms);
         let rooms = if availability == OFFLINE.0 { Vec::new() } else { self.hubs.concerned(person) };

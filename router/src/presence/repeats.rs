@@ -9,31 +9,31 @@ use hansard_router_base::limits::{PRESENCE_CHANGE_BYTES, PRESENCE_REPEAT, PRESEN
 use hansard_runtime::bucket::Bucket;
 use tokio::time::Instant;
 
-/// Turns that may be missed before what was told ends.
+/// How many repetitions may be missed before an announced presence expires.
 const MISSED: u32 = 3;
 
 #[derive(Debug)]
 struct Turn {
     due: Instant,
     person: PersonId,
-    /// What telling it takes.
+    /// The size of the announcement, in bytes.
     bytes: usize,
 }
 
 /// The schedule of repetitions.
 #[derive(Debug)]
 pub(crate) struct Repeats {
-    /// Those who are here and have said something, next first.
+    /// Local people who have set a presence, in the order of their next repetition.
     turns: VecDeque<Turn>,
     people: HashSet<PersonId>,
-    /// What all turns take.
+    /// Total bytes of one round of repetitions.
     bytes: usize,
     repeats: Bucket,
     changes: Bucket,
 }
 
 impl Repeats {
-    /// Nobody has said anything.
+    /// Creates an empty schedule.
     pub(crate) fn new(now: Instant) -> Self {
         let bucket = |per_second| Bucket::new(per_second, per_second, now);
         Self {
@@ -45,12 +45,13 @@ impl Repeats {
         }
     }
 
-    /// Whether a change may be told now. If not, its person's turn tells it, or it ends elsewhere by itself.
+    /// Whether the rate limit allows announcing a change now. If not, the person's next repetition carries it, or the
+    /// old presence expires on the other routers.
     pub(crate) fn may_tell(&mut self, bytes: usize, now: Instant) -> bool {
         self.changes.take(cost(bytes), now).is_ok()
     }
 
-    /// From now on the person has turns, of so many bytes.
+    /// Schedules repetitions for a person whose announcement takes `bytes` bytes.
     pub(crate) fn add(&mut self, person: PersonId, bytes: usize, now: Instant) {
         if self.people.insert(person) {
             self.bytes += bytes;
@@ -58,12 +59,12 @@ impl Repeats {
         }
     }
 
-    /// Somebody may know nothing yet: everybody is due.
+    /// Makes every repetition due now, because a receiver may have no presence state yet.
     pub(crate) fn renew(&mut self, now: Instant) {
         self.turns.iter_mut().for_each(|turn| turn.due = turn.due.min(now));
     }
 
-    /// The next whose turn it is. The turns are over, unless the person is added again.
+    /// Removes and returns the next person who is due. They are not repeated again unless they are added back.
     pub(crate) fn next(&mut self, now: Instant) -> Option<PersonId> {
         let next = self.turns.front().filter(|turn| turn.due <= now)?;
         self.repeats.take(cost(next.bytes), now).ok()?;
@@ -73,7 +74,7 @@ impl Repeats {
         Some(person)
     }
 
-    /// How long holds what is told now. Those who come later have their turns later.
+    /// How long a presence announced now stays valid. People added later are queued behind it, so they do not delay it.
     pub(crate) fn hold(&self) -> Duration {
         let round = Duration::from_secs_f64(self.bytes as f64 / f64::from(PRESENCE_REPEAT_BYTES));
         PRESENCE_REPEAT.max(round) * MISSED

@@ -31,7 +31,7 @@ impl Cx<'_> {
         self.edge.identity.accounts().change(Some(self.who), request, action).await.map_err(Fault::There)
     }
 
-    /// The same about the rule book and contacts.
+    /// Commits a command about the rule book or contacts.
     pub(super) async fn change_book(
         &self,
         request: RequestId,
@@ -41,7 +41,7 @@ impl Cx<'_> {
         self.edge.identity.accounts().change_meta(Some(self.who), request, kind, content).await.map_err(Fault::There)
     }
 
-    /// The same; whom it was about, as all see them now.
+    /// Commits a command about accounts, and returns the affected person as others now see them.
     pub(super) async fn change_person(
         &self,
         request: RequestId,
@@ -162,7 +162,7 @@ pub(super) async fn set_end(cx: &Cx<'_>, asked: v1::SetAccountEndRequest) -> Res
     Ok(v1::SetAccountEndResponse { person: cx.change_person(request, &change).await? })
 }
 
-/// When an account ends, as it keeps that; none: never.
+/// Converts an account's end time to the attributes that store it. `None` means that it never ends.
 fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) -> Result<Attributes, Fault> {
     let ends_us = ends.is_some().then(|| time_us(name, ends)).transpose()?;
     if ends_us.is_some_and(|ends_us| ends_us <= cx.edge.clock.now_us()) {
@@ -174,7 +174,7 @@ fn account_end(cx: &Cx<'_>, name: &str, ends: Option<prost_types::Timestamp>) ->
     Ok(attributes)
 }
 
-/// `more`: what else the account is to have.
+/// Creates an invitation. `more` holds additional attributes for the account.
 async fn invite(
     cx: &Cx<'_>,
     asked: v1::CreateInvitationRequest,
@@ -193,7 +193,7 @@ async fn invite(
         attributes.set(Attribute::Guest, guest.as_bytes());
         let known = known.people.first();
         attributes.set(Attribute::Name, known.map_or("", |person| &person.name));
-        // The link's page asks as whom one signs in, and offers what stands here.
+        // The link's page asks for the sign-in name and suggests this attribute's value.
         let signs_in_as = known.map_or("", |person| &person.user_name);
         attributes.set(Attribute::Email, Some(signs_in_as).filter(|name| name.len() <= MAX_EMAIL).unwrap_or_default());
     }
@@ -208,13 +208,13 @@ async fn invite(
     }
 }
 
-/// Asks a second person for a link by which somebody chooses another password; what the caller is told meanwhile.
+/// Asks for a second person's approval of a password reset link. Returns the refusal that the caller gets meanwhile.
 async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<Fault, Fault> {
     let request = RequestId::derive_answer(&[b"second person", request.as_bytes()]);
     let reason = Refusal::SecondPerson.reason();
     let asked = match act(cx, request, &AccountAction::AskAct(Deed::ResetPassword(guest))).await {
         Ok(act) => act.ok_or_else(wrong_answer)?,
-        // It waits already.
+        // The request is already waiting for approval.
         Err(fault) if fault.has_reason(reason) => return Ok(fault),
         Err(fault) => return Err(fault),
     };
@@ -233,7 +233,7 @@ async fn ask_reset(cx: &Cx<'_>, request: RequestId, guest: PersonId) -> Result<F
     Ok(Fault::Here(status::with_metadata(Code::FailedPrecondition, reason, text, [("act", asked.id)])))
 }
 
-/// Makes a credential whose secret the client has drawn. `expires_s`: 0 where meta says it.
+/// Creates a credential from the hash of a client-generated secret. `expires_s` is 0 if `meta` sets the expiry.
 async fn secret(
     cx: &Cx<'_>,
     request: RequestId,
@@ -306,7 +306,7 @@ pub(super) async fn set_person_active(
     Ok(v1::SetPersonActiveResponse { person: cx.change_person(request, &change).await? })
 }
 
-/// A zone as accounts keep it; none for inside.
+/// Converts a zone to its stored form, which is `None` for inside.
 fn zone(number: i32) -> Result<Option<i64>, Fault> {
     match Zone::from_number(number.into()) {
         Some(Zone::Inside) => Ok(None),
@@ -366,17 +366,18 @@ pub(super) async fn refuse_act(cx: &Cx<'_>, asked: v1::RefuseActRequest) -> Resu
     Ok(v1::RefuseActResponse { act: act(cx, request, &AccountAction::RefuseAct(number)).await? })
 }
 
-/// Has something committed that may wait for a second person; the act that does.
+/// Commits an action that may need a second person's approval. Returns the pending act, if there is one.
 pub(super) async fn act(cx: &Cx<'_>, request: RequestId, action: &AccountAction) -> Result<Option<v1::Act>, Fault> {
     let done = cx.change(request, action).await?;
     act_done(cx, &done).await
 }
 
-/// The act that something was about. Whoever has another role by it can't ask with the session of before, and need not.
+/// Returns the act that a command concerned, preferably from the command's result. If the act changed the caller's
+/// role, their old session could no longer query it.
 pub(super) async fn act_done(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Option<v1::Act>, Fault> {
     match done.act {
         0 => Ok(None),
-        // Nodes of earlier releases tell its number alone.
+        // Nodes of earlier releases return only the act's number.
         act if done.act_row.is_empty() => act_of(cx, act).await,
         act => views::act(&wire::ActView { act, row: done.act_row.clone() }).map(Some),
     }

@@ -35,7 +35,7 @@ pub(super) fn audit(action: AuditAction) -> AccountAction {
     AccountAction::Audit(action)
 }
 
-/// An id that the same person gets for the same request again.
+/// Derives an id from the caller and the request id, so that a retry gets the same id.
 fn made_by(cx: &Cx<'_>, request: RequestId) -> [u8; 16] {
     *PersonId::derive(cx.who.person, request).as_bytes()
 }
@@ -309,7 +309,7 @@ pub(super) async fn place_hold(cx: &Cx<'_>, asked: v1::PlaceHoldRequest) -> Resu
     Ok(v1::PlaceHoldResponse { hold: Some(shown_hold(&one(cx, Listed::Holds, hold.as_bytes()).await?)?) })
 }
 
-/// Nodes would only say that something is wrong with it.
+/// Validates a hold here, because nodes would refuse it without saying what is wrong.
 fn check_hold(extent: &Extent) -> Result<(), Fault> {
     let Extent { people, groups, rooms, words, from_us, until_us } = extent;
     let (name, text) = if !groups.is_empty() {
@@ -329,7 +329,7 @@ fn check_hold(extent: &Extent) -> Result<(), Fault> {
     Err(field(reason::INVALID_ARGUMENT, name, text))
 }
 
-/// Once it returns, no shard erases anything by earlier holds.
+/// Brings all shards up to date with the holds. Once it returns, no shard erases based on an older set of holds.
 pub(super) async fn tell_shards(cx: &Cx<'_>, time_us: i64) -> Result<(), Fault> {
     let tell = |shard| cx.ask(Target::Ordinal(shard), Call::FollowHolds(wire::FollowHolds { time_us }));
     stream::iter((0..cx.edge.directory.shards()).map(tell))
@@ -352,10 +352,10 @@ pub(super) async fn list_holds(cx: &Cx<'_>, asked: v1::ListHoldsRequest) -> Resu
     Ok(v1::ListHoldsResponse { holds, next_page_token })
 }
 
-/// Before the seqs that holds have kept from an erasure, in the entry that says so.
+/// The prefix of the list of seqs that holds protected from an erasure, in the entry that records them.
 const KEPT: &str = "holds keep ";
 
-/// The id of the entry that follows a request's own one.
+/// Derives the request id for a second entry that follows the request's own.
 fn second(request: RequestId) -> RequestId {
     let mut id = *request.as_bytes();
     id[15] ^= 1;
@@ -398,7 +398,7 @@ pub(super) async fn erase_messages(
         return Err(wrong_answer());
     };
     if !done.held_seqs.is_empty() {
-        // Or whoever reads the list of deeds takes for erased what is still there.
+        // Record the held seqs too. Otherwise the audit trail would suggest that they were erased.
         let held = done.held_seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
         cx.change(second(request), &note(format!("{KEPT}{held}"))).await?;
     }

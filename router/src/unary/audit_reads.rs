@@ -19,13 +19,13 @@ use super::audit::time_us;
 use super::page::PageCursor;
 use super::search::{excerpt, in_record};
 
-/// Shards that one page of rooms looks at, if the first have none: each look is an entry.
+/// Maximum shards that one page of rooms scans while finding none. Each scan adds an entry to the record.
 const SHARDS: usize = 16;
 
 /// Ids that the entry of a search names, of each kind.
 const NAMED: usize = 10;
 
-/// A look of its own, with its case and its reason. Whatever is missing is named.
+/// Builds an audited look from its case and reason. If either is missing, the error names the field.
 pub(super) fn because(cx: &Cx<'_>, look: Option<v1::Look>) -> Result<wire::LookAtShard, Fault> {
     let look = look.unwrap_or_default();
     for (name, value, what) in [
@@ -150,7 +150,7 @@ pub(super) async fn search(cx: &Cx<'_>, asked: v1::SearchRecordRequest) -> Resul
     let wire::LookAtShard { request_id, case, reason, .. } = because(cx, asked.look)?;
     let wanted = asked.search.unwrap_or_default();
     let text = wanted.text.clone();
-    // What is refused for what it asks is no look.
+    // A search that is refused as invalid is not recorded as a look.
     let Some(search) = in_record(cx, wanted).await? else { return Ok(v1::SearchRecordResponse::default()) };
     let what = searched(&text, &search);
     let call = Call::SearchRecord(wire::SearchRecord { request_id, case, reason, what, search: Some(search) });

@@ -11,7 +11,7 @@ use hansard_router_base::requests::proposals::{self, because};
 
 type Change = Result<Proposal, Fault>;
 
-/// A change in a room, under a request id whose scope it is.
+/// Builds a change to a room. The room is the scope of its request id.
 fn change(request: &str, room: &str, action: impl FnOnce(RoomId) -> Action, content: Bytes) -> Change {
     let (request, room) = (fields::request(request)?, fields::room(room)?);
     Ok(Proposal { request, room, action: action(room), content })
@@ -83,7 +83,7 @@ pub(super) fn name_owner(asked: v1::NameRoomOwnerRequest) -> Change {
     change(&asked.request_id, &asked.room, |room| Action::NameOwner { room, person }, content)
 }
 
-/// Of what the caller wants to be notified. No entry comes of it, so the answer names none.
+/// Sets the caller's notification level for a room. This creates no entry, so the response names none.
 pub(super) fn set_notify(asked: &v1::SetRoomNotifyRequest) -> Change {
     let notify = match u8::try_from(asked.notify).ok().filter(|number| *number <= 3) {
         Some(number) => hansard_domain::Notify::from_number(number),

@@ -50,7 +50,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         nodes,
         shards: view.shards.iter().map(shown_shard).collect(),
         unconfirmed,
-        // A node that says none is of the first feature level.
+        // A node that reports no level is at the first feature level.
         level: view.level.max(1),
         level_since: (view.level_since_us != 0).then(|| wire::timestamp(view.level_since_us)),
         upgrade_waits_for: view.upgrade_waits_for,
@@ -62,7 +62,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
     }
 }
 
-/// What the node knows that knows most of those that answer.
+/// Returns the most up-to-date status among the nodes that respond.
 async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
     let asked = Call::ReadStatus(ReadStatus::default());
     let answers = cx.edge.upstream.ask_all(Some(cx.who), asked, STATUS_KNOWN).await;
@@ -74,7 +74,7 @@ async fn best_known(cx: &Cx<'_>) -> Result<Status, Fault> {
     views.max_by_key(|view| view.revision).ok_or_else(|| Fault::There(nobody()))
 }
 
-/// Each node measures the shards that it has; of several answers the one counts that has come furthest.
+/// Asks each node to measure its shards. For each shard, the most advanced replica's answer is used.
 pub(super) async fn measure(
     cx: &Cx<'_>,
     _asked: v1::MeasureClusterRequest,
@@ -174,7 +174,7 @@ pub(super) async fn upgrade(
     asked: v1::UpgradeClusterRequest,
 ) -> Result<v1::UpgradeClusterResponse, Fault> {
     match operate(cx, &asked.request_id, || Ok(Command::Upgrade(true))).await {
-        // What it does not know is an empty command to it.
+        // An older node decodes a command that it does not know as an empty one.
         Err(Fault::There(status)) if errors::reason_of(&status).as_deref() == Some(reason::INVALID_ARGUMENT) => {
             let text = "the node that leads meta runs an earlier release: exchange it first";
             Err(Fault::There(errors::new(Code::FailedPrecondition, reason::UPGRADE_WAITS, text)))
@@ -191,7 +191,7 @@ pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> 
         Some(Revoke::Token(v1::RevokedToken { id, expires: Some(expires) }))
             if (1..=MAX_TOKEN_ID_BYTES).contains(&id.len()) =>
         {
-            // The second that it is still good in counts. None is 0, which would mean that its end is not known.
+            // Round up to cover the token's last partial second. Avoid 0, which would mean that the expiry is unknown.
             let expires_s = expires.seconds.saturating_add(i64::from(expires.nanos > 0)).max(1);
             Ok(Command::RevokeToken(RevokeTokenId { token_id: id.clone(), expires_s }))
         }
@@ -206,7 +206,7 @@ pub(super) async fn revoke_token(cx: &Cx<'_>, asked: v1::RevokeTokenRequest) -> 
     Ok(v1::RevokeTokenResponse { act: if act == 0 { String::new() } else { act.to_string() } })
 }
 
-/// Has an operator's command done; the number of the act that waits for a second person, 0 if none does.
+/// Runs an operator's command. Returns the number of the act that awaits a second person, or 0 if there is none.
 async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Command, Fault>) -> Result<u64, Fault> {
     cx.only_operators()?;
     let request_id: Bytes = bytes(fields::request(request)?);
@@ -218,7 +218,7 @@ async fn operate(cx: &Cx<'_>, request: &str, command: impl FnOnce() -> Result<Co
 }
 
 impl Cx<'_> {
-    /// Refuses whoever is no operator.
+    /// Refuses callers that are not operators.
     pub(super) fn only_operators(&self) -> Result<(), Fault> {
         let refused = Refusal::NotOperator;
         let refusal = || Fault::Here(errors::new(Code::PermissionDenied, refused.reason(), refused.to_string()));

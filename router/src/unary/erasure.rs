@@ -14,7 +14,7 @@ use hansard_router_base::{convert, reason};
 use super::page::PageCursor;
 use super::{Cx, audit};
 
-/// Erases a part of one room. A page token has the room before it, and the seq above which this one goes on.
+/// Erases part of one room. The page token holds the previous room, and the seq after which this room continues.
 pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v1::ErasePersonResponse, Fault> {
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
     if fields::why(&asked.ground)?.trim().is_empty() {
@@ -27,7 +27,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         return Ok(v1::ErasePersonResponse::default());
     };
     let in_room = v1::EraseMessagesRequest {
-        // Each room has a request of its own, and the same one whenever this is repeated.
+        // Derive a separate request id for each room, which stays the same across retries.
         request_id: RequestId::derive_answer(&[b"erasure", request.as_bytes(), room.as_bytes()]).to_string(),
         room: room.to_string(),
         seqs: Vec::new(),

@@ -45,7 +45,7 @@ pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v
     if let Err(Fault::There(refused)) = &commit
         && !files.is_empty()
         && !status::is_unknown_outcome(refused)
-        // What is held still has them, as it may be released; and so has whatever was sent with this id before.
+        // A held message keeps its files, as it may be released. So does an earlier message with this request id.
         && ![Refusal::HeldForReview, Refusal::RequestReused].iter().any(|of| status::has_reason(refused, of.reason()))
     {
         files::release_files(cx.edge.store.as_ref(), room, request, &files).await;

@@ -44,13 +44,13 @@ use tonic::Code;
 use crate::edge::Edge;
 use crate::notice;
 
-/// Bytes of a request with a rule book, as plain gRPC and HTTP take it: 10,000 groups by names of 100 letters.
+/// Maximum bytes of a gRPC or HTTP request with a rule book: enough for 10,000 groups with 100-letter names.
 const BOOK_TEXT_BYTES: usize = 1 << 20;
 
-/// What operators are shown also while nobody is admitted.
+/// The method that operators may call even while the router admits no one else.
 pub(crate) const STATUS: &str = "hansard.v1.ClusterService/GetClusterStatus";
 
-/// Who calls, and by which means it is answered.
+/// The context of a call: the caller, and the router's parts that serve it.
 struct Cx<'a> {
     edge: &'a Edge,
     who: &'a Principal,
@@ -128,7 +128,7 @@ pub(crate) fn method(path: &str) -> Option<&str> {
     METHODS.contains(&path).then_some(path)
 }
 
-/// Whether the method answers with a list, or with as many things as are asked for: that may be long.
+/// Whether the method's response may be large, because it is a list or grows with the request.
 pub(crate) fn answers_at_length(path: &str) -> bool {
     let name = method(path).and_then(|path| path.split_once('/')).map(|(_, name)| name);
     name.is_some_and(|name| {
@@ -165,10 +165,10 @@ async fn call(cx: Cx<'_>, method: &str, body: Body) -> Result<EncodedResponse, S
     })
 }
 
-/// Whether a token may be used for a method. Whether its person may call it is decided elsewhere.
+/// Whether a token's scopes allow a method. The person's own permissions are checked elsewhere.
 fn is_for(scopes: &Scopes, method: &str) -> bool {
     match method.strip_prefix("hansard.v1.").unwrap_or(method) {
-        // Those that say who calls, and what all see.
+        // Any token may identify its caller and read what is visible to everyone.
         "AccountService/GetAccount" | "AccountService/ListActs" | "PersonService/GetPeople" => true,
         "RoomService/CloseRoom" | "RoomService/NameRoomOwner" => scopes.chat || scopes.operate,
         "PolicyService/GetPolicy" | "PolicyService/ProposePolicy" | "PolicyService/CheckPolicy" => scopes.operate,
@@ -181,7 +181,7 @@ fn is_for(scopes: &Scopes, method: &str) -> bool {
     }
 }
 
-/// The answer of a method: of its function; or, of a change in a room, where it was committed.
+/// Produces a method's response: its handler's result or, for a change to a room, the position of the commit.
 macro_rules! answered {
     ($cx:ident, $body:ident, $handler:path) => {
         answer(&Box::pin($handler($cx, read($body)?)).await?)

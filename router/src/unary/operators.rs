@@ -23,9 +23,9 @@ use super::page::PageCursor;
 
 /// Rooms that one call looks at.
 const LOOKED_AT: u32 = 200;
-/// How far back it is counted who writes most, unless somebody says.
+/// The default time window for finding the most active senders.
 const BUSY_US: i64 = 3_600 * 1_000_000;
-/// How many people are told then.
+/// How many of the most active senders are returned.
 const BUSIEST: usize = 10;
 /// Shards that are asked at once.
 const AT_ONCE: usize = 16;
@@ -161,7 +161,7 @@ pub(super) async fn list_busiest(cx: &Cx<'_>, asked: v1::ListBusiestRequest) -> 
         limit if limit <= MAX_PAGE => limit,
         _ => return Err(field(reason::INVALID_ARGUMENT, "limit", format!("`limit` must be 0 to {MAX_PAGE}"))),
     };
-    // All shards are asked the same, which is one look on record.
+    // Every shard gets the same query, so that it is recorded as a single look.
     let since_us = match time_us("since", asked.since)? {
         0 => cx.edge.clock.now_us() - BUSY_US,
         since_us => since_us,

@@ -38,15 +38,15 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPeopleRequest) -> Result<v1::
 }
 
 pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Result<v1::ResolvePersonResponse, Fault> {
-    // The subject is the identity of the intent: it gets one id for good, whatever the request's.
+    // The subject makes this call idempotent: it gets one permanent id, whatever the request id.
     fields::request(&asked.request_id)?;
     let subject = fields::subject(&asked.subject)?.to_owned();
-    // Whoever is known is found, whatever the subject.
+    // An existing person is found even if their subject would not be valid for a new one.
     let new = if asked.only_known { None } else { Some(fields::new_subject(&asked.subject)) };
     let (issuer, only_known) = (cx.who.issuer.to_string(), !matches!(new, Some(Ok(_))));
     let call = Call::ResolvePerson(ResolvePerson { issuer, subject, only_known, ..ResolvePerson::default() });
     let mut answer = cx.ask(Target::Meta, call).await.map_err(unknown);
-    // Whoever came by an invitation has no subject that anybody knows, but a user name. Where there is a rule book, nobody gets an id.
+    // Invited people have no known subject, so try the user name. With a rule book, no new id is assigned here.
     if matches!(&answer, Err(fault) if fault.has_reason(reason::PERSON_UNKNOWN)) {
         let named = FindAccounts { user_name: asked.subject.clone(), ..FindAccounts::default() };
         let Outcome::People(named) = cx.ask(Target::Meta, Call::FindAccounts(named)).await? else {
@@ -91,7 +91,7 @@ pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListPeopleRequest) -> Result<v1
     Ok(v1::ListPeopleResponse { next_page_token, people })
 }
 
-/// Nodes keep no account of people whom nobody knows; this router does.
+/// Turns a node's unknown-person refusal into a local one. Nodes do not record these refusals, but this router does.
 fn unknown(fault: Fault) -> Fault {
     match fault {
         Fault::There(refused) if status::has_reason(&refused, reason::PERSON_UNKNOWN) => {
@@ -112,8 +112,8 @@ pub(super) fn after(token: &str) -> Result<Bytes, Fault> {
     person.map(bytes).map_err(wrong)
 }
 
-/// The token of a page that ended with this person. One who is not shown is not named either, as an id gets a name from `GetPeople`: half of
-/// it is enough to go on behind, since ids are drawn.
+/// Builds the token for a page that ended with this person. If they are hidden, only half of their id is included,
+/// because `GetPeople` would resolve the full id to a name. Ids are random, so half is enough to resume.
 fn behind(last: &Bytes, shown: &[PersonView]) -> String {
     let mut place = last.to_vec();
     if !shown.iter().any(|person| person.person == *last) {
@@ -214,7 +214,7 @@ fn shown(cx: &Cx<'_>, people: &[PersonView]) -> Vec<v1::Person> {
     listed(cx.who.operator, people).map(|person| super::views::person(person, now_us)).collect()
 }
 
-/// The company's directory reads nothing that is written to it: operators alone find its account, as they may lock it out.
+/// Hides the company directory's account, which reads no messages. Only operators see it, so that they can lock it out.
 fn listed(for_operator: bool, people: &[PersonView]) -> impl Iterator<Item = &PersonView> {
     people.iter().filter(move |person| for_operator || !is_directory(person))
 }

@@ -33,12 +33,12 @@ async fn ask_policy(cx: &Cx<'_>, about: About) -> Result<wire::PolicyView, Fault
     }
 }
 
-/// The rules that speak of a person, as far as a node of this release tells them.
+/// The rules that apply to a person, if the node is recent enough to report them.
 pub(super) async fn rules_of(cx: &Cx<'_>, person: PersonId) -> Vec<String> {
     ask_policy(cx, About::RulesOf(bytes(person))).await.map(|view| view.rules).unwrap_or_default()
 }
 
-/// A book as its bytes say; none is an empty one.
+/// Decodes a rule book. Empty bytes decode to an empty book.
 fn read_book(bytes: &Bytes) -> Result<Book, Fault> {
     if bytes.is_empty() { Ok(Book::default()) } else { Book::decode(bytes).map_err(|_| wrong_answer()) }
 }
@@ -65,14 +65,14 @@ pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPolicyRequest) -> Result<v1::
         let names = page.people.iter().filter_map(|view| Some((convert::person(&view.person)?, name_of(view))));
         person_names.extend(names);
     }
-    // What has no name any more is known by its id, which is read as well.
+    // A group or person that no longer has a name is shown by id, which the parser also accepts.
     let group = |id: GroupId| group_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let person = |id: PersonId| person_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
     let since = (view.since_us != 0).then(|| convert::timestamp(view.since_us));
     Ok(v1::GetPolicyResponse { version: view.version, text: write(&book, group, person), since })
 }
 
-/// What finds somebody again: the user name, or the id.
+/// A name by which the person can be looked up again: the user name, or else the id.
 fn name_of(view: &wire::PersonView) -> String {
     let account = Account::decode(&view.account).unwrap_or_default();
     match account.attributes.text(Attribute::UserName) {
@@ -95,7 +95,7 @@ async fn groups_of(cx: &Cx<'_>, wanted: wire::ReadGroups) -> Result<(Vec<(GroupI
     Ok((named.collect::<Result<_, Fault>>()?, last))
 }
 
-/// The book that a text says, with the groups and people as they are known now.
+/// Parses a rule book's text and resolves its names to the current groups and people.
 pub(super) async fn resolve(cx: &Cx<'_>, text: &str) -> Result<Book, Fault> {
     let draft = Draft::read(text).map_err(invalid)?;
     let mut groups = HashMap::new();
@@ -122,7 +122,7 @@ fn invalid(error: TextError) -> Fault {
     Fault::Here(status::with_metadata(Code::InvalidArgument, reason::BOOK_INVALID, error.to_string(), metadata))
 }
 
-/// Somebody by an id, a user name or a subject, whoever asks.
+/// Finds a person by id, user name or subject, regardless of who the caller is.
 async fn find_person(cx: &Cx<'_>, name: &str) -> Result<Option<PersonId>, Fault> {
     let upstream = &cx.edge.upstream;
     if let Ok(id) = name.parse::<PersonId>() {
@@ -228,7 +228,7 @@ pub(super) async fn ask_contact(cx: &Cx<'_>, asked: v1::AskContactRequest) -> Re
     let request = fields::request(&asked.request_id)?;
     let name = fields::line("name", &asked.name, MAX_SUBJECT_BYTES)?;
     let reason = fields::paragraph("reason", &asked.reason, MAX_REASON_BYTES)?;
-    // Whoever is meant, the answer is the same.
+    // The response is the same whether or not the name matches a person.
     let person = find_person(cx, name).await?.unwrap_or(PersonId::SYSTEM);
     let ask = BookAction::AskContact { person, name: name.to_owned(), reason: reason.to_owned() };
     cx.change_book(request, &ask).await?;
@@ -265,7 +265,7 @@ fn shown_contact(view: &wire::ContactView) -> Result<v1::Contact, Fault> {
     let [mut person, mut other] = [0, 1].map(|at| view.people.get(at).map(convert::person_text).unwrap_or_default());
     let room = contact.room.map(|room| room.to_string()).unwrap_or_default();
     if !room.is_empty() {
-        // The room's id stands in the place of one of them.
+        // One side of the pair holds the room's id instead of a person's.
         (person, other) = (if person == room { other } else { person }, String::new());
     }
     Ok(v1::Contact {
@@ -303,7 +303,7 @@ pub(super) async fn allow_contact(
     let until_us = match fields::end("until", asked.until)? {
         Some(until_s) => until_s.saturating_mul(1_000_000),
         None => {
-            // A repeated request must say the same: days end at midnight UTC.
+            // Round to midnight UTC, so that a retry produces the same command.
             let pair = wire::PairAt { people: vec![bytes(pair[0]), bytes(cx.who.person)], at_us: 0 };
             match i64::from(ask_policy(cx, About::Pair(pair)).await?.contact_days) {
                 0 => 0,

@@ -59,7 +59,7 @@ fn shown(of: wire::QuarantinedFile) -> Result<v1::QuarantinedFile, Fault> {
     let room = convert::room(&of.room).ok_or_else(wrong_answer)?;
     let message = convert::event(room, &of.message.ok_or_else(wrong_answer)?);
     let judged = convert::event(room, &of.verdict.ok_or_else(wrong_answer)?);
-    // It may have been erased since.
+    // The verdict may have been erased in the meantime.
     let verdict = judged.file_verdict.unwrap_or_default();
     Ok(v1::QuarantinedFile {
         room: room.to_string(),

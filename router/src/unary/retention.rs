@@ -134,7 +134,7 @@ pub(super) async fn list_retention(
     Ok(v1::ListRetentionResponse { retention, next_page_token, least })
 }
 
-/// Nothing for ever.
+/// Converts a retention period. `None` means that messages are kept for ever.
 pub(super) fn keep(seconds: u64) -> Option<prost_types::Duration> {
     let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
     Some(prost_types::Duration { seconds, nanos: 0 })

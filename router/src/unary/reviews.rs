@@ -15,7 +15,7 @@ use hansard_router_base::{convert, reason};
 
 use super::{Cx, audit_reads};
 
-/// Shards that one page looks at, if the first have nothing: each look is an entry.
+/// Maximum shards that one page scans while finding nothing. Each scan adds an entry to the record.
 const SHARDS: usize = 16;
 
 async fn ask(cx: &Cx<'_>, target: Target, wanted: wire::AskReview) -> Result<wire::ReviewPage, Fault> {
@@ -61,7 +61,7 @@ fn shown(view: &wire::ReviewView) -> Result<v1::ReviewItem, Fault> {
     let item = ReviewItem::decode(&view.row).map_err(|_| wrong_answer())?;
     let content = Content::decode(&view.content).map_err(|_| wrong_answer())?;
     let room = item.action.place().unwrap_or_default();
-    // What has passed is judged in its room.
+    // Files of a message that has already been posted get their verdict in its room.
     let state = if item.seq == 0 { v1::FileState::Waiting } else { v1::FileState::Unspecified };
     let files = content.attached().into_iter().map(|file| v1::File {
         name: file.name,

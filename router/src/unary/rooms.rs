@@ -84,9 +84,9 @@ pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListRoomsRequest) -> Result<v1:
                 Outcome::Rooms(page) if invited && page.rooms.iter().any(|room| room.invited == 0) => {
                     return Ok((Vec::new(), false));
                 }
-                // All of a page may be hidden from the caller.
+                // Every room on a page may be hidden from the caller.
                 Outcome::Rooms(page) if page.rooms.is_empty() && page.more => {
-                    // As many at a time as can be: what is hidden shall cost few calls.
+                    // Use the largest page size, so that skipping hidden rooms takes few calls.
                     (after, limit) = (page.last, MAX_PAGE as u32);
                 }
                 Outcome::Rooms(page) => return Ok((page.rooms, page.more)),
@@ -101,7 +101,7 @@ pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListRoomsRequest) -> Result<v1:
 
 pub(super) async fn leave(cx: &Cx<'_>, asked: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
     let commit = change(cx, &asked.request_id, &asked.room, |room| Action::Leave { room }, Bytes::new()).await?;
-    // Of a room that stays the person's no entry ends the follows.
+    // If the person keeps access to the room, no entry ends their follows, so end them explicitly.
     if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&asked.room)?).await)
         && view.hidden
     {
@@ -155,7 +155,7 @@ async fn change(
     cx.commit(Proposal { request, room, action: action(room), content }).await
 }
 
-/// Takes the request id in the caller's own scope: from now on it stands for this, through every router.
+/// Claims the request id in the caller's own scope, which binds it to this request on every router.
 async fn claim(cx: &Cx<'_>, request: RequestId, method: u32, content: Content) -> Result<(), Fault> {
     let call = Call::Claim(Claim { request_id: bytes(request), method, content: content.encode() });
     match cx.ask(Target::Home(cx.who.person), call).await? {
@@ -164,8 +164,8 @@ async fn claim(cx: &Cx<'_>, request: RequestId, method: u32, content: Content) -
     }
 }
 
-/// The id of a room that may be there since before the cluster was restored. One that a restore has lost comes back under another id:
-/// clients may still hold its seqs.
+/// Returns the id of a room that may predate a restore of the cluster. A room lost in a restore is recreated under a
+/// new id, because clients may still hold seqs of the old one.
 async fn place(cx: &Cx<'_>, id: impl Fn(ClusterId) -> RoomId) -> Result<RoomId, Fault> {
     let (cluster, before) = cx.edge.directory.cluster().map_err(Fault::There)?;
     for room in before.into_iter().map(&id) {

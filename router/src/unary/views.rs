@@ -12,12 +12,12 @@ use hansard_router_base::refuse::{Fault, wrong_answer};
 use super::audit::time;
 use super::retention::keep;
 
-/// A person, as this one sees them: an absence that has not begun is for those alone who have planned it.
+/// A person as the caller sees them. A future absence is visible only to the person themselves.
 pub(super) fn to(who: &Principal, person: &wire::PersonView, now_us: i64) -> v1::Person {
     if *person.person == *who.person.as_bytes() { oneself(person, now_us) } else { self::person(person, now_us) }
 }
 
-/// What somebody has set about e-mails that tell them that something waits.
+/// A person's settings for digest e-mails about waiting messages.
 pub(super) fn digest(person: &wire::PersonView) -> v1::DigestSettings {
     let known = Account::decode(&person.account).unwrap_or_default().attributes;
     let DigestWish { off, after_hours, quiet: (from, until) } = DigestWish::read(known.text(Attribute::Digest));
@@ -36,11 +36,11 @@ pub(super) fn person(person: &wire::PersonView, now_us: i64) -> v1::Person {
 
 /// A person as they see themselves.
 pub(super) fn oneself(person: &wire::PersonView, now_us: i64) -> v1::Person {
-    // One that cannot be read (a fault of the node's) says nothing.
+    // If the node sent an account that cannot be decoded, treat it as having no attributes.
     let known = Account::decode(&person.account).unwrap_or_default().attributes;
     let text = |attribute| known.text(attribute).to_owned();
     let until_us = known.number(Attribute::AbsentUntil);
-    // Who is locked out says nothing more, be it a line about where they are.
+    // A locked-out person shows no absence, not even its note.
     let says = known.has(Attribute::Availability) && !known.has(Attribute::Inactive);
     let absent = says && until_us.is_none_or(|until_us| until_us > now_us);
     let absence = || v1::Absence {
@@ -77,7 +77,7 @@ pub(super) fn credential(view: &wire::CredentialView) -> Result<v1::Credential, 
     let row = Credential::decode(&view.row).map_err(|_| wrong_answer())?;
     let known = &row.attributes;
     let label = match row.kind {
-        // Who is invited is what one looks for.
+        // Label an invitation with the invitee, since that is what people search for.
         CredentialKind::Invitation => [Attribute::Name, Attribute::Email].map(|it| known.text(it)).join(" "),
         _ => known.text(Attribute::Label).to_owned(),
     };
@@ -160,7 +160,7 @@ fn deed(deed: Deed) -> v1::deed::Deed {
     }
 }
 
-/// Empty for the cluster itself.
+/// Formats a person's id, or returns an empty string for the cluster itself.
 pub(super) fn named(person: PersonId) -> String {
     if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
 }

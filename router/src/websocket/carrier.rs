@@ -51,7 +51,7 @@ fn wrong_kind(wanted: &str) -> FrameFault {
     FrameFault::Malformed(format!("this subprotocol has {wanted} only"), FrameIds::default())
 }
 
-/// What the library says when a message cannot be read; it reads no more after that.
+/// Maps a read error of the WebSocket library to a fault. The library reads nothing after such an error.
 fn fault(error: &str) -> Option<FrameFault> {
     let error = error.to_ascii_lowercase();
     if error.contains("too long") || error.contains("too large") || error.contains("too big") {
@@ -91,7 +91,7 @@ impl FrameSink for Sink {
         self.start(message)
     }
 
-    /// Browsers and libraries answer a Ping without the client's doing, also where a hidden page's timers hardly run.
+    /// Sends a Ping. Browsers and libraries answer it automatically, even when a hidden page's timers are throttled.
     fn probe(&mut self) -> Result<(), Disconnected> {
         self.start(Message::Ping(Bytes::new()))
     }

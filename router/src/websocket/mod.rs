@@ -29,7 +29,8 @@ const BUFFER: usize = 4 << 10;
 /// What may wait inside the WebSocket library, bytes: the largest frame, behind what it has not written yet. Beyond it the
 /// library ends the connection.
 const WRITE_BUFFER: usize = REPLY_BYTES + 4 * BUFFER;
-/// Messages that are read at all, bytes; those over a frame's bound are answered with what the bound is.
+/// Maximum message size that is read, in bytes. Smaller messages that exceed the frame limit get an error that states
+/// that limit.
 const READ_BOUND: usize = 1 << 20;
 
 /// Begins a session.

@@ -20,9 +20,9 @@ use spelling::Spelling;
 pub enum FrameFault {
     /// Larger than a frame may be; the rest of the stream cannot be trusted to be read.
     TooLarge,
-    /// No `ConnectRequest`, why, and what it is about.
+    /// The bytes are not a valid `ConnectRequest`. Holds the reason and the ids that the frame refers to.
     Malformed(String, FrameIds),
-    /// Nothing that can be read after it.
+    /// The stream is broken: no further frame can be read from it.
     Broken(String),
 }
 
@@ -40,11 +40,11 @@ pub struct Tag {
 /// A decoded frame from a client.
 #[derive(Debug, Clone, PartialEq)]
 pub enum ClientFrame {
-    /// Nothing: a sign of life of the carrier's own.
+    /// A keepalive of the transport itself, which carries no request.
     Nothing,
-    /// To commit what it sends, which is all right as it is.
+    /// A valid send, already converted to the proposal to commit.
     Send(Proposal),
-    /// Whatever else, and whatever else is wrong.
+    /// Any other frame, including a send that still needs validation.
     Frame(ConnectRequest),
 }
 
@@ -74,7 +74,7 @@ impl Codec {
         }
     }
 
-    /// Writes a frame that every carrier takes: a reply that is too large says so instead.
+    /// Encodes a frame within the size that every transport accepts. An oversized reply is replaced by an error.
     pub fn encode_bounded(self, frame: Frame) -> Bytes {
         let call = if let Frame::Reply(reply) = &frame { Some(reply.id) } else { None };
         let bytes = self.encode(frame);
@@ -123,7 +123,8 @@ impl Codec {
     }
 }
 
-/// In the place of a frame that JSON cannot hold: details of a kind that only newer nodes know. Whoever waits for the reply to a `call` gets one.
+/// Builds the replacement for a frame that JSON cannot encode because it has details of a type that only newer nodes
+/// know. If the frame answered a `call`, the client still gets a reply to it.
 fn unwritable(call: Option<u64>, error: &json::JsonError) -> String {
     tracing::error!(%error, "a frame could not be written as JSON");
     let text = "the answer cannot be written as JSON by this router";

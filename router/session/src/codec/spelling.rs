@@ -5,17 +5,17 @@ use hansard_domain::RequestId;
 /// The place of the first digit after each hyphen of a UUID's text form.
 const AFTER_HYPHEN: [usize; 4] = [8, 12, 16, 20];
 
-/// What tells an id's text from its 32 lower-case digits.
+/// How a client's spelling of an id differs from the canonical 32 lower-case hex digits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct Spelling {
     /// It is a UUID's text form.
     hyphens: bool,
-    /// A bit for each digit, the first one's lowest: it is a capital letter.
+    /// One bit per digit, set if that digit is upper case. The lowest bit is the first digit.
     capitals: u32,
 }
 
 impl Spelling {
-    /// That of a text that was read as an id.
+    /// Returns the spelling of a text that has already been parsed as an id.
     pub fn of(text: &str) -> Self {
         let digits = text.bytes().filter(|byte| *byte != b'-').enumerate();
         let capitals = digits.filter(|(_, digit)| digit.is_ascii_uppercase());
@@ -25,12 +25,12 @@ impl Spelling {
         }
     }
 
-    /// Whether it is what ids are written like by the router itself.
+    /// Whether this is the canonical spelling, which the router itself uses.
     pub(crate) fn is_plain(self) -> bool {
         self == Self::default()
     }
 
-    /// The id's text; empty if it is that of the router itself, which need not be said twice.
+    /// Returns the id as the client spelled it, or an empty string if that is the canonical spelling.
     pub(crate) fn unless_plain(self, id: RequestId) -> String {
         let mut text = String::new();
         if self.is_plain() {
@@ -47,8 +47,8 @@ impl Spelling {
     }
 }
 
-/// The two fields by which an answer names a request: the id, and as the client wrote it where that is something else. What is no
-/// id comes back as it is.
+/// Returns the two fields that identify a request in a response: the canonical id, and the client's spelling if it
+/// differs. Text that is not an id is echoed unchanged.
 pub fn fields(asked: &str) -> (String, String) {
     match asked.parse::<RequestId>() {
         Ok(id) => (id.to_string(), Spelling::of(asked).unless_plain(id)),

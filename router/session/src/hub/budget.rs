@@ -9,7 +9,7 @@ use hansard_domain::RoomId;
 
 use super::ring::Ring;
 
-/// Bytes of the entries that rings have taken and that are still there, JSON copies included.
+/// Total bytes of the ring entries that are still in memory, JSON copies included.
 #[derive(Debug, Default)]
 pub(super) struct RingBytes(AtomicUsize);
 
@@ -39,7 +39,7 @@ struct Order {
 }
 
 impl Budget {
-    /// For rings that keep at most so many bytes together.
+    /// Creates a budget that limits all rings together to `most` bytes.
     pub(super) fn new(most: usize) -> Self {
         Self { most, kept: Arc::default(), order: Mutex::default() }
     }
@@ -54,7 +54,7 @@ impl Budget {
         self.kept.0.load(Ordering::Relaxed)
     }
 
-    /// By how many bytes too much is kept.
+    /// The number of bytes by which the rings exceed the budget.
     pub(super) fn excess(&self) -> usize {
         self.bytes().saturating_sub(self.most)
     }
@@ -79,7 +79,7 @@ impl Budget {
         self.order().rooms.first_key_value().map(|(place, id)| (*place, *id))
     }
 
-    /// The ring at this place is gone or has nothing.
+    /// Removes a ring that was dropped or emptied from the eviction order.
     pub(super) fn forget(&self, place: u64) {
         self.order().rooms.remove(&place);
     }

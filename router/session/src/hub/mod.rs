@@ -39,7 +39,7 @@ const KEEP_INTERVAL: Duration = Duration::from_millis(100);
 pub struct FeedOutcome {
     /// Entries were missing; they are asked for again.
     pub hole: bool,
-    /// Who is known to be a member only now.
+    /// The people newly known to be members.
     pub members: Vec<PersonId>,
 }
 
@@ -47,10 +47,10 @@ pub struct FeedOutcome {
 #[derive(Debug)]
 pub struct Hubs {
     rooms: Mutex<HashMap<RoomId, Arc<Mutex<Room>>>>,
-    /// Rooms whose feed does not stand.
+    /// Rooms that have no confirmed feed.
     wanted: Mutex<HashSet<RoomId>>,
-    /// Where people are members, as far as is known: who follows such a room hears of their presence. At most [`PRESENCE_ROOMS`]
-    /// rooms each.
+    /// The rooms that each person is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
+    /// receive the person's presence.
     seen: Mutex<HashMap<PersonId, Vec<RoomId>>>,
     /// What all rings may keep. Locks are taken in the order rooms, a room, these two.
     budget: Budget,
@@ -58,7 +58,7 @@ pub struct Hubs {
 }
 
 impl Hubs {
-    /// No room is followed. All rings together keep at most `ring_bytes`.
+    /// Creates an empty set of hubs whose rings together keep at most `ring_bytes`.
     pub fn new(ring_bytes: usize) -> Self {
         let (rooms, wanted, seen) = (Mutex::default(), Mutex::default(), Mutex::default());
         Self { rooms, wanted, seen, budget: Budget::new(ring_bytes), wake: Notify::new() }
@@ -111,7 +111,7 @@ impl Hubs {
         lock(&self.rooms).len()
     }
 
-    /// Something came over a connection for a room.
+    /// Handles a feed message that arrived for a room over a connection.
     pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> FeedOutcome {
         let hub = {
             let rooms = lock(&self.rooms);
@@ -170,17 +170,17 @@ impl Hubs {
         }
     }
 
-    /// Somebody types. Returns whether that was passed on.
+    /// Forwards a typing signal to a room's followers. Returns whether it was forwarded.
     pub fn typing(&self, id: RoomId, person: PersonId, now: Instant) -> bool {
         self.hub(id).is_some_and(|hub| lock(&hub).typing(person, now))
     }
 
-    /// Learns who is a member of a followed room, and who is none any more. Returns who is known to be one only now.
+    /// Records the current and former members of a followed room. Returns the people newly known to be members.
     pub fn see(&self, id: RoomId, people: &People) -> Vec<PersonId> {
         self.learn(id, Vec::new(), |known, changed| known.learn(people, changed))
     }
 
-    /// The same of one person, who was a member at this seq.
+    /// Records that one person was a member at this seq. Returns whether that is newly known.
     pub fn see_one(&self, id: RoomId, person: PersonId, seq: u64) -> bool {
         let learn =
             |known: &mut People, changed: &mut Vec<_>| changed.extend(known.is_in(person, seq).then_some(person));
@@ -264,8 +264,8 @@ impl Hubs {
         rooms.into_iter().filter_map(|id| Some((id, self.hub(id)?))).collect()
     }
 
-    /// Has a room learn of its members, and keeps in step with it where they are; also for those in `changed`, of whom it has learned
-    /// before. Returns who of all these is a member now.
+    /// Updates a room's known members and keeps `seen` in step, also for the people already in `changed`. Returns those
+    /// of the changed people that are members now.
     fn learn(
         &self,
         id: RoomId,
@@ -292,15 +292,15 @@ impl Hubs {
         changed
     }
 
-    /// Has the rooms that were quiet longest drop what all keep beyond the budget. Only what was pushed since the last time is
-    /// too much, so there is little to do.
+    /// Evicts entries from the least recently active rooms until the rings fit the budget. The excess is only what was
+    /// pushed since the last call, so this is cheap.
     fn shed(&self) {
         let mut excess = self.budget.excess();
         while excess > 0 {
             let Some((place, id)) = self.budget.quietest() else { return };
             let hub = self.hub(id);
             let mut room = hub.as_deref().map(lock);
-            // Unless it had news meanwhile, or went and came back.
+            // Skip the ring if it got new entries meanwhile, or if its hub was dropped and recreated.
             let ring = room.as_mut().map(|room| &mut room.ring).filter(|ring| ring.place == Some(place));
             excess -= ring.map_or(0, |ring| ring.shed(excess)).min(excess);
             if excess > 0 {

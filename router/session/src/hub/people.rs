@@ -25,7 +25,7 @@ pub struct People {
 }
 
 impl People {
-    /// Nobody is known, and at most so many will be.
+    /// Creates an empty set that tracks at most `most` people.
     pub fn new(most: usize) -> Self {
         Self { known: HashMap::new(), most, out: 0 }
     }
@@ -40,7 +40,8 @@ impl People {
         self.note(person, Standing { seq, member: false })
     }
 
-    /// An entry shows who acted, and whose membership ended by it. Those of whom that is news are added to `changed`.
+    /// Records what an entry shows: its actor is a member, and the person in `ends` no longer is. People whose known
+    /// membership changes are added to `changed`.
     pub fn saw(&mut self, seq: u64, actor: Option<PersonId>, ends: Option<PersonId>, changed: &mut Vec<PersonId>) {
         changed.extend(ends.filter(|person| self.is_out(*person, seq)));
         changed.extend(actor.filter(|actor| ends != Some(*actor) && self.is_in(*actor, seq)));
@@ -51,7 +52,7 @@ impl People {
         self.known.get(&person).is_some_and(|known| known.member)
     }
 
-    /// Whether the person is known to be none any more.
+    /// Whether the person's membership is known to have ended.
     pub(crate) fn has_lost(&self, person: PersonId) -> bool {
         self.out > 0 && self.known.get(&person).is_some_and(|known| !known.member)
     }
@@ -66,7 +67,7 @@ impl People {
         self.known.get(&person).filter(|known| known.member).map(|known| known.seq)
     }
 
-    /// Entries up to this seq were passed over, and may have ended any membership that is known from before.
+    /// Records that entries up to `to` were skipped. They may have ended any membership observed earlier.
     pub(crate) fn passed_over(&mut self, to: u64, changed: &mut Vec<PersonId>) {
         self.known.retain(|person, known| {
             let holds = known.seq >= to || !known.member;
@@ -75,7 +76,7 @@ impl People {
         });
     }
 
-    /// Forgets those of whom it has heard nothing for longest, until so many are left or a few more.
+    /// Evicts the people observed least recently, until `most` or slightly more remain.
     pub(crate) fn keep_newest(&mut self, most: usize) {
         let Some(beyond) = self.known.len().checked_sub(most).filter(|beyond| *beyond > 0) else { return };
         let mut seqs: Vec<u64> = self.known.values().map(|known| known.seq).collect();
@@ -85,17 +86,17 @@ impl People {
         self.out = self.known.values().filter(|known| !known.member).count();
     }
 
-    /// Takes over what others know.
+    /// Merges in the observations of another set.
     pub(crate) fn learn(&mut self, others: &Self, changed: &mut Vec<PersonId>) {
         let news = others.known.iter().filter(|(person, standing)| self.note(**person, **standing));
         changed.extend(news.map(|(person, _)| *person));
     }
 
-    /// Returns whether the person is a member now and was not before, as far as was known, or the other way round.
+    /// Records an observation. Returns whether the person's known membership changed.
     fn note(&mut self, person: PersonId, now: Standing) -> bool {
         let mut was_member = false;
         if let Some(known) = self.known.get_mut(&person) {
-            // With one seq, its entry ended what was until then.
+            // At the same seq, an observed end of membership wins: that entry ended it.
             if (known.seq, !known.member) >= (now.seq, !now.member) {
                 return false;
             }
@@ -111,7 +112,7 @@ impl People {
         now.member != was_member
     }
 
-    /// Makes room by forgetting who has been out for longest. False: all are in.
+    /// Evicts the former member who left earliest. Returns false if all tracked people are still members.
     fn forget_one(&mut self) -> bool {
         if self.out == 0 {
             return false;

@@ -11,7 +11,7 @@ use super::budget::RingBytes;
 /// What a follower gets for its cursor.
 #[derive(Debug)]
 pub enum Read {
-    /// No subscription stands yet, or none reaches back to the ring's start: wait.
+    /// The subscription is not confirmed yet, or does not reach back to the ring's start. The follower must wait.
     NotReady,
     /// The ring starts after the cursor's next entry: replay from storage.
     Behind,
@@ -42,22 +42,22 @@ pub(crate) struct Ring {
     entries: VecDeque<Arc<SharedEvent>>,
     bytes: usize,
     kept: Arc<RingBytes>,
-    /// Where it stands among the rings that share a budget.
+    /// The ring's position in the eviction order of its budget.
     pub(super) place: Option<u64>,
 }
 
 impl Ring {
-    /// One whose entries are counted with those of others.
+    /// Creates a ring whose entries count towards the shared total `kept`.
     pub(super) fn counted_by(kept: Arc<RingBytes>) -> Self {
         Self { kept, ..Self::default() }
     }
 
-    /// The newest seq that it speaks of, once it stands.
+    /// The newest seq that the ring covers, or `None` until its subscription is confirmed.
     pub(crate) fn head(&self) -> Option<u64> {
         self.after.map(|after| after + self.entries.len() as u64)
     }
 
-    /// A subscription stands: entries after `after` will come. What is there is kept if that leaves no hole.
+    /// Records a confirmed subscription for entries after `after`. Existing entries are kept if that leaves no gap.
     pub(crate) fn stand(&mut self, after: u64) {
         if self.head().is_none_or(|head| after > head) {
             self.entries.clear();
@@ -96,7 +96,7 @@ impl Ring {
         Read::Entries { entries, more }
     }
 
-    /// Drops the oldest entries until so many bytes are gone, or all are. Returns how many are gone.
+    /// Drops the oldest entries until `bytes` bytes are freed or the ring is empty. Returns how much was freed.
     pub(crate) fn shed(&mut self, bytes: usize) -> usize {
         let mut gone = 0;
         while gone < bytes {

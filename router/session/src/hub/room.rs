@@ -25,11 +25,11 @@ const ASK_PAUSE: Duration = Duration::from_millis(50);
 /// Where the entries come from.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Feed {
-    /// From nowhere: subscribe.
+    /// There is no feed; the room needs to subscribe.
     Wanted,
     /// Asked for, not yet confirmed.
     Asked(ConnId, Instant),
-    /// It stands.
+    /// The subscription is confirmed on this connection.
     Standing(ConnId),
 }
 
@@ -37,7 +37,7 @@ pub(super) enum Feed {
 struct Follower {
     person: PersonId,
     inbox: Arc<Inbox>,
-    /// It has been told of news that it has not read yet.
+    /// The follower has been notified of new entries and has not read them yet.
     told: bool,
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Room {
     not_before: Option<Instant>,
     followers: HashMap<u64, Follower>,
     typed: HashMap<PersonId, Instant>,
-    /// Who is a member, and who is none any more.
+    /// The known current and former members.
     pub(super) people: People,
 }
 
@@ -67,20 +67,20 @@ impl Room {
         }
     }
 
-    /// Adds a follower, which is told to look at once: what came after the page that it has read, but before now, was told
-    /// to others only.
+    /// Adds a follower and notifies it at once. Entries that arrived between its last page and now were announced only
+    /// to the other followers.
     pub(super) fn attach(&mut self, person: PersonId, inbox: Arc<Inbox>) {
         self.followers.insert(inbox.session, Follower { person, inbox: inbox.clone(), told: true });
         inbox.news(self.id);
     }
 
-    /// Returns whether nobody follows any more.
+    /// Removes a follower. Returns whether the room has no followers left.
     pub(super) fn detach(&mut self, session: u64) -> bool {
         self.followers.remove(&session);
         self.followers.is_empty()
     }
 
-    /// Reads for a follower, which will be told of later news again.
+    /// Reads entries for a follower and re-arms its notification for later ones.
     pub(super) fn read(&mut self, session: u64, cursor: u64, max: usize) -> Read {
         if let Some(follower) = self.followers.get_mut(&session) {
             follower.told = false;
@@ -113,8 +113,8 @@ impl Room {
         ours
     }
 
-    /// Entries came; whoever has become a member by them, as far as is known, or is none any more, is added to `changed`. Returns false
-    /// if there is a hole.
+    /// Takes in entries from the feed. People whose known membership changes are added to `changed`. Returns false if
+    /// the entries leave a gap.
     pub(super) fn feed(
         &mut self,
         conn: ConnId,
@@ -128,7 +128,7 @@ impl Room {
         for entry in entries {
             self.people.saw(entry.seq, entry.actor, entry.ends, changed);
             if entry.erases {
-                // What is kept here may have their content still: who needs it reads it anew.
+                // Cached entries may still hold the erased content, so drop them. Followers re-read them from storage.
                 self.ring.shed(usize::MAX);
             }
             match self.ring.push(entry) {
@@ -167,14 +167,14 @@ impl Room {
         }
     }
 
-    /// Passes typing on, but to the one who types, and not too often. Returns whether it did.
+    /// Forwards a typing signal to everyone but the typist, subject to a rate limit. Returns whether it was forwarded.
     pub(super) fn typing(&mut self, person: PersonId, now: Instant) -> bool {
         let recent = |last: &Instant| now.saturating_duration_since(*last) < TYPING_INTERVAL;
         if self.typed.get(&person).is_some_and(recent) || self.people.has_lost(person) {
             return false;
         }
         if self.typed.len() >= REMEMBERED {
-            // Forgotten as a whole: the next sign of each is passed on again.
+            // Clearing the whole map is harmless: each person's next typing signal is simply forwarded again.
             self.typed.clear();
         }
         self.typed.insert(person, now);
@@ -183,7 +183,7 @@ impl Room {
         true
     }
 
-    /// Whether members hear of each other's presence: not where they are too many.
+    /// Whether members receive each other's presence. It is turned off in rooms with too many of them.
     pub(super) fn tells_presence(&self) -> bool {
         self.followers.len() <= PRESENCE_FOLLOWERS
     }
@@ -194,7 +194,7 @@ impl Room {
         self.members().filter(move |_| tells)
     }
 
-    /// Followers, but for those who are out and have not read so far yet.
+    /// The followers' inboxes, except those of former members that have not yet read up to their removal.
     fn members(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
         let members = self.followers.values().filter(|follower| !self.people.has_lost(follower.person));
         members.map(|follower| &follower.inbox)

@@ -22,13 +22,13 @@ pub struct SharedEvent {
     pub actor: Option<PersonId>,
     /// The person whose membership it ends.
     pub ends: Option<PersonId>,
-    /// The message that it tells of anew: it is for those who may see that.
+    /// The seq of the earlier message that this entry updates. Only people who may see that message get the entry.
     pub(crate) tells_of: Option<u64>,
     /// Whether entries before it lost their content.
     pub(super) erases: bool,
     proto: Bytes,
     json: OnceLock<Bytes>,
-    /// Where its bytes are counted for as long as it is there.
+    /// The shared counter that includes this entry's bytes until the entry is dropped.
     counted_by: Option<Arc<RingBytes>>,
 }
 
@@ -70,12 +70,12 @@ impl SharedEvent {
         }
     }
 
-    /// What it costs to keep in a room's ring, bytes: a JSON copy is reckoned with, as large as the other, be it made or not.
+    /// The bytes charged to a room's ring. This includes a JSON copy of equal size, whether or not one exists yet.
     pub fn cost(&self) -> usize {
         2 * self.proto.len() + size_of::<Self>()
     }
 
-    /// What it takes now, bytes.
+    /// The bytes that the entry currently occupies.
     pub(super) fn weight(&self) -> usize {
         self.proto.len() + self.json.get().map_or(0, Bytes::len) + size_of::<Self>()
     }

@@ -24,7 +24,7 @@ use crate::hub::{People, Read, SharedEvent};
 pub enum Effect {
     /// Find out who holds this token; answer with `on_admitted`.
     Admit(Secret),
-    /// Commit this, whose request id was written so; answer with `on_committed`.
+    /// Commit this proposal, whose request id the client wrote with this spelling; answer with `on_committed`.
     Propose(Proposal, Spelling),
     /// Make this call; answer with `on_reply`.
     Call(Call),
@@ -34,7 +34,7 @@ pub enum Effect {
     Attach(RoomId),
     /// Follow it no more.
     Detach(RoomId),
-    /// The person is a member at this seq; and what the pages up to it have shown of others.
+    /// Tell the hub that the person is a member at this seq, and what the replayed pages showed of other members.
     Saw(RoomId, u64, People),
     /// Tell a room that the person is typing.
     Typing(RoomId),
@@ -42,7 +42,7 @@ pub enum Effect {
     Presence {
         /// As `hansard.v1.Availability`.
         availability: i32,
-        /// When an answer can be had, seconds since 1970; 0 if not said.
+        /// When the person expects to be able to reply, in seconds since 1970; 0 if not given.
         answer_at_s: i64,
     },
     /// Account for a refusal by this router.
@@ -59,7 +59,7 @@ pub enum Effect {
     End(End),
 }
 
-/// A token on its way to be checked; it shows itself to nobody.
+/// A token that awaits verification, wrapped so that it is never printed.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret(pub String);
 
@@ -81,7 +81,7 @@ pub struct End {
 }
 
 impl End {
-    /// Whether the client should come back, here or elsewhere, with what it has: not if it needs a new token first.
+    /// Whether the client should reconnect, to this router or another. False if it needs a new token first.
     pub fn invites_back(&self) -> bool {
         let rejected = self.status.as_ref().is_some_and(|status| code_of(status) == Code::Unauthenticated);
         self.after.is_some() && !rejected
@@ -113,7 +113,7 @@ pub struct PageRequest {
 pub struct Admission {
     /// Who.
     pub principal: Principal,
-    /// How fast the person may go on this router, over all sessions.
+    /// The person's rate limiter, shared by all their sessions on this router.
     pub rate: Arc<Mutex<Pace>>,
     /// The session's id, for logs and support.
     pub session: String,

@@ -32,16 +32,16 @@ use crate::hub::{People, Read};
 
 /// Live entries that one room may deliver before the next has its turn.
 const TURN: usize = 64;
-/// People of whom a follow remembers from one page to the next whether they are members, until it is live: the newest.
+/// How many people's membership a follow carries from page to page until it is live. The newest are kept.
 const REMEMBERED: usize = 64;
-/// Those of a page besides.
+/// Additional capacity for the people seen on the current page.
 const OF_PAGE: usize = PAGE_ENTRIES as usize;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Step {
     /// A page is needed.
     Replay,
-    /// A page is needed, and one for a former follow of the room is under way.
+    /// A page is needed, but a request from an earlier follow of this room is still in flight.
     Held,
     /// A page is under way.
     Paging,
@@ -56,7 +56,7 @@ struct Follow {
     generation: u64,
     cursor: u64,
     from_now: bool,
-    /// The client was told that the follow stands.
+    /// The follow has been confirmed to the client.
     standing: bool,
     /// The session follows the room's hub.
     attached: bool,
@@ -85,12 +85,12 @@ impl Follows {
         self.rooms.keys().copied()
     }
 
-    /// Whether the follow is live: the person was a member at the room's head, and has not been shown the end of that.
+    /// Whether the follow is live: the person was a member at the room's head, and no entry has ended that since.
     pub(crate) fn is_live(&self, room: RoomId) -> bool {
         self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Live)
     }
 
-    /// Starts a follow, anew if there is one. False: there are too many.
+    /// Starts a follow, replacing any existing one of the room. Returns false if the session has too many follows.
     pub fn start(&mut self, room: RoomId, after: u64, from_now: bool, out: &mut Vec<Effect>) -> bool {
         if !self.rooms.contains_key(&room) && self.rooms.len() >= MAX_FOLLOWS {
             return false;
@@ -118,7 +118,7 @@ impl Follows {
         send(out, Frame::Unfollowed(Unfollowed { room: room.to_string(), status: None }));
     }
 
-    /// The person has left a room that stays theirs, and is muted from now on.
+    /// Ends the follow of a room that the person has left but may still read.
     pub fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         if self.rooms.contains_key(&room) {
             let text = "you have left this room, which stays yours to read: follow it again to hear of it";
@@ -133,13 +133,13 @@ impl Follows {
         }
     }
 
-    /// A page came, or not.
+    /// Handles the result of a page request.
     pub fn page(&mut self, request: PageRequest, answer: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
         self.pages.remove(&room);
         let Some(follow) = self.rooms.get_mut(&room) else { return };
         if follow.generation != request.generation {
-            // The page of a former follow: now the one in its place may ask.
+            // This page belongs to an earlier follow. The follow that replaced it may now request its own.
             if follow.step == Step::Held {
                 self.go(room, Step::Replay);
             }
@@ -167,7 +167,7 @@ impl Follows {
                     _ if page.ended => self.end(room, ended(), out),
                     _ if cursor >= page.head => self.go_live(room, out),
                     _ if progress => self.go(room, Step::Replay),
-                    // A page that says nothing though there is more: not now, then.
+                    // The page is empty although more entries exist, so retry later.
                     _ => self.wait(room, now),
                 }
             }
@@ -247,8 +247,8 @@ impl Follows {
         }
     }
 
-    /// Attached after whatever was read before: the hub has the session look at the ring at once, so that nothing is lost
-    /// that came in between.
+    /// Switches a follow to live entries. The hub notifies the session as soon as it attaches, so entries that arrived
+    /// after the last read are not lost.
     fn go_live(&mut self, room: RoomId, out: &mut Vec<Effect>) {
         let Some(follow) = self.rooms.get_mut(&room) else { return };
         if !follow.attached {
@@ -256,7 +256,7 @@ impl Follows {
             out.push(Effect::Attach(room));
         }
         let people = std::mem::replace(&mut follow.people, People::new(REMEMBERED + OF_PAGE));
-        // After the attach, before which the room may have no hub that remembers them.
+        // This must follow the attach: before it, the room may have no hub to record these people.
         out.push(Effect::Saw(room, follow.cursor, people));
         self.go(room, Step::Live);
     }

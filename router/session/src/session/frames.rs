@@ -21,7 +21,7 @@ use tonic::Code;
 use super::{Effect, Open};
 use crate::codec::spelling::{self, Spelling};
 
-/// Whether a hello may be looked at further.
+/// Validates a hello before the session acts on it.
 pub(super) fn check_hello(hello: &Hello) -> Result<(), Status> {
     if hello.token.is_empty() {
         return Err(unauthenticated(reason::TOKEN_MISSING, "`hello` needs a token"));
@@ -106,7 +106,7 @@ impl Open {
         }
     }
 
-    /// A send that is all right as it is.
+    /// Handles a send that has already been validated.
     pub(super) fn on_send(&mut self, proposal: Proposal, out: &mut Vec<Effect>) {
         let (request, room) = (proposal.request, proposal.room);
         match self.take_in(proposal) {
@@ -160,12 +160,12 @@ pub(super) fn refuse(frame: &RequestFrame, status: Status, out: &mut Vec<Effect>
     refused(request_id, room, Fault::Here(status), out);
 }
 
-/// Refuses a send that is all right with a status of this router.
+/// Refuses a valid send with a status produced by this router.
 pub(super) fn refuse_send(send: &Proposal, status: Status, out: &mut Vec<Effect>) {
     refused(&send.request.to_string(), &send.room.to_string(), Fault::Here(status), out);
 }
 
-/// Answers a frame that cannot be read, by what it is about.
+/// Refuses a malformed frame, addressing the error to the ids in `about`.
 pub(super) fn refuse_malformed(about: FrameIds, status: Status, out: &mut Vec<Effect>) {
     let FrameIds { request_id, room, call } = about;
     match call {

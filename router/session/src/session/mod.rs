@@ -97,7 +97,7 @@ impl Session {
         matches!(self.state, State::Over)
     }
 
-    /// A frame came from the client, or something that is none.
+    /// Handles a frame from the client, or a failure to decode one.
     pub fn on_frame(&mut self, now: Instant, frame: Result<ClientFrame, FrameFault>, out: &mut Vec<Effect>) {
         self.heard = now;
         let frame = match frame {
@@ -178,7 +178,7 @@ impl Session {
         for v1::Cursor { room, after_seq } in cursors {
             match fields::room(&room) {
                 Ok(room) => open.owed.push(room, after_seq),
-                // It is refused, which costs no page.
+                // This follow will be refused without reading a page, so it is not charged to the rate limit.
                 Err(_) => open.follow(v1::Follow { room, after_seq, from_now: false }, out),
             }
         }
@@ -212,7 +212,7 @@ impl Session {
         out.push(Effect::Send(Box::new(Frame::Reply(Reply { id, outcome: Some(outcome) }))));
     }
 
-    /// A page of history came, or not.
+    /// Handles the result of a request for a page of history.
     pub fn on_page(&mut self, now: Instant, request: PageRequest, answer: Result<Page, Status>, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
             open.follows.page(request, answer, now, out);
@@ -236,7 +236,7 @@ impl Session {
         }
     }
 
-    /// Nothing is read from the client at present, so that its silence says nothing.
+    /// Stops the current silence from counting against the client, because the router is not reading from it.
     pub fn excuse_silence(&mut self, now: Instant) {
         self.heard = now;
     }
@@ -331,7 +331,7 @@ impl Session {
 }
 
 impl Open {
-    /// Starts the follows of the hello's cursors, as far as they can be paid.
+    /// Starts the follows for the hello's cursors, as far as the rate limit allows.
     fn resume(&mut self, bucket: &mut Bucket, now: Instant, out: &mut Vec<Effect>) {
         loop {
             let rate = &self.admission.rate;
@@ -349,7 +349,7 @@ fn early() -> Status {
     refuse::frame(reason::FRAME_OUT_OF_ORDER, "wait for `welcome` before the next frame")
 }
 
-/// A follow has a page read, which costs a node as much as several sends.
+/// A frame's cost against the rate limit. A follow reads a page, which costs a node as much as several sends.
 fn cost(frame: &connect_request::Frame) -> u32 {
     match frame {
         connect_request::Frame::Follow(_) => FOLLOW_COST,

@@ -52,7 +52,7 @@ impl Page {
     }
 }
 
-/// What a person may see of a room. A node that does not tell withholds nothing.
+/// Converts the seq ranges that a person may see. If the node sends none, everything is visible.
 fn sight(visible: &[edge::SeqRange]) -> Sight {
     if visible.is_empty() {
         return Sight::whole();

@@ -9,7 +9,7 @@ use hansard_proto::v1::connect_request::Frame;
 use hansard_router_base::requests::fields;
 use tokio::time::Instant;
 
-/// Least time between two tries to pay, so that many small steps do not cost more than what they start.
+/// Minimum time between attempts to take from the rate limit, so that wakeups cost less than the follows they start.
 const STEP: Duration = Duration::from_millis(10);
 
 /// The follows that wait for the rate limit.
@@ -20,12 +20,12 @@ pub(super) struct PendingFollows {
 }
 
 impl PendingFollows {
-    /// One more, after those that wait already.
+    /// Queues a follow behind those already waiting.
     pub(super) fn push(&mut self, room: RoomId, after_seq: u64) {
         self.cursors.push_back((room, after_seq));
     }
 
-    /// The next that can be paid. `pay` says how long to wait if it cannot.
+    /// Returns the next follow that the rate limit admits. If it admits none, `pay` returns how long to wait.
     pub(super) fn next(
         &mut self,
         now: Instant,
@@ -38,12 +38,12 @@ impl PendingFollows {
         if self.due.is_none() { self.cursors.pop_front() } else { None }
     }
 
-    /// When the next can be paid.
+    /// When the rate limit will admit the next follow.
     pub(super) fn due(&self) -> Option<Instant> {
         self.due.filter(|_| !self.cursors.is_empty())
     }
 
-    /// What the client says of a room now holds, and not what it said in the hello.
+    /// Lets a client's later frame about a room override the pending follow from its hello.
     pub(super) fn heed(&mut self, frame: &Frame) {
         let room = match frame {
             _ if self.cursors.is_empty() => return,

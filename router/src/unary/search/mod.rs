@@ -19,7 +19,7 @@ use tonic::Code;
 use self::text::{Now, Typed};
 use super::{Cx, people, rooms};
 
-/// People whom one name may mean.
+/// Maximum number of people that one name may match.
 const NAMESAKES: u32 = 20;
 
 /// People that one search may name.
@@ -31,7 +31,8 @@ const OFFSET: i32 = 18 * 60;
 /// Bytes of a page's token: more than any has.
 const TOKEN: usize = 64;
 
-/// What is looked for in the record; `in:` takes ids alone, as an auditor's own rooms are no matter. None: nothing can meet it.
+/// Builds a search of the record, or `None` if nothing can match. `in:` accepts only ids, because the auditor's own
+/// rooms are irrelevant here.
 pub(super) async fn in_record(cx: &Cx<'_>, asked: v1::SearchMessagesRequest) -> Result<Option<Search>, Fault> {
     let (search, is_possible) = search(cx, asked, false).await?;
     Ok(is_possible.then_some(search))
@@ -48,7 +49,7 @@ pub(super) async fn messages(
 ) -> Result<v1::SearchMessagesResponse, Fault> {
     let (call, is_possible) = search(cx, asked, true).await?;
     if !is_possible {
-        // No room is both of those that the text and the fields name.
+        // The rooms named in the text and those named in the fields do not overlap.
         return Ok(v1::SearchMessagesResponse::default());
     }
     let Outcome::Found(found) = cx.edge.upstream.ask_any(cx.who, Call::Search(call)).await.map_err(Fault::There)?
@@ -66,7 +67,8 @@ pub(super) async fn messages(
     })
 }
 
-/// What is asked, and whether anything can meet it. `own`: in the caller's rooms, which have names.
+/// Builds the search, and returns whether anything can match it. With `own`, it covers the caller's rooms, which may be
+/// given by name.
 async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Result<(Search, bool), Fault> {
     if asked.text.len() > MAX_QUERY_BYTES {
         return Err(too_long(reason::TEXT_TOO_LONG, "text", asked.text.len(), MAX_QUERY_BYTES, "bytes"));
@@ -128,7 +130,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
     Ok((search, is_possible))
 }
 
-/// Leaves what is in both lists, where an empty one says nothing. False: nothing is.
+/// Intersects two filters, where an empty list means no restriction. Returns false if the intersection is empty.
 fn both<T: PartialEq>(list: &mut Vec<T>, other: Vec<T>) -> bool {
     if list.is_empty() {
         *list = other;
@@ -143,7 +145,7 @@ fn nowhere(refusal: Refusal, why: String) -> Fault {
     Fault::Here(status::with_metadata(Code::NotFound, refusal.reason(), why, [("field", "text".to_owned())]))
 }
 
-/// Whom `from:` names: by id, by subject or user name; else all whose names begin so.
+/// Resolves `from:` by id, subject or user name, or else to everyone whose name starts with the text.
 async fn named_people(cx: &Cx<'_>, typed: &Typed) -> Result<Vec<PersonId>, Fault> {
     let mut found = Vec::new();
     for name in &typed.from {
@@ -220,7 +222,7 @@ async fn own_rooms(cx: &Cx<'_>) -> Result<Vec<(String, RoomId)>, Fault> {
     }
 }
 
-/// By what a message mentions the caller: by name, with everybody, or with one of the caller's groups.
+/// The ids by which a message can mention the caller: their own, that for everybody, and those of their groups.
 async fn mentions(cx: &Cx<'_>) -> Result<Vec<PersonId>, Fault> {
     let (own, limit) = (bytes(cx.who.person), MAX_PAGE as u32);
     let groups = ScanMemberships { of: own, groups: true, limit, ..ScanMemberships::default() };

@@ -11,13 +11,13 @@ use prost_types::Timestamp;
 const MINUTE_US: i64 = 60_000_000;
 const DAY_US: i64 = 24 * 60 * MINUTE_US;
 
-/// What telephones and word processors make of quotes.
+/// Quotation marks, including the typographic ones that phones and word processors substitute.
 const QUOTES: [char; 7] = ['"', '“', '”', '„', '‟', '«', '»'];
 
 /// What was typed.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Typed {
-    /// Words, and words in quotes, which stand one after the other.
+    /// Single words, and quoted phrases whose words must be adjacent.
     pub(super) phrases: Vec<String>,
     /// Names or ids of people, and `me`.
     pub(super) from: Vec<String>,
@@ -108,7 +108,7 @@ impl Typed {
     }
 }
 
-/// How to look for what is no field.
+/// An error hint on how to search for text that looks like a field.
 const AS_WORDS: &str = "and what is to be found as it stands goes in quotes";
 
 fn wrong(text: String) -> Fault {
