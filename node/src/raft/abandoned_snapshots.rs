@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep};
 
 use super::blocking::blocking;
 
-/// How many times within the time that they are kept it is looked whether they have grown.
+/// How many times per `keep` period partial snapshots are checked for growth.
 const LOOKS: u32 = 5;
 
 /// The time between two checks, if a snapshot that does not grow is kept for `keep`.

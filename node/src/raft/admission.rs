@@ -15,28 +15,30 @@ pub struct Admission {
 }
 
 impl Admission {
-    /// Of the replica with this log, which is not admitted yet.
+    /// Creates the admission of the replica with this log. It starts out not admitted.
     pub fn new(log: ShardLog) -> Admission {
         Admission { admitted: Arc::default(), log }
     }
 
-    /// Admits the replica, or has it hold still: it serves reads of what it has, and that is all.
+    /// Admits or suspends the replica. A suspended replica only serves reads of what it has.
     pub fn set(&self, admitted: bool) {
         self.admitted.store(admitted, Ordering::Relaxed);
     }
 
-    /// Whether it may vote, and say what it has.
+    /// Whether the replica may vote and acknowledge entries.
     pub fn is_admitted(&self) -> bool {
-        // Nothing else is guarded by it.
+        // `Relaxed` suffices, because the flag guards no other data.
         self.admitted.load(Ordering::Relaxed)
     }
 
-    /// Whether it may ask for votes: not while it has less than the replica that was here before.
+    /// Whether the replica may stand for election. It may not while its log is behind that of the replica it replaced
+    /// on this node.
     pub(super) fn may_stand(&self) -> bool {
         self.is_admitted() && self.log.floor().is_none()
     }
 
-    /// A candidate whose log ends before this entry gets no vote of it; none once its own log says as much.
+    /// This replica denies its vote to a candidate whose log ends before this entry. `None` once its own log reaches
+    /// that far.
     pub fn floor(&self) -> Option<LogId> {
         self.log.floor().map(|(term, index)| log_id(term, index))
     }

@@ -12,7 +12,7 @@ pub(crate) fn precedes(shard: ShardId, one: u64, other: u64) -> bool {
     (draw(shard, one), one) < (draw(shard, other), other)
 }
 
-/// A number that every node draws alike: FNV-1a, and a finish that lets each bit hang on all others.
+/// A hash that every node computes alike: FNV-1a, with a finalizer that mixes all bits.
 fn draw(shard: ShardId, node: u64) -> u64 {
     let bytes = shard.as_bytes().iter().copied().chain(node.to_be_bytes());
     let mixed = bytes

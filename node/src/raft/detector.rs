@@ -15,9 +15,9 @@ use std::time::Duration;
 use tokio::sync::watch;
 use tokio::time::MissedTickBehavior;
 
-/// Signs of life that a lost node has not given.
+/// The number of missed heartbeats after which a node is lost.
 pub(super) const SILENT_BEATS: u32 = 3;
-/// Ticks in the silence of a lost node.
+/// The number of silent ticks after which a node is lost.
 pub(super) const SILENT_TICKS: u32 = 15;
 
 /// The time between two ticks, if a node is lost after `silence`.
@@ -53,17 +53,17 @@ impl Detector {
     pub async fn until_lost(&self, node: u64) {
         let mut changed = self.changed();
         while !self.lost(node) {
-            // Its other end is in `self`.
+            // This cannot fail, because `self` owns the sender.
             let _ = changed.changed().await;
         }
     }
 
-    /// Changes when a node may be lost from now on.
+    /// Signals whenever a node may have become lost.
     pub fn changed(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }
 
-    /// A stream from the node stands, until this is dropped.
+    /// Registers an open stream from the node, until the returned guard is dropped.
     pub fn opened(self: &Arc<Self>, node: u64) -> InboundStream {
         let signs = self.signs(node);
         signs.seen(|seen| seen.streams += 1);
@@ -117,11 +117,11 @@ pub(super) struct Liveness {
 
 #[derive(Default)]
 struct LivenessState {
-    /// Streams from it that stand.
+    /// The number of open streams from the node.
     streams: usize,
     /// Its address refused the last connection.
     refused: bool,
-    /// What had been heard at the last tick, and for how many ticks nothing more.
+    /// The message count at the last tick; `silent` counts the ticks for which it has not changed.
     heard: u64,
     silent: u32,
 }

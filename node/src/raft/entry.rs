@@ -70,7 +70,7 @@ impl Entry {
         self.log_id
     }
 
-    /// Lends a proposal that was made here its decoded batch and its spans.
+    /// Attaches the in-memory decoded batch and tracing spans of a proposal that this node made.
     pub fn with_memory_of(mut self, made_here: &Proposal) -> Entry {
         if let Payload::Normal(proposal) = &mut self.payload {
             debug_assert_eq!(proposal, made_here, "one index and term, one payload");

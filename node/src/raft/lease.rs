@@ -15,8 +15,8 @@ use super::{
     types::{Group, Types, Vote},
 };
 
-/// Leases since a leader was heard, or a vote was given, for which a replica insists that it comes before a candidate.
-/// An election over the longest link takes less than one.
+/// For how many lease periods after the last leader contact or vote a replica denies candidates that it precedes. An
+/// election over the slowest link takes less than one.
 const INSISTING: u32 = 2;
 
 /// Ends the lease of the leader of `vote` at this replica, for the rest of its term; does nothing if the term is over.
@@ -31,9 +31,11 @@ pub(crate) async fn end(group: &Group, vote: Vote) -> Result<(), Fatal<Types>> {
     group.handle_transfer_leader(request).await.map(drop)
 }
 
-/// Answers whether this replica would vote for a candidate. Never against a leader that it hears, whose lease it may
-/// have ended before by mistake; and at once against one that is lost. Nor for a candidate that it comes before, by its
-/// log or, if the logs are the same, by the order of the heirs: it stands itself, for who stands too splits the votes.
+/// Answers a pre-vote request.
+///
+/// It is denied while the leader is still heard, even if this replica ended the lease earlier by mistake. If the leader
+/// is lost, the lease ends at once. A candidate with an older log, or with an equal log and a later place in the
+/// candidate order, is denied too, and this replica stands instead: two candidates would split the vote.
 ///
 /// # Errors
 /// The group has stopped.
@@ -58,8 +60,8 @@ pub(super) async fn pre_vote(
     }
     let (candidate, theirs) = (request.vote.leader_id, request.last_log_id);
     let mut answer = group.pre_vote(request).await?;
-    // If the leader is lost, or no node has won this term. Not for ever: it may be that no other node hears this
-    // replica.
+    // The election is open if the leader is lost or no node has won this term. The latter is limited in time, because
+    // other nodes may be unable to hear this replica.
     let open = lost || (!vote.committed && within(lease * INSISTING));
     if open && candidate.term > vote.leader_id.term && is_voter(group) {
         let first = candidate_order::precedes(shard, me, candidate.voted_for) && within(lease * INSISTING);

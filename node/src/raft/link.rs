@@ -21,19 +21,19 @@ use tokio::time::Instant;
 
 /// Bytes of appends that wait to be written. Beyond it senders wait: the link is slower than what its shards produce.
 const QUEUED_BYTES: usize = 8 << 20;
-/// What the shortest append counts for in that: at most a thousand wait.
+/// The minimum that an append is charged against `QUEUED_BYTES`, so that about a thousand can wait at most.
 const LEAST_BYTES: usize = 8 << 10;
 /// Other requests that wait to be written: a few of each shard.
 const URGENT: usize = 1_024;
-/// Bytes a second of the slowest link on which followers are expected to keep up: 4 Mbit/s. What has left for it and
-/// has no answer may still be on the way for so long.
+/// Bytes per second of the slowest link on which followers are expected to keep up: 4 Mbit/s. It is used to estimate
+/// how long unanswered requests may still be in transit.
 const SLOWEST: u64 = 512 << 10;
-/// The longest that is allowed for that.
+/// The cap on that estimate of transit time.
 const LONGEST_WAY: Duration = Duration::from_secs(8);
-/// After so long there will be no answer to a request that is no longer awaited: the other side has dropped it.
+/// After this long, an abandoned request is assumed to have been dropped by the peer.
 const FORGOTTEN: Duration = Duration::from_secs(30);
 
-/// A standing stream.
+/// An open stream to a peer.
 pub(super) struct Link {
     room: Arc<Semaphore>,
     urgent_room: Arc<Semaphore>,
@@ -46,10 +46,10 @@ pub(super) struct Link {
 struct Queued {
     request: wire::ConsensusRequest,
     answer: oneshot::Sender<wire::ConsensusResponse>,
-    /// Told when it leaves.
+    /// Receives the latest expected arrival time when the request is sent.
     leaves: Option<oneshot::Sender<Instant>>,
     bytes: usize,
-    /// Its part of what may wait.
+    /// The request's share of the queue's capacity.
     _room: OwnedSemaphorePermit,
 }
 
@@ -62,21 +62,21 @@ struct Sent {
 
 #[derive(Default)]
 struct Open {
-    /// A sign of life is due.
+    /// A heartbeat is due.
     beat: bool,
     urgent: VecDeque<Queued>,
     /// Appends, and what must not overtake them.
     ordered: VecDeque<Queued>,
     waiting: HashMap<u64, Sent>,
-    /// Bytes of those.
+    /// The total bytes of the requests in `waiting`.
     on_the_way: usize,
     reader: Option<Waker>,
 }
 
 /// What the sender of a request waits for.
 pub(super) struct Receipt {
-    /// The time at which it is on the other side however slow the link is, told when it leaves. None: it is of no use
-    /// later.
+    /// Yields, once the request is sent, the time by which it arrives even on the slowest link. `None` for an urgent
+    /// request, which is useless if it is late.
     pub(super) leaves: Option<oneshot::Receiver<Instant>>,
     pub(super) answer: oneshot::Receiver<wire::ConsensusResponse>,
 }
@@ -97,8 +97,8 @@ impl Link {
         self.open.lock().expect("no holder panics")
     }
 
-    /// Whether a request may overtake appends: all but appends with entries, and those without that stand on entries
-    /// which wait.
+    /// Whether a request may overtake queued appends. All may, except appends with entries and empty appends that refer
+    /// to entries still in the queue.
     pub(super) fn is_urgent(&self, shard: ShardId, call: &Call) -> bool {
         let Call::Append(append) = call else { return true };
         let previous = |append: &wire::Append| append.previous.as_ref().map(|id| id.index);
@@ -136,7 +136,7 @@ impl Link {
         Some(Receipt { leaves, answer: awaited })
     }
 
-    /// Room for an append, in the order of the calls.
+    /// Acquires queue capacity for an append, in the order of the calls.
     async fn room(&self, bytes: usize) -> Result<OwnedSemaphorePermit, AcquireError> {
         let bytes = u32::try_from(bytes.clamp(LEAST_BYTES, QUEUED_BYTES)).expect("it is far below the range");
         if let Ok(room) = self.room.clone().try_acquire_many_owned(bytes) {
@@ -148,7 +148,7 @@ impl Link {
         self.room.clone().acquire_many_owned(bytes).await
     }
 
-    /// A sign of life, which gets no answer, leaves next.
+    /// Schedules a heartbeat as the next message. It gets no response.
     pub(super) fn beat(&self) {
         let reader = {
             let mut open = self.open();
@@ -205,7 +205,7 @@ impl Open {
         request
     }
 
-    /// Forgets what has had no answer for long and is no longer awaited. Until then it counts: it may be on the way.
+    /// Drops abandoned requests that have had no response for `FORGOTTEN`. Until then their bytes count as in transit.
     fn forget(&mut self, now: Instant) {
         let on_the_way = &mut self.on_the_way;
         self.waiting.retain(|_, sent| {
@@ -216,7 +216,7 @@ impl Open {
     }
 }
 
-/// The requests of a link, for its stream. Its end is the link's.
+/// The stream of a link's outgoing requests. Dropping it closes the link.
 pub(super) struct Outgoing(Arc<Link>);
 
 impl Stream for Outgoing {
@@ -248,7 +248,7 @@ fn bytes_of(call: &Call) -> usize {
     }
 }
 
-/// How long so many bytes may be on the way.
+/// The longest expected transit time of `bytes` bytes.
 fn way(bytes: usize) -> Duration {
     Duration::from_millis(bytes as u64 * 1_000 / SLOWEST).min(LONGEST_WAY)
 }

@@ -15,8 +15,8 @@ use super::entry::Entry;
 use super::proposal::Proposal;
 use super::types::{LogId, Payload, Types, Vote, log_id};
 
-/// Proposals made here whose batch is kept for apply. A few entries are under way at a time; more than this only when
-/// apply falls behind, and then the log's bytes are decoded again.
+/// How many local proposals keep their decoded batch for apply. Only a few entries are in flight at a time, so this is
+/// exceeded only when apply falls behind; the entries are then decoded from the log.
 const REMEMBERED: usize = 64;
 
 /// A shard's log, as openraft sees it. Clones share it.
@@ -64,7 +64,7 @@ impl LogStore {
     }
 }
 
-/// Bytes of our own that cannot be read.
+/// Wraps an error in decoding this node's own data as `InvalidData`.
 pub(super) fn invalid(error: impl std::error::Error + Send + Sync + 'static) -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, error)
 }

@@ -27,7 +27,7 @@ pub enum Machine {
 pub struct Effects {
     /// Rows to change.
     pub changes: Vec<Change>,
-    /// What those who follow rooms may want to know.
+    /// The events for the rooms' subscribers.
     pub applied: Applied,
     /// Outcomes of each batch, in order.
     pub outcomes: Vec<Outcomes>,
@@ -35,7 +35,7 @@ pub struct Effects {
     pub erased: Vec<(Table, Key)>,
 }
 
-/// Why a batch was not applied. Both end the replica: a replica that skips an entry is no replica.
+/// Why a batch was not applied. Either error stops the replica, since skipping an entry would make it diverge.
 #[derive(Debug, thiserror::Error)]
 pub enum MachineError {
     /// The rows cannot be read.
@@ -79,8 +79,8 @@ impl Machine {
         decode(matches!(self, Machine::Meta(..)), payload)
     }
 
-    /// Applies the batches in order, as one step. Rows depend on the batches alone, so replicas may take other steps
-    /// and stay equal.
+    /// Applies the batches in order, as one step. The rows depend only on the batches, so replicas stay equal even if
+    /// they group them differently.
     pub fn apply(&mut self, rows: &ShardRows, batches: Vec<Decoded>) -> Result<Effects, MachineError> {
         match self {
             Machine::Rooms(shard) => {
@@ -142,7 +142,7 @@ impl Decoded {
     /// The batch in a payload of this shard's log.
     ///
     /// # Errors
-    /// It is none.
+    /// The payload is not a valid batch for this shard.
     pub fn read(shard: ShardId, payload: &Bytes) -> Result<Self, MachineError> {
         decode(shard == ShardId::META, payload)
     }
@@ -151,8 +151,8 @@ impl Decoded {
 /// Bytes of a room, of a member, or of a person's newest request in memory, their places in tables included.
 const CACHED_ROW_BYTES: usize = 200;
 
-/// Rooms and members that so many bytes hold. A room has several members who talk; each of them is a member row, and a
-/// newest request.
+/// How many rooms and members fit into a cache of `bytes`. Each room is assumed to have four active members, each with
+/// a member row and a newest request.
 fn cached_rows(bytes: usize) -> (usize, usize) {
     let rooms = bytes / CACHED_ROW_BYTES / 9;
     (rooms, 4 * rooms)

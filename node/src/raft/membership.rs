@@ -76,8 +76,8 @@ pub(crate) fn decode_stored(bytes: &[u8]) -> Result<StoredMembership, PayloadErr
     Ok(StoredMembership::new(set_by, decode(rest)?))
 }
 
-/// Whose votes count, by what the applied mark keeps ([`hansard_storage::AppliedMark::membership`]): one set of node
-/// ids; two, each of which needs a majority, while a change of the voters stands half way.
+/// The voters stored in the applied mark ([`hansard_storage::AppliedMark::membership`]): one set of node ids, or two
+/// during joint consensus, each of which needs a majority.
 ///
 /// # Errors
 /// Bytes that [`encode_stored`] has not written.

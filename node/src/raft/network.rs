@@ -62,7 +62,7 @@ impl Network {
         Network { shard, peers, transfers, window, within, admission, delivered, heard }
     }
 
-    /// What the other nodes answer.
+    /// The followers' acknowledgements, which confirm linearizable reads.
     pub fn heard(&self) -> Arc<ReadAcks> {
         self.heard.clone()
     }
@@ -101,7 +101,7 @@ pub struct Client {
 pub(super) struct InFlight {
     pub(super) pending: Pending,
     sent: Option<LogId>,
-    /// The leader's term, and the reads that had been asked when it left.
+    /// The leader's term and the read round at the time of sending.
     left: (u64, Round),
     /// Index of the last committed entry when it was sent.
     committed: u64,
@@ -144,8 +144,8 @@ impl Client {
         Ok(answer)
     }
 
-    /// Asks for a vote, or whether there would be one. It is of no use after the election timeout, whatever openraft
-    /// would wait.
+    /// Requests a vote or a pre-vote. The wait is capped even if openraft would wait longer, since a response after the
+    /// election timeout is useless.
     async fn ask(&self, call: Call, option: &RPCOption) -> Result<VoteResponse<Types>, RPCError<Types>> {
         if !self.admission.may_stand() {
             return Err(rpc_error(PeerError::NotAdmitted));
@@ -234,14 +234,15 @@ impl RaftNetworkV2<Types> for Client {
         };
         let mut sending = Sending::new(self.shard, &self.peer, &meta)?;
         let mut cancel = std::pin::pin!(cancel);
-        // A node that is away holds no log and takes no turn; for one that answers the log is held from now on.
+        // Probe the peer first, so that an unreachable node neither blocks log purging nor takes a transfer slot.
         tokio::select! {
             closed = &mut cancel => return Err(StreamingError::Closed(closed)),
             offered = sending.offer(&[]) => drop(offered?),
         }
         outgoing.hold();
         let sending = async {
-            // Its time begins when its turn comes. While it waits for that the log does so for a while alone.
+            // The timeout starts once a slot is acquired. While the transfer waits for one, the log is kept only for a
+            // limited time.
             let _slot = self.transfers.slot(self.shard).await;
             outgoing.gets_on();
             let sending = sending.send(&self.transfers, vote, &outgoing);

@@ -27,8 +27,7 @@ use super::node_info::NodeInfo;
 const MIN_PAUSE: Duration = Duration::from_millis(50);
 /// The longest pause: a node that comes back is found within a second.
 const MAX_PAUSE: Duration = Duration::from_secs(1);
-/// How long an append may wait for its turn on the stream: what may wait before it leaves in half of that on the
-/// slowest link.
+/// How long an append may wait in the stream's queue. A full queue drains in about half that time on the slowest link.
 const MAX_QUEUED: Duration = Duration::from_secs(30);
 /// Largest message on a consensus stream, bytes: an append of 1 MiB of entries, one entry above it, and what wraps
 /// them.
@@ -41,14 +40,14 @@ pub struct Dial {
     pub transport: Arc<dyn Transport>,
     /// This node's identity, where links are encrypted.
     pub tls: Option<Arc<Tls>>,
-    /// What streams say first.
+    /// The headers that every stream starts with.
     pub handshake: Handshake,
 }
 
 /// Why a request got no answer.
 #[derive(Debug, thiserror::Error)]
 pub enum PeerError {
-    /// No stream stands, or it broke. The request may have arrived.
+    /// No stream is open, or it broke. The request may have arrived.
     #[error("no link to node {node}")]
     Down {
         /// The node.
@@ -80,14 +79,14 @@ pub struct Peers {
     local: NodeInfo,
     dial: Dial,
     detector: Arc<Detector>,
-    /// Between two signs of life.
+    /// The interval between heartbeats.
     beat: Duration,
     peers: Mutex<HashMap<u64, Arc<Peer>>>,
 }
 
 impl Peers {
-    /// No streams yet: the first use of a node opens one. A node that says nothing for `silence` is held to be lost, by
-    /// this one and, where they are set alike, by the others: this one says something three times in such a while.
+    /// Creates the set without streams; the first use of a node opens one. A node that is silent for `silence` counts
+    /// as lost. This node sends three heartbeats in that time, so peers with the same setting do not count it as lost.
     pub fn new(local: NodeInfo, dial: Dial, silence: Duration) -> Arc<Peers> {
         let (detector, beat) = (Detector::start(silence), silence / SILENT_BEATS);
         Arc::new(Peers { local, dial, detector, beat, peers: Mutex::default() })
@@ -103,7 +102,7 @@ impl Peers {
         &self.detector
     }
 
-    /// Tells where a node is now; memberships may hold an older address. The stream moves there.
+    /// Sets a node's current address and reconnects if it changed. Memberships may hold an older address.
     pub fn update(&self, node: NodeInfo) {
         if node.id == self.local.id {
             return;
@@ -115,7 +114,7 @@ impl Peers {
         }
     }
 
-    /// Tells where a node is now, if any shard here talks to it.
+    /// Like [`Peers::update`], but only if the node is already a peer.
     pub fn moved(&self, node: NodeInfo) {
         let known = self.peers.lock().expect("no holder panics").get(&node.id).cloned();
         if let Some(peer) = known {
@@ -123,7 +122,7 @@ impl Peers {
         }
     }
 
-    /// Whether a consensus stream to the node stands.
+    /// Whether a consensus stream to the node is open.
     pub fn reachable(&self, node: u64) -> bool {
         node == self.local.id
             || self.peers.lock().expect("no holder panics").get(&node).is_some_and(|p| p.link().is_some())
@@ -213,8 +212,8 @@ impl Peer {
         self.closed.load(Ordering::Acquire)
     }
 
-    /// Sends a request; the answer is awaited apart, so that appends can be pipelined in the order of these calls. An
-    /// append that waits for others has its time once it is on its way.
+    /// Queues a request. The response is awaited separately, so that appends can be pipelined in the order of these
+    /// calls. A queued append's timeout starts only once it is sent.
     pub(super) async fn send(
         &self,
         shard: ShardId,
@@ -267,7 +266,7 @@ impl Pending {
     /// Waits until it has left, then for its response.
     async fn response(&mut self) -> Result<Result<wire::ConsensusResponse, RecvError>, Elapsed> {
         if let Some(leaves) = &mut self.receipt.leaves {
-            // Not told: the link has ended, which the answer tells, too.
+            // If the sender was dropped, the link has closed, and awaiting the response reports that.
             if let Ok(arrives) = tokio::time::timeout_at(self.deadline, leaves).await? {
                 self.deadline = arrives + self.within;
             }

@@ -14,16 +14,17 @@ use super::network::{Client, InFlight};
 use super::tuning::CLOSE;
 use super::types::{LogId, Types};
 
-/// How long the news of a commit waits at most until a follower is told. Entries that leave in the second half of that
-/// take it along. Followers do not show what they apply, and a successor learns at its election what is committed, so
-/// nothing waits for it; and several entries that a follower applies at once cost it little more than one.
+/// The longest that a commit notice to a follower is delayed. Entries sent in the second half of that time carry it.
+///
+/// Nothing waits for the notice: followers do not expose what they apply, and a new leader learns the commit index at
+/// its election. Applying several entries at once also costs a follower little more than applying one.
 const RIDE: Duration = Duration::from_millis(160);
 
-/// The same for meta: what it says of leaders, placement and revoked tokens is looked up in each node's replica.
+/// The shorter delay for meta, because each node reads leaders, placement and revoked tokens from its own replica.
 const META_RIDE: Duration = Duration::from_millis(40);
 
-/// How long entries wait for their commit, with none meanwhile, until they are held to wait for a follower that catches
-/// up. More than the way to a far quorum, and far less than anybody's patience.
+/// If entries are pending and nothing commits for this long, the quorum is assumed to need a follower that is catching
+/// up. It exceeds the round trip to a distant quorum, and is far below any caller's timeout.
 const STALL: Duration = Duration::from_millis(300);
 
 /// An append that waits for room on the link, and what becomes of it.
@@ -37,10 +38,10 @@ pub(super) struct Pipeline<'s, S> {
     drained: bool,
     failed: bool,
     notices: CommitNotices<AppendEntriesRequest<Types>>,
-    /// After entries that were committed long ago, others wait until then.
+    /// The catch-up rate limit: after long-committed entries were sent, the next append waits until this time.
     rests_until: Option<Instant>,
     commits: Commits,
-    /// One at a time; answers to those before are taken meanwhile.
+    /// The one append that is being queued on the link. Responses to earlier ones are handled meanwhile.
     sending: Option<Sending<'s>>,
     in_flight: VecDeque<InFlight>,
 }
@@ -61,7 +62,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
         }
     }
 
-    /// The next answer; the last one that is no success ends it: openraft starts a new stream then.
+    /// Returns the next response. The first failure ends the pipeline, and openraft then starts a new stream.
     pub(super) async fn next(&mut self) -> Option<Result<StreamAppendResult<Types>, RPCError<Types>>> {
         if self.failed {
             return None;
@@ -106,7 +107,7 @@ impl<'s, S: Stream<Item = AppendEntriesRequest<Types>> + Unpin> Pipeline<'s, S> 
         Ok(None)
     }
 
-    /// Begins to send; none is being sent.
+    /// Starts sending an append. No other send may be in progress.
     fn send(&mut self, leaves: Option<Leaves<AppendEntriesRequest<Types>>>) {
         let client = self.client;
         self.sending = leaves.map(|Leaves { request, tells }| {
@@ -141,8 +142,8 @@ fn index(at: &Option<LogId>) -> u64 {
     at.as_ref().map_or(0, |at| at.index)
 }
 
-/// Whether commits go on while a follower catches up. Where there is no quorum without it they do not: then it is new
-/// entries that wait for the old ones, and the rate that spares those who talk would make them wait longer.
+/// Detects whether commits stall while a follower catches up. They do if the quorum needs that follower. New entries
+/// then wait for the old ones, and the rate limit that should protect live traffic would delay it instead.
 #[derive(Default)]
 struct Commits {
     /// How far the log was committed when entries were first seen to wait, and when that was.
@@ -182,13 +183,14 @@ async fn answered(in_flight: &mut VecDeque<InFlight>) {
     }
 }
 
-/// News of commits on their way.
+/// Delays commit notices, so that they can travel with later entries.
 ///
-/// An append without entries, once entries have gone out, only tells how far they are committed. It waits, and whatever
-/// leaves before may tell the same: a follower is sent, answers and is heard once for each entry instead of twice. What
-/// another append has told gets no answer of its own; openraft takes an answer for all that was asked before it.
-/// Entries that leave soon after a commit do not tell it yet. That needs no append of its own either: theirs is news to
-/// come, and a heartbeat tells all.
+/// Once entries have been sent, an empty append only advances the commit index. It is held back, and an append sent in
+/// the meantime can carry the same index: this costs one round trip per entry instead of two. The replaced append gets
+/// no response, as openraft lets one response cover all earlier requests.
+///
+/// Entries sent soon after a commit do not carry its index yet. That needs no extra append either: their own commit
+/// brings another notice, and a heartbeat always carries the current index.
 struct CommitNotices<R> {
     /// How long news waits at most.
     ride: Duration,
@@ -202,14 +204,14 @@ struct CommitNotices<R> {
     waits: Option<R>,
 }
 
-/// An append that is to leave, and up to where it tells that entries are committed.
+/// An append that is ready to send, and the commit position that it carries.
 #[derive(Debug, PartialEq)]
 struct Leaves<R> {
     request: R,
     tells: Option<LogId>,
 }
 
-/// An append, as far as the rule goes.
+/// The parts of an append that `CommitNotices` needs.
 trait Append {
     fn has_entries(&self) -> bool;
     fn committed(&self) -> Option<LogId>;
@@ -230,7 +232,7 @@ impl<R: Append> CommitNotices<R> {
         CommitNotices { ride, streams: false, told: None, since: None, waits: None }
     }
 
-    /// Takes the next request; what is to leave now.
+    /// Accepts the next request, and returns the append to send now, if any.
     fn take(&mut self, request: R, now: Instant) -> Option<Leaves<R>> {
         if !self.streams {
             self.streams = request.has_entries();
@@ -253,12 +255,12 @@ impl<R: Append> CommitNotices<R> {
         Leaves { request, tells: self.told }
     }
 
-    /// When what waits must leave.
+    /// The deadline for sending the held append.
     fn leaves_at(&self) -> Option<Instant> {
         self.waits.as_ref().and(self.since).map(|since| since + self.ride)
     }
 
-    /// What waits leaves.
+    /// Releases the held append.
     fn leave(&mut self) -> Option<Leaves<R>> {
         self.waits.take().map(|request| self.tell(request))
     }

@@ -12,10 +12,9 @@ use super::timings::Timings;
 #[derive(Debug)]
 pub struct Progress {
     applied: watch::Sender<(u64, u64)>,
-    /// Its root is a dozen hashes away, and seldom asked for.
+    /// Kept as a frontier, because the root costs a dozen hashes and is rarely needed.
     record: Mutex<Frontier>,
-    /// How many entries the record had when this node began to apply more, and how many bytes of rows it had written
-    /// then.
+    /// The baseline for `entry_bytes`: the record's size and the row bytes written when this node began to apply.
     began: Mutex<(u64, u64)>,
     timings: Arc<Timings>,
 }
@@ -38,13 +37,12 @@ impl Progress {
         &self.timings
     }
 
-    /// From here on it is applied what is applied, bytes of rows having been written so far.
+    /// Sets the baseline for `entry_bytes`: the record's size, and the row bytes written so far.
     pub(super) fn begin(&self, entries: u64, written: u64) {
         *self.began.lock().expect("no holder panics") = (entries, written);
     }
 
-    /// What an entry of the record weighs in rows, by those that were applied since the beginning; none if there were
-    /// none.
+    /// The average row bytes per record entry since the baseline, or `None` if no entry was applied since.
     pub fn entry_bytes(&self, written: u64) -> Option<f64> {
         let (entries, before) = *self.began.lock().expect("no holder panics");
         let size = self.record.lock().expect("no holder panics").size();
@@ -62,12 +60,12 @@ impl Progress {
         self.applied.subscribe()
     }
 
-    /// How many entries the record has there.
+    /// The size of the record at the last applied entry.
     pub fn record_size(&self) -> u64 {
         self.record.lock().expect("no holder panics").size()
     }
 
-    /// The record's head there.
+    /// The head of the record at the last applied entry.
     pub fn record(&self) -> RecordHead {
         let record = self.record.lock().expect("no holder panics").clone();
         RecordHead { size: record.size(), root: record.root() }

@@ -7,7 +7,7 @@ use bytes::Bytes;
 use hansard_domain::meta::{MetaBatch, MetaOutcome};
 use hansard_domain::{Batch, Outcome};
 
-/// A batch in the form in which it is decided upon.
+/// A decoded batch, as the state machine applies it.
 #[derive(Clone, Debug)]
 pub enum Decoded {
     /// For a shard of rooms.
@@ -22,9 +22,9 @@ pub enum Decoded {
 pub struct Proposal {
     /// The log payload: its kind, then the encoded batch.
     pub payload: Bytes,
-    /// The batch, where it was made here.
+    /// The decoded batch, if this node proposed it.
     pub decoded: Option<Decoded>,
-    /// The spans of its commands that are traced, of which each sees the apply; none while nothing is traced.
+    /// The tracing spans of its traced commands. Each gets a child span for the apply.
     pub spans: Vec<tracing::Span>,
 }
 

@@ -22,7 +22,7 @@ pub struct ReadAcks {
 }
 
 impl ReadAcks {
-    /// A round of reads begins: only appends that leave from now on tell it that this node leads.
+    /// Starts a read round. Only appends sent from now on can confirm this node's leadership for it.
     pub fn ask(&self) -> Round {
         self.asked.fetch_add(1, Ordering::SeqCst) + 1
     }
@@ -32,7 +32,7 @@ impl ReadAcks {
         self.asked.load(Ordering::SeqCst)
     }
 
-    /// A node follows the leader of that term, or did when it got an append that had left at that round.
+    /// Records that `node` accepted an append from the leader of `term` that was sent in round `left`.
     pub(super) fn taken(&self, node: u64, term: u64, left: Round) {
         self.taken.send_if_modified(|taken| {
             let newest = taken.entry(node).or_default();
@@ -53,7 +53,7 @@ impl ReadAcks {
             };
             voters.iter().all(|voters| voters.iter().filter(follows).count() > voters.len() / 2)
         };
-        // The sender is this one's own.
+        // This cannot fail, because `self` owns the sender.
         let _ = self.taken.subscribe().wait_for(confirmed).await;
     }
 }

@@ -26,12 +26,12 @@ use super::{
     wire as convert,
 };
 
-/// How long a peer may take to say what it has: a connection of its own over a link that others' entries fill.
+/// The timeout for a snapshot offer. It allows for opening a connection over a link that other shards' entries
+/// saturate.
 const OFFER: Duration = Duration::from_secs(15);
 /// Chunks read ahead of the network, at most 1 MiB each.
 const AHEAD: usize = 2;
-/// Chunks that a receiver compares with its rows at once: 4 MiB, which it reads in a few milliseconds, and one way
-/// there and back.
+/// How many chunks the receiver compares with its rows per round trip: 4 MiB, which it reads in a few milliseconds.
 const COMPARED: usize = 32;
 
 /// A snapshot on its way to a peer, over one connection.
@@ -115,12 +115,12 @@ pub(super) fn from_taken(taken: SnapshotProgress) -> wire::SnapshotTaken {
     wire::SnapshotTaken { chunks: taken.chunks, crc: taken.crc }
 }
 
-/// None is nothing.
+/// Converts progress from the wire; a missing value means that nothing was received.
 pub(super) fn to_taken(taken: Option<wire::SnapshotTaken>) -> SnapshotProgress {
     taken.map(|taken| SnapshotProgress { chunks: taken.chunks, crc: taken.crc }).unwrap_or_default()
 }
 
-/// Its end.
+/// The message that ends a snapshot, with its chunk count and checksum.
 pub(super) fn tail(taken: SnapshotProgress) -> wire::SnapshotTail {
     wire::SnapshotTail { chunks: taken.chunks.into(), crc: taken.crc }
 }
@@ -128,9 +128,9 @@ pub(super) fn tail(taken: SnapshotProgress) -> wire::SnapshotTail {
 /// What a peer has of a snapshot.
 pub(super) struct Offered {
     taken: SnapshotProgress,
-    /// Up to this row it has others to compare with.
+    /// The receiver has rows to compare with up to this key.
     comparable: Bytes,
-    /// Those of the chunks that it was asked about, by their places.
+    /// The positions in the offer of the chunks that the receiver already has.
     same: Vec<u32>,
 }
 
@@ -139,7 +139,7 @@ pub(super) fn from_print(print: ChunkPrint) -> wire::SnapshotPrint {
     wire::SnapshotPrint { number, first: first.into(), last: last.into(), sha256: Bytes::copy_from_slice(&hash) }
 }
 
-/// What is read of a snapshot, and how it leaves.
+/// Reads a snapshot's chunks and feeds them to the stream.
 struct Feed<'s, 'a> {
     sending: &'s mut Sending<'a>,
     transfers: &'s Transfers,
@@ -149,8 +149,8 @@ struct Feed<'s, 'a> {
 }
 
 impl Feed<'_, '_> {
-    /// Reads chunks as fast as they are taken, and no faster than is allowed. Ends early, and well, when the other side
-    /// has stopped taking them.
+    /// Sends chunks as fast as the receiver and the rate limit allow. Returns `Ok` early if the receiver stops
+    /// accepting them.
     async fn run(
         mut self,
         head: wire::SnapshotHead,
@@ -198,7 +198,7 @@ impl Feed<'_, '_> {
                 && let Some(print) = ChunkPrint::of(&rows).map_err(|error| unread(&error))?
             {
                 if print.first > self.comparable {
-                    // What comes from here on the receiver has never had.
+                    // The receiver has no rows beyond this key, so comparing stops.
                     self.comparable.clear();
                 }
                 places.push(chunks.len());

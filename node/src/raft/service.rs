@@ -45,7 +45,7 @@ pub trait Groups: Send + Sync + 'static {
     fn floor(&self, shard: ShardId) -> Option<LogId>;
 }
 
-/// Serves one peer's stream, which stands until it ends.
+/// Serves one peer's consensus stream, which the failure detector counts as open until it ends.
 #[expect(clippy::disallowed_methods, reason = "ends with the peer's stream")]
 pub fn consensus<G: Groups>(
     groups: Arc<G>,
@@ -60,7 +60,7 @@ pub fn consensus<G: Groups>(
         while let Some(Ok(request)) = requests.next().await {
             dispatcher.standing.heard();
             if request == wire::ConsensusRequest::default() {
-                // No more than a sign of life.
+                // An empty request is only a heartbeat.
                 continue;
             }
             if dispatcher.take(request).await.is_err() {
@@ -126,7 +126,7 @@ impl<G: Groups> Dispatcher<G> {
             Err(mpsc::error::TrySendError::Full(_)) => return self.refuse(id, "too many appends under way").await,
             Err(mpsc::error::TrySendError::Closed((_, append))) => append,
         };
-        // The group it belonged to has stopped; this is the one that runs now.
+        // The queue belonged to a group that has stopped. Start a new one for the current group.
         let queue = start_appends(group, self.answers.clone());
         let sent = queue.try_send((id, append));
         self.appends.insert(shard, queue);
@@ -248,7 +248,8 @@ async fn serve(group: &Group, detector: &Detector, shard: ShardId, floor: Option
     answer.unwrap_or_else(Answer::Unavailable)
 }
 
-/// Denies a vote to who lacks what the replica had that was here before: it counts as this one's own log.
+/// Denies a vote to a candidate whose log ends before `floor`. What the previous replica on this node had counts as
+/// this replica's own log.
 async fn deny(group: &Group, floor: Option<LogId>) -> Result<Answer, String> {
     let vote = group.with_raft_state(|state| *state.vote_ref()).await.map_err(text)?;
     Ok(Answer::Vote(convert::from_vote_response(&VoteResponse::new(vote, floor, false))))

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hansard_domain::{Batch, News, RoomEvent, ShardId};
 
-/// What was applied, of which the events are made on demand.
+/// The result of an apply, from which events are built on demand.
 #[derive(Debug, Default)]
 pub struct Applied {
     pub(super) batches: Vec<Arc<Batch>>,

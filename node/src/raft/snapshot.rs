@@ -59,8 +59,8 @@ pub struct SnapshotBuilder {
 }
 
 impl SnapshotBuilder {
-    /// Of the state as it is applied now. Consensus hears of it when the log need not be kept for an older one any more
-    /// that is sent: it would purge what follows that.
+    /// Creates a builder for the state as applied now. It reports the snapshot to openraft only once no transfer of an
+    /// older one needs the log, because openraft would purge the entries that follow the older one.
     pub(super) fn new(store: ShardStore, cache: &Arc<SnapshotCache>) -> SnapshotBuilder {
         let mark = store.rows().applied();
         SnapshotBuilder { store, mark, cache: Arc::downgrade(cache) }

@@ -14,7 +14,7 @@ use hansard_storage::{ShardStore, SnapshotError, SnapshotSource};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
-/// How often it is asked whether the log is still to be kept. A log of 100 MB/s takes that much meanwhile.
+/// How often to check whether the log must still be kept. At 100 MB/s the log grows by 100 MB in between.
 const LOOK: Duration = Duration::from_secs(1);
 
 /// One shard's snapshot, if there is one. It goes with the shard's state machine, even if tasks still wait for it.
@@ -25,12 +25,12 @@ pub(super) struct SnapshotCache {
     held: watch::Sender<usize>,
     /// When a follower last made progress with a snapshot, or with the log that follows it.
     moved: Mutex<Instant>,
-    /// How long the log waits for who does not get on.
+    /// How long the log is kept for a follower that makes no progress.
     keep: Duration,
     chunk_bytes: usize,
 }
 
-/// One that was interrupted, and how many times one was: a timer clears only what it was set for.
+/// The snapshot of an interrupted transfer. The counter ensures that a timer clears only the interruption that set it.
 #[derive(Default)]
 struct Interrupted {
     outgoing: Option<Arc<Outgoing>>,
@@ -43,7 +43,7 @@ pub struct Outgoing {
     /// The feature level of its rows.
     pub(super) level: u64,
     cache: Weak<SnapshotCache>,
-    /// From the first node on that takes it.
+    /// The hold on the log, taken when the first follower starts to receive the snapshot.
     hold: OnceLock<Arc<Hold>>,
 }
 
@@ -70,7 +70,7 @@ impl Drop for Hold {
 pub(super) struct Delivered(Mutex<HashMap<u64, Arc<Hold>>>);
 
 impl Delivered {
-    /// A node has taken one, and is to take the log, too; until it gets on no more for so long.
+    /// Keeps the log for a node that has installed a snapshot, until it catches up or makes no progress for `keep`.
     #[expect(clippy::disallowed_methods, reason = "ends with the hold on the log")]
     pub(super) fn to(self: &Arc<Self>, node: u64, outgoing: &Outgoing, keep: Duration) {
         let hold = outgoing.hold();
@@ -87,7 +87,7 @@ impl Delivered {
         drop(before);
     }
 
-    /// A node that has taken one gets on with the log.
+    /// Records that such a node has made progress with the log.
     pub(super) fn gets_on(&self, node: u64) {
         let cache = lock(&self.0).get(&node).and_then(|hold| hold.0.upgrade());
         if let Some(cache) = cache {
@@ -95,7 +95,7 @@ impl Delivered {
         }
     }
 
-    /// A node has the log.
+    /// Releases the hold of a node that has caught up.
     pub(super) fn caught_up(&self, node: u64) {
         self.forget(node, |_| true);
     }
@@ -113,13 +113,13 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 impl SnapshotCache {
-    /// The log waits so long for who does not get on; snapshots are cut into chunks of so many bytes.
+    /// Creates an empty cache. The log is kept for `keep` after the last progress, and chunks have `chunk_bytes` bytes.
     pub(super) fn new(keep: Duration, chunk_bytes: usize) -> Arc<SnapshotCache> {
         let (held, moved) = (watch::Sender::new(0), Mutex::new(Instant::now()));
         Arc::new(SnapshotCache { current: Mutex::default(), kept: Mutex::default(), held, moved, keep, chunk_bytes })
     }
 
-    /// The snapshot that is here, if the log still goes on from it; else one of the rows as they are now.
+    /// Returns the cached snapshot if the log still continues from it, or else a new one of the current rows.
     pub(super) fn current(self: &Arc<Self>, store: &ShardStore) -> Result<Arc<Outgoing>, SnapshotError> {
         let mut current = lock(&self.current);
         let purged = store.log().bounds().purged.map(|(_, index)| index);
@@ -142,13 +142,14 @@ impl SnapshotCache {
     }
 }
 
-/// Waits as long as the log has to be kept for a snapshot: until no follower needs one, or those who do have not got on
-/// for long, or the disk has no room for it. A follower that is cut off by that is told by later rows what has changed;
-/// see [`ShardStore::same_chunk`].
+/// Waits until the log need not be kept for a snapshot any more.
+///
+/// That is when no follower needs it, when none has made progress for `keep`, or when the disk has no room. A follower
+/// that is cut off this way gets the changed rows from a later snapshot; see [`ShardStore::same_chunk`].
 pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
     let begun = Instant::now();
     loop {
-        // It goes with the shard's state machine.
+        // The cache is dropped with the shard's state machine.
         let Some((mut held, stands, keep)) =
             cache.upgrade().map(|cache| (cache.held.subscribe(), cache.stands_for(), cache.keep))
         else {
@@ -169,8 +170,8 @@ pub(super) async fn released(cache: &Weak<SnapshotCache>, store: &ShardStore) {
 }
 
 impl Outgoing {
-    /// A follower is receiving it: the log that follows it is kept from now on. Not before: nodes that are away are
-    /// tried again and again.
+    /// Keeps the log that follows this snapshot. Called only once a follower responds, because unreachable nodes are
+    /// retried indefinitely.
     pub(super) fn hold(&self) -> Arc<Hold> {
         let hold = || {
             if let Some(cache) = self.cache.upgrade() {
@@ -200,7 +201,7 @@ impl Outgoing {
         }
     }
 
-    /// Its sending, which a follower had begun to receive, was interrupted: it is kept for a while.
+    /// Keeps the snapshot for `keep` after an interrupted transfer, so that the next attempt can resume.
     #[expect(clippy::disallowed_methods, reason = "a timer")]
     pub(super) fn interrupted(self: Arc<Self>, keep: Duration) {
         let Some(cache) = self.cache.upgrade() else { return };

@@ -134,7 +134,7 @@ impl StateMachine {
         Ok(())
     }
 
-    /// Applies a group, commits its rows with its mark, and only then answers and tells.
+    /// Applies a group and commits its rows with the applied mark. Only then does it answer callers and publish events.
     fn commit(&mut self, group: Group) -> io::Result<()> {
         let Some(last) = group.last else { return Ok(()) };
         let (term, index) = parts(&last);

@@ -26,11 +26,11 @@ pub trait Stores: Groups {
     /// The store, unless the shard is not here.
     fn store(&self, shard: ShardId) -> Option<ShardStore>;
 
-    /// The bounds that this node keeps.
+    /// This node's limits on snapshot transfers.
     fn transfers(&self) -> Arc<Transfers>;
 }
 
-/// Tells how much of a snapshot is here, and which of its next chunks.
+/// Reports how much of a snapshot was already received, and which of the offered chunks match local rows.
 ///
 /// # Errors
 /// `UNAVAILABLE`: the shard is not served here, or its rows can't be read. `INVALID_ARGUMENT`: not an offer.
@@ -52,7 +52,7 @@ pub fn offer_snapshot<S: Stores>(
     Ok(wire::OfferSnapshotResponse { taken, comparable, same })
 }
 
-/// A chunk whose rows are here.
+/// Builds the chunk from local rows, if they match its fingerprint.
 fn same_chunk(store: &ShardStore, print: wire::SnapshotPrint) -> Result<Option<Bytes>, Status> {
     let hash = <[u8; 32]>::try_from(&print.sha256[..]).map_err(|_| Status::invalid_argument("not a SHA-256"))?;
     let print = ChunkPrint { number: print.number, first: print.first.into(), last: print.last.into(), hash };
@@ -120,7 +120,7 @@ pub(super) struct Head {
     pub(super) shard: ShardId,
     pub(super) vote: Vote,
     pub(super) meta: SnapshotMeta,
-    /// The chunks before those that follow.
+    /// The chunks received in an earlier attempt, after which this one resumes.
     pub(super) after: SnapshotProgress,
     /// The feature level of the rows.
     pub(super) level: u64,

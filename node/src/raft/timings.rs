@@ -2,7 +2,7 @@
 
 use hansard_storage::Durations;
 
-/// Of all shards of a node.
+/// The commit and apply latencies of all shards on a node.
 #[derive(Debug, Default)]
 pub struct Timings {
     /// From a leader's proposal of an entry until a quorum has it and it is applied here.

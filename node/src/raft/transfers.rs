@@ -13,36 +13,35 @@ use tokio::time::{Instant, sleep_until};
 /// would not end sooner, as all share one rate; the last would only be older when it ends.
 const SENT_AT_ONCE: usize = 2;
 
-/// How many times as fast rows may pass that the receiver has already: they cost both ends a look at the disk, and no
-/// network.
+/// The rate multiplier for rows that the receiver already has. They cost a disk read at both ends, but no network.
 const SAME_PASS_FASTER: usize = 4;
 
-/// The longest that old entries wait for those of other shards. A second: with hundreds of shards behind, the rate is
-/// not held.
+/// The longest that catch-up entries wait for those of other shards. With hundreds of shards behind, this cap lets the
+/// rate be exceeded.
 const LONGEST_PAUSE: Duration = Duration::from_secs(1);
 
-/// Bytes of old entries that may be sent for each byte of new ones, whatever the rate: with fewer than one no follower
-/// would catch up with those who talk faster than it.
+/// The bytes of catch-up entries allowed per byte of new entries, on top of the rate. Below one, a follower could never
+/// catch up with writes that exceed the rate.
 const OLD_FOR_NEW: u64 = 2;
 
-/// The bounds of one node.
+/// One node's limits on catch-up traffic.
 pub struct Transfers {
-    /// What is sent.
+    /// Paces outgoing snapshots.
     pub(super) sending: Arc<Pacer>,
-    /// What is taken in.
+    /// Paces incoming snapshots.
     pub(super) taking: Arc<Pacer>,
-    /// Old entries of the log that are sent.
+    /// Paces the log entries sent to followers that catch up.
     history: Arc<Pacer>,
     slots: Arc<Semaphore>,
     /// How long what is left of an interrupted transfer is kept, at either end.
     pub(super) keep: Duration,
-    /// The log that is sent, where these are the bounds of one shard.
+    /// The shard's log, if this value was made by [`Transfers::of_shard`].
     log: Option<ShardLog>,
 }
 
 impl Transfers {
-    /// So many bytes a second of snapshots are sent, and as many taken in, and as many of old entries sent; interrupted
-    /// transfers may go on for so long.
+    /// Creates the limits. `bytes_per_second` applies separately to snapshots sent, snapshots received and catch-up
+    /// entries sent. An interrupted transfer can resume within `keep`.
     pub fn new(bytes_per_second: u64, keep: Duration) -> Arc<Transfers> {
         let pacer = || Arc::new(Pacer::new(bytes_per_second));
         let slots = Arc::new(Semaphore::new(SENT_AT_ONCE));
@@ -81,23 +80,24 @@ impl Transfers {
         self.taking.passed.load(Ordering::Relaxed)
     }
 
-    /// Entries are sent that a follower lacks for long: when the next of them may follow. A follower that took all that
-    /// it lacks as fast as it can would keep the disks and processors from those who talk.
+    /// Accounts for catch-up entries that were sent, and returns when the next may follow. An unthrottled catch-up
+    /// would take disk and CPU time from live traffic.
     pub(super) fn history(&self, now: Instant, bytes: usize) -> Instant {
         let latest = now + LONGEST_PAUSE;
         let next = self.history.turn(now, bytes) + self.history.time_of(bytes as u64);
-        // What the rate was exceeded by is no debt: the remaining transfers would pay for all.
+        // Excess over the rate is not carried forward, or the remaining transfers would pay for all of it.
         self.history.free_by(latest);
         self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
         next.min(latest)
     }
 
-    /// Entries are sent for which those who talk wait: no rate holds them up, and they hold up nobody's.
+    /// Accounts for catch-up entries that live writes are waiting for. They are not throttled and do not delay other
+    /// transfers.
     pub(super) fn awaited_history(&self, bytes: usize) {
         self.history.passed.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// New entries are sent, which lets old ones pass: see [`OLD_FOR_NEW`].
+    /// Accounts for new entries, which earn credit for catch-up entries: see [`OLD_FOR_NEW`].
     pub(super) fn live(&self, bytes: usize) {
         self.history.earn(OLD_FOR_NEW * bytes as u64);
     }
@@ -118,8 +118,8 @@ impl Transfers {
     }
 }
 
-/// Lets bytes through at a rate: each caller waits until those before have had their time. Never more than the rate
-/// over any time, and one chunk.
+/// A rate limiter for bytes: each caller waits until the earlier callers' time has passed. Over any interval it exceeds
+/// the rate by at most one chunk.
 #[derive(Debug)]
 pub(super) struct Pacer {
     bytes_per_second: u64,
@@ -139,7 +139,7 @@ impl Pacer {
         self.passed.fetch_add(bytes as u64, Ordering::Relaxed);
     }
 
-    /// The same for rows of a snapshot that need not travel.
+    /// Like `pass`, at a higher rate, for snapshot rows that the receiver already has.
     pub(super) async fn pass_same(&self, bytes: usize) {
         sleep_until(self.turn(Instant::now(), bytes / SAME_PASS_FASTER)).await;
     }

@@ -5,46 +5,47 @@ use std::time::Duration;
 
 use openraft::{Config, ConfigError, SnapshotPolicy, StepDownPolicy};
 
-/// A follower that lacks more entries than this catches up; another one keeps up. Half a second of a busy shard.
+/// A follower that lacks more entries than this counts as catching up. It is half a second of a busy shard's entries.
 pub const CLOSE: u64 = 64;
 
 /// Timing and bounds of all Raft groups of a node.
 #[derive(Clone, Debug)]
 pub struct Tuning {
-    /// Between two signs of life that a node gives each other node, whatever it leads. 250 ms: three of them are
-    /// `silence`.
+    /// The interval between heartbeats to every other node, whether or not this node leads a shard. 250 ms: three of
+    /// them make up `silence`.
     pub heartbeat: Duration,
-    /// A follower that hears nothing stands for election after the leader's lease and a random time between these two. 1 s to
-    /// 1.5 s: a machine whose CPU is stolen for half a second holds no needless election. Lost nodes are replaced sooner.
+    /// A follower that hears nothing stands for election after the leader's lease plus a random time between this and
+    /// `election_max`. 1 s to 1.5 s, so that half a second of CPU steal causes no needless election. Lost nodes are
+    /// replaced sooner.
     pub election_min: Duration,
     /// See `election_min`. Also the leader's lease: without a quorum's answer for so long it stops serving.
     pub election_max: Duration,
     /// A node from which nothing came for so long is held to be lost, and its leaderships are taken over as soon as a
     /// majority holds it lost. Three heartbeats: one may be late and one lost.
     pub silence: Duration,
-    /// How long one consensus request waits for its answer before the link is held to be slow; an append from when it
-    /// is on its way, with the time that what left before it may take.
+    /// The timeout of one consensus request. For an append it starts at sending, and is extended by the transit time of
+    /// the data sent before it.
     pub request_timeout: Duration,
     /// How long a proposal waits for its commit before its outcome is told to be unknown.
     pub propose_timeout: Duration,
     /// How long one attempt to send a snapshot and to have it installed may take; the next goes on where it stopped.
     /// 1,000 s: a receiver that takes chunks ever more slowly is not waited for all day.
     pub snapshot_timeout: Duration,
-    /// How long what is left of an interrupted snapshot is kept for the next attempt, at either end, and how long the
-    /// log waits for one that does not get on. 5 min: a node restarts in less. The sender keeps old rows and the log
-    /// meanwhile, the receiver what has come.
+    /// How long both ends keep an interrupted snapshot for the next attempt, and how long the log is kept for a
+    /// transfer that makes no progress. 5 min: a node restarts in less. Meanwhile the sender keeps old rows and the
+    /// log, and the receiver keeps what it has received.
     pub snapshot_keep: Duration,
     /// Bytes of snapshots that a node sends in a second, as many that it takes in, and as many of log entries that it
     /// sends to followers which catch up, of all shards together. 24 MiB: a fraction of what disks, networks and
     /// processors do, so that messages go on beside it, and still 55,000 messages/s of 200 bytes by snapshot and 75,000
     /// by the log.
     pub snapshot_bytes_per_second: u64,
-    /// Bytes of a snapshot's chunks. 128 KiB: a receiver that has rows of an earlier time finds most of the chunks
-    /// among them, as new rows change one for each room and for each person in it. Smaller ones cost memory, 100 bytes
-    /// each while the snapshot is sent.
+    /// The size of a snapshot chunk in bytes. 128 KiB: a receiver with older rows already has most chunks, as new rows
+    /// change only one chunk per room and per member. Smaller chunks cost more memory, 100 bytes each during the
+    /// transfer.
     pub snapshot_chunk_bytes: usize,
-    /// A snapshot (a flush, and leave to purge the log) every so many entries. At 50 commands an entry that is 500,000
-    /// commands, which apply again in a few seconds after a restart.
+    /// The number of entries between snapshots. A snapshot is a flush that allows the log to be purged. At 50 commands
+    /// per entry that is 500,000 commands, which replay in a few seconds after a restart.
     pub snapshot_entries: u64,
     /// Entries kept below a snapshot, so that a follower which was away for a moment needs no snapshot.
     pub keep_entries: u64,
@@ -55,8 +56,8 @@ pub struct Tuning {
     /// Memory of one shard for rooms, members and newest requests that are used again and again, in bytes. 16 MiB:
     /// 9,000 rooms and four members of each.
     pub shard_cache_bytes: usize,
-    /// Appends under way to one follower of one shard. Three entries are under way at a proposer, and as many again
-    /// while their commits are told.
+    /// The most appends in flight to one follower of one shard. A proposer has three entries in flight, and their
+    /// commit notices need as many again.
     pub appends_in_flight: usize,
     /// Bytes of entries in one append. Below gRPC's message limit, and above one full entry.
     pub append_bytes: usize,
@@ -109,10 +110,10 @@ impl Tuning {
         let heartbeat = millis(self.heartbeat);
         let config = Config {
             cluster_name: group.to_owned(),
-            // Nodes are watched by their signs of life. A group's own heartbeats only renew its leader's lease, and
-            // each shard pays for them and for openraft's clock, which ticks five times as often: half as many cost an
-            // idle node a third less. It is also how long a heartbeat's answer may take, so it must exceed the round
-            // trip to the nearest quorum.
+            // Node heartbeats detect failures; a group's own heartbeats only renew its leader's lease. Each shard pays
+            // for them and for openraft's clock, which ticks five times as often, so halving them cuts an idle node's
+            // cost by a third. The interval is also the heartbeat's timeout, so it must exceed the round trip to the
+            // nearest quorum.
             heartbeat_interval: heartbeat * 2,
             // A follower that has just answered an append needs no heartbeat.
             heartbeat_min_interval: Some(heartbeat / 2),
@@ -134,10 +135,10 @@ impl Tuning {
             state_machine_channel_size: Some(256),
             // Followers get an entry while the leader still syncs it.
             broadcast_submitted_on_append: Some(true),
-            // A leader that restarts has applied less than it had told: it must be elected, and so learn what is
-            // committed.
+            // A restarted leader may have applied less than it had acknowledged. It must be elected again, and so learn
+            // what is committed.
             enable_leader_restore: Some(false),
-            // A node that comes back from a cut does not raise the term under a healthy leader.
+            // A node that returns from a partition does not raise the term under a healthy leader.
             enable_pre_vote: Some(true),
             removed_leader_step_down: StepDownPolicy::After(heartbeat),
             backoff: "50ms 100ms 200ms ...1s".to_owned(),

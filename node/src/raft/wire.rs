@@ -46,7 +46,7 @@ pub(super) fn to_log_id(id: wire::LogId) -> LogId {
     log_id(id.term, id.index)
 }
 
-/// To the wire, telling that entries up to `committed` are. Entries go as the log's own frames.
+/// Encodes an append with `committed` as its commit position. Entries are sent as the log's own frames.
 pub(super) fn from_append(request: &AppendEntriesRequest<Types>, committed: Option<LogId>) -> wire::Append {
     wire::Append {
         vote: Some(from_vote(&request.vote)),
@@ -61,8 +61,8 @@ pub(super) fn to_append(append: wire::Append) -> Result<AppendEntriesRequest<Typ
     let previous = append.previous.map(to_log_id);
     let mut entries: Vec<Entry> = Vec::with_capacity(append.entries.len());
     for frame in append.entries {
-        // A copy: what gRPC took in is larger, and would stay as long as the log keeps the entry in memory, by its own
-        // length.
+        // Copied, because a slice would keep gRPC's larger receive buffer alive for as long as the log caches the
+        // entry, and the cache accounts only for the entry's own length.
         let stored = LogEntry::decode(Bytes::copy_from_slice(&frame)).map_err(|error| WireError(error.to_string()))?;
         let entry = Entry::from_stored(stored).map_err(|error| WireError(error.to_string()))?;
         let before = entries.last().map(Entry::position).or(previous);

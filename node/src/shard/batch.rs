@@ -13,8 +13,8 @@ use crate::clocks::Clocks;
 use crate::raft::entry::batch_payload;
 use crate::raft::{Decoded, Outcomes, Proposal};
 
-/// What a proposer takes time and salts from: the node's clock, as the others see it, and its dice. Read once for each
-/// entry.
+/// The proposer's sources of timestamps and salts: the node's clock, checked against its peers, and its random
+/// generator. Both are read once per entry.
 #[derive(Clone)]
 pub(super) struct Seams {
     pub(super) clocks: Arc<Clocks>,
@@ -22,7 +22,7 @@ pub(super) struct Seams {
 }
 
 impl Seams {
-    /// The time of day, for what is no entry's stamp.
+    /// The wall-clock time, for uses other than stamping an entry.
     pub(super) fn now_us(&self) -> i64 {
         self.clocks.clock().now_us()
     }
@@ -35,19 +35,19 @@ impl Seams {
     }
 }
 
-/// A kind of command that proposals are made of.
+/// A kind of command that can be batched into a log entry.
 pub(super) trait Item: Send + Sync + Sized + 'static {
-    /// What becomes of one.
+    /// The result of applying one command.
     type Outcome: Send + Sync + 'static;
-    /// How many fit into one entry.
+    /// The most commands that fit into one entry.
     const MAX_COMMANDS: usize;
-    /// Who wants it.
+    /// The person who issued the command.
     fn actor(&self) -> PersonId;
     /// A bound on the bytes that it takes in an entry.
     fn size(&self) -> usize;
-    /// The entry that holds these, in this order, all of that time.
+    /// Builds one log entry from `items`, in order, all stamped with `stamp_us`.
     fn entry(items: Vec<Self>, stamp_us: i64, seams: &Seams) -> Proposal;
-    /// The outcomes of an entry, in order; perhaps more behind them, for which nobody waits.
+    /// The outcomes of an entry, in order. Extra outcomes, which no caller awaits, may follow those of the items.
     ///
     /// # Panics
     /// If they are of another kind: a shard has one state machine.
@@ -64,11 +64,11 @@ pub(super) struct Permitted {
     pub(super) rule: u16,
     /// The version of the rule book that it was judged by; 0 without one, and for what no book speaks of.
     pub(super) book: u64,
-    /// Whom it tells that it mentions them.
+    /// The people to notify of a mention.
     pub(super) mentioned: Vec<PersonId>,
-    /// What reviewers have to do with it.
+    /// The command's effect on the review queue, if any.
     pub(super) review: Option<Box<Review>>,
-    /// What somebody who is absent answers to it: in the same entry, so that both are committed or neither.
+    /// An absent recipient's auto-reply. It goes into the same entry, so that both commit or neither does.
     pub(super) answer: Option<Box<Permitted>>,
 }
 
@@ -98,8 +98,8 @@ impl Item for Permitted {
     }
 
     fn entry(mut items: Vec<Permitted>, stamp_us: i64, seams: &Seams) -> Proposal {
-        // Behind all others, so that nobody's outcome has another place. Where an entry is full, the next message is
-        // answered.
+        // Auto-replies go last, so that the other outcomes keep their positions. A reply that does not fit into the
+        // entry is dropped; the next message triggers it again.
         let room = MAX_BATCH_COMMANDS - items.len();
         let answers: Vec<_> = items.iter_mut().filter_map(|item| item.answer.take()).take(room).collect();
         items.extend(answers.into_iter().map(|answer| *answer));
@@ -142,7 +142,7 @@ impl Item for MetaCommand {
         self.encode().len()
     }
 
-    /// Whoever made the command, the leader stamps it.
+    /// The leader sets the timestamp and the salt, wherever the command was created.
     fn entry(items: Vec<MetaCommand>, stamp_us: i64, seams: &Seams) -> Proposal {
         let salts = seams.salts(items.len());
         let stamped = |(command, salt)| MetaCommand { stamp_us, salt, ..command };

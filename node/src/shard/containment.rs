@@ -13,15 +13,16 @@ use super::request::ProposeRequest;
 const AT_ONCE: usize = 256;
 
 impl ShardHandle {
-    /// Refuses what the brake holds back, unless it was done before. Apply has the last word, and remembers it: an
-    /// earlier try may still be on its way, and replicas do not count.
+    /// Refuses a command that the brake holds back, unless it was already committed. The refusal goes through the log,
+    /// so that apply decides and remembers it: an earlier attempt may still be in flight, and replicas do not keep the
+    /// brake's counts.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
     pub async fn hold_back(&self, request: ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         let content = Content::decode(&request.content).unwrap_or_default();
         if check(self.level(), request.actor, &request.action, &content).is_err() {
-            // It is refused for what it is.
+            // The command is invalid anyway, so the normal path refuses it for that reason.
             return self.submit(request).await;
         }
         self.ready()?;
@@ -30,8 +31,8 @@ impl ShardHandle {
         self.put(Permitted { book: self.epoch().book, ..item }).await
     }
 
-    /// Redacts messages of a room for an operator, each by an entry; says which. Those that are redacted already are
-    /// none of them.
+    /// Redacts messages of a room for an operator, with one record entry each. Returns the seqs that were redacted,
+    /// without those that already were.
     ///
     /// # Errors
     /// Without an outcome. Doing it again redacts what is left.

@@ -15,12 +15,13 @@ use crate::raft::blocking::blocking;
 
 /// The time between two checks, at most.
 const LOOK: Duration = Duration::from_secs(1);
-/// Replicas that have left this node are written over in time, and it does not hear what is erased from their shards
-/// later. What may still be there of them after a week is made to go, microseconds: that costs a node without a cluster
-/// key a rewrite of its whole state.
+/// How long the data of removed replicas may stay on disk, in microseconds.
+///
+/// It is normally overwritten in time, but this node does not learn of later erasures in those shards. Whatever may
+/// remain after a week is scrubbed, which on a node without a cluster key rewrites the whole state.
 const LEFT_BEHIND_US: i64 = 7 * 24 * 3_600 * 1_000_000;
-/// How long followers get, at most, to take what the log had when it went on in a new segment: who lacks purged entries
-/// needs a snapshot.
+/// The longest that followers get to replicate the old log segments before the purge. A follower that lacks purged
+/// entries needs a snapshot.
 const FOLLOWERS: Duration = Duration::from_secs(10);
 
 /// The time between two checks, if erased data may stay on the disk for `within`.
@@ -29,10 +30,10 @@ pub(crate) fn period(within: Duration) -> Duration {
 }
 
 impl ShardHost {
-    /// Has the disk forget what was erased, each time within so long. Runs until it is aborted.
+    /// Scrubs erased data from the disk within `within` of each erasure. Runs until it is aborted.
     pub async fn forget(self: Arc<Self>, within: Duration) {
         let look = period(within);
-        // What a former life left has waited already.
+        // Erasures left over from before a restart have already waited, so the first scrub starts sooner.
         let mut patience = within / 10;
         let mut since = None;
         loop {
@@ -44,20 +45,20 @@ impl ShardHost {
                 (patience, since) = (within / 2, None);
                 continue;
             }
-            // What more is erased meanwhile goes with it.
+            // Waiting lets one scrub cover further erasures too.
             if since.get_or_insert_with(Instant::now).elapsed() < patience {
                 continue;
             }
             match self.forget_now(within / 2, look).await {
                 Ok(took) => tracing::info!(?took, "what was erased is on this disk no more"),
-                // The store has said so, and ends the process.
+                // The store has reported the failure and terminates the process.
                 Err(error) => tracing::error!(%error, "the disk does not forget what was erased"),
             }
             (patience, since) = (within / 2, None);
         }
     }
 
-    /// Has what replicas left behind go once its time is over.
+    /// Schedules the data of removed replicas for scrubbing once it is older than `LEFT_BEHIND_US`.
     fn expire_left_behind(&self) -> Result<(), StoreError> {
         let (store, Some(now_us)) = (self.whole_store(), self.trusted_us()) else { return Ok(()) };
         match store.left()? {

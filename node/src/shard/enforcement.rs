@@ -26,18 +26,18 @@ use super::{
 
 /// Removals under way at once.
 const AT_ONCE: usize = 256;
-/// Before what did not succeed is tried again.
+/// The delay before a failed pass over the rooms is retried.
 const AGAIN: Duration = Duration::from_millis(500);
 /// What is given as the reason of a removal.
 const REASON: &str = "the company's rules";
 
 impl ShardHandle {
-    /// The term, and the book's version, by which is judged now.
+    /// The current term and rule book version, under which commands are evaluated.
     pub(super) fn epoch(&self) -> PolicyEpoch {
         PolicyEpoch { term: self.leads().term, book: self.rules.version() }
     }
 
-    /// Looks at a room before anything is said in it, unless that was done.
+    /// Enforces the rule book in a room before it is written to, unless that was already done in this epoch.
     pub(super) async fn make_compliant(&self, epoch: PolicyEpoch, room: Option<RoomId>) -> Result<(), ProposeError> {
         let Some(room) = room.filter(|room| !self.room_policy.is_compliant(epoch, *room)) else { return Ok(()) };
         self.part(epoch, vec![room]).await?;
@@ -45,10 +45,10 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Removes from rooms whoever must not be in them.
+    /// Removes from `rooms` the members whom the rule book excludes.
     async fn part(&self, epoch: PolicyEpoch, rooms: Vec<RoomId>) -> Result<(), ProposeError> {
         let Some(book) = self.rules.book() else { return Ok(()) };
-        // Who is removed does not come back by themselves: a contact ends when that is sure.
+        // A removal does not undo itself, so a contact counts as expired only once the earliest possible time says so.
         let (rules, now_us) = (self.rules.clone(), self.surely_us().unwrap_or(i64::MIN));
         let look = move |rows: &ShardRows| {
             let mut leave = Vec::new();
@@ -75,11 +75,12 @@ impl ShardHandle {
             ProposeRequest { actor: PersonId::SYSTEM, operator: false, request: self.draw(), action, content };
         // No person asks for this: the book in force does.
         let item = Permitted { book: epoch.book, ..Permitted::new(request, self.level(), RuleId::BookParts.number()) };
-        // Who has left by then is no member any more, which is all that was wanted.
+        // A refusal is ignored: if the person has already left, the goal is met.
         self.propose_and_learn(epoch, item).await.map(drop)
     }
 
-    /// Says more of a refusal where it is not between the two whom it names, but about somebody else in the room.
+    /// Adds an explanatory note to a refusal that is caused by another member of the room, not by the actor and the
+    /// invitee.
     pub(super) fn explain(&self, actor: PersonId, action: &Action, outcome: Outcome) -> Result<Outcome, ProposeError> {
         let told = matches!(outcome, Outcome::Refused(Refusal::KeptApart | Refusal::ContactNeeded));
         let note = match (*action, outcome) {
@@ -108,8 +109,11 @@ impl ShardHandle {
         }
     }
 
-    /// Whether somebody may know of a room: public ones are hidden from whom the book keeps apart from those in them.
-    /// `now`: as it is now, of which whoever left it sees what strangers do; else what the person has seen of it.
+    /// Whether a room is visible to `person`. A public room is hidden from people whom the rule book keeps apart from
+    /// its members.
+    ///
+    /// With `now`, this is about the room's current state, and a former member counts as a non-member. Otherwise it is
+    /// about what the person has already seen.
     pub(crate) fn shows(
         &self,
         rows: &ShardRows,
@@ -130,7 +134,7 @@ impl ShardHandle {
         self.room_policy.has_outsiders(&self.rules, rows, (self.epoch(), self.leads().serving), room)
     }
 
-    /// Does all that the book asks for while this replica leads, until the shard stops.
+    /// Enforces the rule book whenever this replica leads. Runs until the shard stops.
     pub(super) async fn enforce_rule_book(self) {
         let (mut leadership, mut news, mut done) = (self.leadership(), self.rules.news(), PolicyEpoch::default());
         let mut moved: VecDeque<(Instant, Concerned)> = VecDeque::new();
@@ -172,7 +176,7 @@ impl ShardHandle {
         }
     }
 
-    /// Puts the barrier in, and looks at every room.
+    /// Commits the barrier for the rule book's version, if the shard lacks it, then checks every room.
     async fn look_at_all(&self, epoch: PolicyEpoch) -> Result<(), ProposeError> {
         let unread = |_| ProposeError::Unknown { reason: "rows cannot be read" };
         if self.read_applied(hansard_domain::meta::book::version_of_shard).await.map_err(unread)? < epoch.book {
@@ -195,7 +199,7 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// Looks at the rooms that a person is in, or at all.
+    /// Enforces the rule book in the rooms of the person `of`, or in all rooms if that is `None`.
     async fn look_at(&self, epoch: PolicyEpoch, of: Option<PersonId>) -> Result<(), ProposeError> {
         let mut after = None;
         loop {

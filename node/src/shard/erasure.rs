@@ -22,15 +22,16 @@ use super::{
     retention::Retention,
 };
 
-/// Tries of an erasure while holds and edits come.
+/// The most attempts at an erasure that concurrent holds or edits keep invalidating.
 pub(super) const TRIES: usize = 20;
-/// Between two of them, until this node has heard of holds that the shard heeds.
+/// The pause between attempts while this node's view of the holds is older than the shard's.
 pub(super) const PAUSE: Duration = Duration::from_millis(50);
 /// Rooms that one round looks at for what is due.
 const ROOMS: usize = 1_000;
-/// How long one round takes at most: the shard has other things to see to.
+/// The time limit of one expiry round, so that the shard's other periodic work is not starved.
 const ROUND: Duration = Duration::from_secs(2);
-/// Contents go together, so that a room is not told of each: at most so much of their time too late, and a day.
+/// Expiry is batched, so that a room is not notified of each message. It may run late by the retention period divided
+/// by this number, and by a day at most.
 pub(super) const LATE: i64 = 30;
 /// See [`LATE`], microseconds.
 pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
@@ -40,35 +41,35 @@ pub(super) const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 pub enum ErasureTarget {
     /// These messages.
     Messages(Vec<u64>),
-    /// What a person has said above a seq, a part of it at a time.
+    /// A person's messages after this seq, one page per call.
     Of(PersonId, u64),
 }
 
-/// How far a room is done with.
+/// The progress of expiry in one room.
 #[derive(Clone, Copy, Default)]
 struct Progress {
-    /// Nothing up to here can go any more.
+    /// Nothing up to this seq is left to expire.
     done: u64,
-    /// Where the look at it goes on that is under way.
+    /// Where the current scan resumes, if one is in progress.
     at: Option<u64>,
-    /// When there is something to do again, microseconds UTC; while a look is under way, as far as it has come.
+    /// When the room is next due, in microseconds UTC. During a scan it covers only the part scanned so far.
     wake_us: i64,
 }
 
-/// How far the rooms are done with, by these rules and holds.
+/// The progress of expiry in all rooms, valid for one set of retention rules and one revision of the holds.
 #[derive(Default)]
 pub(super) struct Expiry {
     pub(super) rules: Vec<(RetentionTarget, u64)>,
     holds: u64,
     rooms: HashMap<RoomId, Progress>,
     after: Option<RoomId>,
-    /// Where the look at what was never said goes on, and when, microseconds UTC.
+    /// Where and when (microseconds UTC) the scan of withheld texts resumes.
     pub(super) unsaid: (QueuePlace, i64),
 }
 
 impl ShardHandle {
-    /// The holds that are in force as far as this node knows, once the shard heeds them. None: the shard has heard of
-    /// newer ones.
+    /// Returns the revision and the legal holds that this node knows, after bringing the shard up to that revision.
+    /// Returns `None` if the shard already has a newer one.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
         let found = self.people().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
         let (revision, held) = found.map_err(unreadable)?;
@@ -80,7 +81,7 @@ impl ShardHandle {
         Ok((heeded <= revision).then_some((revision, held)))
     }
 
-    /// Has the shard heed the holds that this node knows of.
+    /// Brings the shard up to the revision of legal holds that this node knows.
     ///
     /// # Errors
     /// Without an outcome. Saying it again changes nothing.
@@ -88,7 +89,8 @@ impl ShardHandle {
         self.held().await.map(drop)
     }
 
-    /// Erases what no hold and no least time keeps; what it was, and what stays.
+    /// Erases the requested messages that no legal hold or minimum retention protects. Reports what was erased and what
+    /// stays.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -137,8 +139,8 @@ impl ShardHandle {
             }
             let content =
                 Content { gone: Some(seqs_text(&found.seqs)), reason: Some(ground.clone()), ..Content::default() };
-            // Where there is no hold and no rule, none can keep what an edit says, and nobody puts the erasure off by
-            // editing.
+            // Without holds or minimum retention no edit can be protected, so the check for edits is skipped. Otherwise
+            // a writer could postpone the erasure by editing.
             let changed = if none_held { u64::MAX } else { found.changed };
             let action = Action::Erase { room, holds, changed };
             let wanted = ProposeRequest { actor: officer, operator: false, request, action, content: content.encode() };
@@ -146,7 +148,8 @@ impl ShardHandle {
             match self.put_own(item).await? {
                 Outcome::Committed { .. } => return Ok(Ok(found)),
                 Outcome::Refused(Refusal::PolicyChanged) => {}
-                // By this request some of the person's words went before, and there are others since.
+                // This request id already erased some of the person's messages and there are others now, so a new id is
+                // needed.
                 Outcome::Refused(Refusal::RequestReused) if by_steps => request = self.draw(),
                 Outcome::Refused(refusal) => return Ok(Err(refusal)),
             }
@@ -165,7 +168,7 @@ impl ShardHandle {
             *expiry = Expiry::default();
             return;
         }
-        // A wrong clock must not erase what nobody can bring back.
+        // Erasure is irreversible, so it runs only on a trusted clock.
         let Some(now_us) = self.trusted_us() else { return };
         let Ok(Some((revision, held))) = self.held().await else { return };
         if (&rules, revision) != (&expiry.rules, expiry.holds) {
@@ -193,7 +196,7 @@ impl ShardHandle {
         }
     }
 
-    /// A step in one room. None: it could not be done now.
+    /// Runs one step of expiry in a room. Returns `None` if it cannot be done now.
     async fn expire_some(
         &self,
         room: RoomId,
@@ -223,7 +226,7 @@ impl ShardHandle {
         if waits {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
-            // So that a later leader does not begin anew.
+            // The progress is recorded so that a later leader does not scan from the start.
             let through = (done > before.done && self.level() >= EXPIRED_THROUGH).then(|| done.to_string());
             let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };
             let expire = Action::Expire { room, holds: expiry.holds, changed };

@@ -30,12 +30,12 @@ pub enum ProposeError {
     /// about to lead.
     #[error("{0}; another node is to lead the shard")]
     WrongClock(WrongClock),
-    /// It was refused for good by a rule that has something to say to whoever wanted it.
+    /// A rule refused the command for good, and has a note for the requester.
     #[error("{refusal}: {note}")]
     Told {
-        /// Why.
+        /// The reason for the refusal.
         refusal: Refusal,
-        /// What the rule says.
+        /// The rule's note for the requester.
         note: String,
     },
     /// It may have been done, or may yet be. Retry with the same request id, which gives the one true answer.
@@ -85,10 +85,10 @@ pub enum MembershipError {
     /// Another change is under way.
     #[error("another change of the shard's membership is under way; repeat this one later")]
     InProgress,
-    /// Other members are wanted by now.
+    /// The shard's placement has changed since this change began.
     #[error("the cluster has placed the shard elsewhere meanwhile; look at its placement again")]
     Outdated,
-    /// A new replica is waited for in vain.
+    /// The node of a new replica has been silent for too long.
     #[error("node {node} is to have a replica, and was not heard from for {after:?}; start it, or decommission it")]
     Silent {
         /// The new replica's node.
@@ -99,18 +99,18 @@ pub enum MembershipError {
     /// A voter that is to lead lacks entries.
     #[error("node {node} lacks entries of the shard; try again when it has caught up, or name another")]
     Behind {
-        /// Which.
+        /// The voter's node id.
         node: u64,
     },
     /// It took too long. Repeating it continues where it stopped.
     #[error("{what} took longer than {after:?}; repeat it")]
     Late {
-        /// What.
+        /// The step that timed out.
         what: &'static str,
-        /// How long was waited.
+        /// The timeout that passed.
         after: Duration,
     },
-    /// The change cannot be.
+    /// The change is invalid.
     #[error("the membership is refused: {0}")]
     Refused(String),
     /// The shard has stopped on this node.
@@ -121,7 +121,7 @@ pub enum MembershipError {
 /// A shard that cannot be hosted.
 #[derive(Debug, thiserror::Error)]
 pub enum HostError {
-    /// Its store.
+    /// The shard's store cannot be opened or removed.
     #[error("shard {shard}: {source}")]
     Store {
         /// The shard.
@@ -129,7 +129,7 @@ pub enum HostError {
         /// What storage says.
         source: StoreError,
     },
-    /// What its store holds.
+    /// The stored state cannot be loaded.
     #[error("shard {shard}: {source}")]
     State {
         /// The shard.
@@ -137,7 +137,7 @@ pub enum HostError {
         /// What is wrong.
         source: StartError,
     },
-    /// Its Raft group.
+    /// The shard's Raft group cannot be started.
     #[error("shard {shard} cannot take part in its group: {reason}")]
     Group {
         /// The shard.
@@ -145,7 +145,7 @@ pub enum HostError {
         /// What is wrong.
         reason: String,
     },
-    /// The timing that was configured cannot be.
+    /// The configured consensus timing is invalid.
     #[error("consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
     Tuning(String),
     /// The node is shutting down.

@@ -9,7 +9,7 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Has it recorded what a scanner says of a file, or that a records officer releases it.
+    /// Records a scanner's verdict on a file, or its release by a records officer.
     ///
     /// # Errors
     /// Without an outcome. Saying it again changes nothing.
@@ -27,12 +27,12 @@ impl ShardHandle {
             _ => RuleId::ScannersJudge,
         };
         let request = ProposeRequest { actor: who, operator: false, request, action, content };
-        // No person can propose this: the worker's certificate was looked at, or whether the person answers for the
-        // record.
+        // No permit is needed: the caller has checked the worker's certificate, or that the person is a records
+        // officer.
         self.put_own(Permitted::new(request, self.level(), rule.number())).await
     }
 
-    /// What whoever sends a message is to be told, if the rule book keeps its files out of the room.
+    /// Returns the note for the sender if the rule book bars the message's files from the room.
     pub(super) fn bars_files(
         &self,
         epoch: PolicyEpoch,
@@ -53,7 +53,7 @@ impl ShardHandle {
         Ok(None)
     }
 
-    /// Whether anybody of these segments is in a room, besides who sends.
+    /// Whether the room has a member in the `wanted` segments, other than the sender.
     fn has_others(
         &self,
         epoch: PolicyEpoch,

@@ -12,7 +12,7 @@ use hansard_runtime::{Clock, Moment};
 /// What a replica knows of its own age.
 pub(super) struct Freshness {
     clock: Arc<dyn Clock>,
-    /// When it asked for the newest confirmation that it has reached.
+    /// When the replica requested the newest confirmation that it has caught up with.
     as_of: Mutex<Option<Moment>>,
     /// One reader asks at a time.
     asking: tokio::sync::Mutex<()>,
@@ -24,8 +24,8 @@ impl Freshness {
         Freshness { clock, as_of: Mutex::default(), asking: tokio::sync::Mutex::default() }
     }
 
-    /// How old it is at most, if that is no more than `max`; to make sure, `confirm` is awaited, unless somebody else
-    /// does that. `None`: it is older, as far as is known.
+    /// Returns an upper bound on the replica's staleness, or `None` if that exceeds `max`. If the cached bound is too
+    /// old, awaits `confirm`, or the confirmation that another reader has in progress.
     pub(super) async fn within(&self, max: Duration, confirm: impl Future<Output = bool>) -> Option<Duration> {
         if let Some(age) = self.age(max) {
             return Some(age);

@@ -48,7 +48,8 @@ pub struct ShardHandle {
     people: People,
     pub(super) rules: Arc<Rules>,
     pub(super) room_policy: Arc<RoomPolicy>,
-    /// What is drawn for reviewers depends on it, and on the request: nobody can choose an id that is not.
+    /// A random secret that is hashed with the request id to sample messages for review, so that a client cannot choose
+    /// an id that evades sampling.
     pub(super) dice: Arc<OnceLock<[u8; 16]>>,
 }
 
@@ -80,8 +81,8 @@ impl ShardHandle {
         handle
     }
 
-    /// Proposes at once what somebody wants who was permitted the like a moment ago, and tells the outcome when there
-    /// is one. From all others it takes nothing: they are for [`ShardHandle::submit`].
+    /// The fast path: proposes at once if cached facts permit the request, and calls `answer` with the outcome.
+    /// Otherwise returns both arguments, for the caller to use [`ShardHandle::submit`].
     pub fn submit_cached<A>(&self, request: ProposeRequest, answer: A) -> Result<(), (ProposeRequest, A)>
     where
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
@@ -133,7 +134,8 @@ impl ShardHandle {
                 if let Some(note) = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)? {
                     return self.stop(item, note).await;
                 }
-                // What a program says is no reason to look whether somebody is absent, who may answer the next message.
+                // Automatic messages skip the auto-reply lookup. Caching the permit then would make the next message
+                // skip it too.
                 if self.add_message_effects(epoch, &rows, &mut item, &content, &facts).map_err(unreadable)? {
                     self.permits.keep(epoch, actor, &action, facts);
                 }
@@ -147,7 +149,8 @@ impl ShardHandle {
                     None if check(self.store.level(), actor, &action, &content).is_err() => {
                         self.refuse(&request, refusal).await
                     }
-                    // No rule permits it; one may say what the rule book has against it, which apply can't know.
+                    // No rule permits it. The command may carry the rule book's objection, which apply cannot work out
+                    // itself.
                     None => {
                         let outcome =
                             self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await?;
@@ -158,8 +161,7 @@ impl ShardHandle {
         }
     }
 
-    /// The facts for who asks, at the feature level in force, as this node knows it: never a lower one than the
-    /// shard's.
+    /// The facts for a request, at the feature level that this node knows, which is never lower than the shard's.
     pub(super) fn now<'a>(&self, epoch: PolicyEpoch, request: &ProposeRequest, facts: &'a LoadedFacts) -> Facts<'a> {
         Facts { level: self.level(), operator: request.operator, book: epoch.book, ..facts.facts() }
     }
@@ -169,7 +171,7 @@ impl ShardHandle {
         self.store.level()
     }
 
-    /// By when, and at which feature level, the rule book is asked.
+    /// The time and the feature level at which to evaluate the rule book.
     fn present(&self) -> PolicyTime {
         PolicyTime { us: self.now_us(), level: self.level() }
     }
@@ -179,12 +181,12 @@ impl ShardHandle {
         self.seams.now_us()
     }
 
-    /// The time by which something is over for good; none before that is known.
+    /// The trusted time, for irreversible expiry. `None` until it is known.
     pub(super) fn trusted_us(&self) -> Option<i64> {
         self.seams.clocks.trusted_us()
     }
 
-    /// The least that the time can be, for what others may object to.
+    /// A lower bound on the current time, for decisions that must not be taken early.
     pub(super) fn surely_us(&self) -> Option<i64> {
         self.seams.clocks.surely_us()
     }
@@ -192,7 +194,7 @@ impl ShardHandle {
     /// A permit from the cached facts of the person's last send in this room.
     fn cached_permit(&self, epoch: PolicyEpoch, request: &ProposeRequest) -> Option<Permit> {
         let facts = self.permits.get(epoch, request.actor, &request.action)?;
-        // Whom a message mentions is looked up in the rows, and who gets its files.
+        // Mentions and files need lookups in the rows, so such messages take the slow path.
         let content = Content::decode(&request.content)
             .ok()
             .filter(|content| !content.mentions_somebody() && content.files.is_none())?;
@@ -227,7 +229,7 @@ impl ShardHandle {
         outcome
     }
 
-    /// Records refusals of one person that somebody else counted; once, however often they come with the same request.
+    /// Records one person's refusals that were counted elsewhere, such as in a router. Idempotent for a request id.
     ///
     /// # Errors
     /// Without an outcome. After `Unknown` they are to be sent again with the same request.
@@ -250,7 +252,7 @@ impl ShardHandle {
         self.proposals.propose(item, self.patience()).await.map(drop)
     }
 
-    /// Has a worker's cursor moved or forgotten; where it is now.
+    /// Moves or deletes a worker's cursor, and returns its new position.
     ///
     /// # Errors
     /// Without an outcome. Saying it again changes nothing.
@@ -262,7 +264,7 @@ impl ShardHandle {
     ) -> Result<u64, ProposeError> {
         self.ready()?;
         let request = ProposeRequest { actor: worker, operator: false, request: self.draw(), action, content };
-        // No person can ask for this: the worker's certificate was looked at.
+        // No permit is needed: the caller has checked the worker's certificate.
         let item = Permitted::new(request, self.store.level(), RuleId::WorkersMark.number());
         match self.proposals.propose(item, self.patience()).await? {
             Outcome::Committed { seq, .. } => Ok(seq),
@@ -270,7 +272,7 @@ impl ShardHandle {
         }
     }
 
-    /// Nothing is taken in by a replica that does not serve, nor when the disk is nearly full.
+    /// Fails if this replica is not the serving leader, or if the disk is nearly full.
     pub(super) fn ready(&self) -> Result<(), ProposeError> {
         let now = self.leads();
         if !now.serving {
@@ -283,7 +285,7 @@ impl ShardHandle {
         Ok(())
     }
 
-    /// A request of this node's own.
+    /// Generates a random request id for a command that this node originates.
     pub(super) fn draw(&self) -> RequestId {
         RequestId::from_bytes(self.seams.entropy.id())
     }
@@ -320,12 +322,14 @@ impl ShardHandle {
         self.refusals.lock().expect("no holder panics").note(person, room, reason, now_us)
     }
 
-    /// Hands the leadership over, once what was counted of refusals is in the record: it would go with the office.
+    /// Transfers leadership after recording the refusal counts, which only the leader holds and would otherwise be
+    /// lost.
     ///
     /// # Errors
     /// Those of a replica's hand-over.
     pub(super) async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
-        // Whoever asks in vain asks again, and what is counted is to be one entry a minute.
+        // Checked first: a failed transfer is retried, and recording the counts each time would write more than one
+        // entry a minute.
         self.replica.may_hand_over(to)?;
         if to != self.node() {
             self.record_counts().await;
@@ -352,8 +356,8 @@ impl ShardHandle {
         }
     }
 
-    /// Answers a refusal that no facts can change once it is recorded; or counted, and a quorum has confirmed who
-    /// refuses.
+    /// Returns a refusal that does not depend on the shard's state. It is first recorded or, if it is only counted, a
+    /// quorum confirms that this replica leads.
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
@@ -361,11 +365,14 @@ impl ShardHandle {
         Ok(Outcome::Refused(refusal))
     }
 
-    /// Refuses what the facts forbid, as they are applied here. Apply has the last word, and remembers it: an earlier
-    /// try of the same request may still be on its way, and would be permitted when it comes if the facts change until
-    /// then. Of a person with too many refusals in this minute they are counted, and only confirmed by a quorum: by the
-    /// rows of a leader that was deposed, somebody is refused who was let in meanwhile. `rule`: what tells apply why,
-    /// where the rule book forbids it.
+    /// Refuses a request that the locally applied facts forbid.
+    ///
+    /// The refusal goes through the log, so that apply decides and remembers it: an earlier attempt of the same request
+    /// may still be in flight, and would be permitted if the facts change before it arrives.
+    ///
+    /// If the person has too many refusals in this minute, it is only counted. A quorum must still confirm the
+    /// leadership, since a deposed leader's stale rows could refuse a person who has been let in meanwhile. `rule`
+    /// tells apply the reason when the rule book forbids the request.
     pub(super) async fn deny(
         &self,
         epoch: PolicyEpoch,
@@ -387,7 +394,8 @@ impl ShardHandle {
         }
     }
 
-    /// Records counts whose minute is over, and brings new feature levels, until the shard stops.
+    /// Runs periodic work until the shard stops: feature level barriers, refusal counts whose minute is over, expiry,
+    /// and the cleanup after old read marks.
     async fn sweep(self) {
         let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
         loop {
@@ -408,7 +416,7 @@ impl ShardHandle {
         }
     }
 
-    /// Something that nobody asks for: the shard keeps its own rooms.
+    /// Builds a maintenance command that the shard issues itself, as the system actor.
     pub(super) fn own(&self, action: Action, content: &Content, rule: RuleId) -> Permitted {
         let (actor, request) = (PersonId::SYSTEM, self.draw());
         let wanted = ProposeRequest { actor, operator: false, request, action, content: content.encode() };
@@ -424,8 +432,8 @@ impl ShardHandle {
         &self.people
     }
 
-    /// Puts the barrier of the feature level in force into a shard where nobody has said anything since it rose. One
-    /// that is empty needs none: it begins at that level. Says which level is there now, if that is known.
+    /// Commits the barrier for the current feature level if the shard has had no write since the level rose. An empty
+    /// shard needs none, as it starts at that level. Returns the level reached, or `None` on failure.
     async fn bring_level(&self) -> Option<u64> {
         let level = self.store.level();
         let there = read::level(&self.rows()).ok()?;
@@ -450,7 +458,7 @@ pub(super) fn permitted(permit: &Permit, request: ProposeRequest) -> Permitted {
     Permitted { book: permit.book(), ..Permitted::new(request, permit.level(), permit.rule().number()) }
 }
 
-/// The command that a request would become, as far as the memory of requests compares it.
+/// The command that a request would become, with only the fields that request deduplication compares.
 pub(super) fn unstamped(request: &ProposeRequest) -> Command {
     Command {
         request: request.request,
@@ -472,7 +480,7 @@ pub(super) fn unreadable(error: StoreError) -> ProposeError {
     ProposeError::Unknown { reason: "rows cannot be read" }
 }
 
-/// What who is refused may conclude where no quorum confirms the refusal: nothing was done.
+/// Maps a failed quorum confirmation of a refusal to an error that tells the caller that nothing was done.
 fn unconfirmed(error: ReadError) -> ProposeError {
     match error {
         ReadError::NotLeader { leader } => ProposeError::NotLeader { leader },

@@ -31,10 +31,10 @@ use crate::raft::{
     Tuning,
 };
 
-/// How often a long start says how far it is.
+/// How often a slow startup logs its progress.
 const TELL_EVERY: Duration = Duration::from_secs(5);
 
-/// What a host stands on.
+/// The dependencies of a [`ShardHost`].
 pub struct HostSeams {
     /// This node.
     pub local: NodeInfo,
@@ -42,9 +42,9 @@ pub struct HostSeams {
     pub store: Store,
     /// Its streams to others.
     pub peers: Arc<Peers>,
-    /// The time of day, for stamps, and what others say of it.
+    /// The wall clock for timestamps, checked against the peers' clocks.
     pub clocks: Arc<Clocks>,
-    /// Dice, for salts and ids.
+    /// The random source for salts and ids.
     pub entropy: Arc<dyn Entropy>,
     /// Takes what apply produces.
     pub sink: Arc<dyn ApplySink>,
@@ -55,7 +55,7 @@ pub struct HostSeams {
 /// The replicas of this node. One for each process.
 pub struct ShardHost {
     seams: HostSeams,
-    /// Of the shards of rooms. Meta has one of its own: it waits for none of them.
+    /// Shared by the shards of rooms. Meta has its own pacer, so that it never waits for them.
     pacer: Arc<Pacer>,
     transfers: Arc<Transfers>,
     readers: Arc<Readers>,
@@ -96,7 +96,7 @@ impl ShardHost {
     /// A host of no shards yet.
     ///
     /// # Errors
-    /// The timing cannot be.
+    /// The consensus timing is invalid.
     pub fn new(seams: HostSeams) -> Result<Arc<ShardHost>, HostError> {
         seams.tuning.config("check").map_err(|error| HostError::Tuning(error.to_string()))?;
         let transfers = Transfers::new(seams.tuning.snapshot_bytes_per_second, seams.tuning.snapshot_keep);
@@ -178,8 +178,10 @@ impl ShardHost {
         self.remove_unless(shard, || false).await.map(drop)
     }
 
-    /// Does so unless the replica is wanted after all, which is asked last: from then on it is not handed out, and a
-    /// caller that starts the shard waits for a new one. Whether it is gone.
+    /// Removes a replica unless `wanted` returns true, and returns whether it was removed.
+    ///
+    /// `wanted` is called at the last moment. After that the replica is no longer handed out, and a caller that starts
+    /// the shard waits for a new one.
     ///
     /// # Errors
     /// The data cannot be deleted.
@@ -197,21 +199,22 @@ impl ShardHost {
         Ok(true)
     }
 
-    /// Has all replicas hold still, those included that are started later: they serve reads of what they have, and
-    /// neither vote nor take entries in.
+    /// Suspends all replicas, including those started later. They serve reads of what they have, but neither vote nor
+    /// accept entries.
     pub fn hold(&self) {
         self.holds.store(true, Ordering::Relaxed);
         self.all().iter().for_each(|hosted| hosted.replica().admission().set(false));
     }
 
-    /// Whether it does so.
+    /// Whether replicas are suspended by [`ShardHost::hold`].
     pub fn holds(&self) -> bool {
         self.holds.load(Ordering::Relaxed)
     }
 
-    /// Admits each replica of whose voters a majority counts, and new ones once that is so of meta. Whether all are
-    /// admitted. `current`: whether that is so of the voters of now. A replica that was away knows those of before, who
-    /// may be gone for good.
+    /// Admits each replica for which a majority of its voters satisfies `counts`. Returns whether all are admitted.
+    ///
+    /// New replicas are admitted once meta is. `current` says whether a shard's current voters have such a majority: a
+    /// replica that was offline knows only the earlier voters, which may be gone for good.
     pub async fn admit(&self, counts: impl Fn(u64) -> bool + Sync, current: impl Fn(ShardId) -> bool + Sync) -> bool {
         let meta = match self.replica(ShardId::META) {
             // Before the founding no replica can have promised anything.
@@ -219,7 +222,8 @@ impl ShardHost {
             None => true,
         };
         if meta {
-            // First: a replica that is started now is either admitted at once or looked at below.
+            // Cleared first, so that a replica that starts concurrently is either admitted at once or seen by the loop
+            // below.
             self.holds.store(false, Ordering::Relaxed);
         }
         let mut all = meta;
@@ -295,7 +299,7 @@ impl ShardHost {
         &self.rules
     }
 
-    /// What keeps the log too long: shards, and the last entry of each that is beyond.
+    /// The shards that keep the log above its size limit, each with the last index that it must purge.
     pub(super) fn log_beyond(&self) -> Vec<(ShardId, u64)> {
         self.seams.store.log_beyond(self.seams.tuning.log_bytes)
     }
@@ -304,7 +308,7 @@ impl ShardHost {
         &self.seams.store
     }
 
-    /// The time of day, for what is no entry's stamp.
+    /// The trusted time, for irreversible expiry. `None` until it is known.
     pub(super) fn trusted_us(&self) -> Option<i64> {
         self.seams.clocks.trusted_us()
     }
@@ -409,7 +413,7 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
     let mut others: Vec<u64> = status.voters.iter().map(|node| node.id).filter(|&id| id != me).collect();
     others.sort_by_key(|other| lag::missing(&replica.inner.group, *other));
     for other in others {
-        // Where all nodes stop at once, it may go while it is waited for.
+        // When all nodes stop at once, the target may go away during the transfer.
         let error = tokio::select! {
             biased;
             () = detector.until_lost(other) => "it is lost".to_owned(),

@@ -15,8 +15,7 @@ pub struct Lag {
     pub apply: u64,
     /// Applied and not yet covered by a snapshot: what a start applies again.
     pub snapshot: u64,
-    /// In the log, and not known to be in that of the follower which has the fewest. `None`: this replica does not
-    /// lead.
+    /// Entries in the log that the slowest follower is not known to have. `None` if this replica is not the leader.
     pub replication: Option<u64>,
 }
 
@@ -42,8 +41,8 @@ pub(super) fn of(group: &Group, applied: u64) -> Lag {
     }
 }
 
-/// Whether a leader's follower has nearly all that is in the log; one that was never heard from has nothing, however
-/// short the log is. A replica that no longer leads waits for no follower.
+/// Whether a follower has nearly the whole log. A follower that has never responded is not close, however short the log
+/// is. True if this replica no longer leads, so that waiting ends.
 pub(super) fn is_close(now: &RaftMetrics<Types>, follower: u64) -> bool {
     let last = now.last_log_index.unwrap_or(0);
     let close = |matched: &LogId| last <= matched.index + CLOSE;
@@ -52,8 +51,8 @@ pub(super) fn is_close(now: &RaftMetrics<Types>, follower: u64) -> bool {
         .is_none_or(|followers| followers.get(&follower).and_then(Option::as_ref).is_some_and(close))
 }
 
-/// How many entries of its log a leader does not know a follower to have. One that was never heard from lacks more than
-/// there are, however short the log is. `None`: it does not lead.
+/// How many log entries a follower is not known to have: `u64::MAX` if it has never responded, and `None` if this
+/// replica is not the leader.
 pub(super) fn missing(group: &Group, follower: u64) -> Option<u64> {
     let data = group.data_metrics();
     let data = data.borrow_watched();
@@ -62,7 +61,7 @@ pub(super) fn missing(group: &Group, follower: u64) -> Option<u64> {
     Some(matched.map_or(u64::MAX, |matched| last.saturating_sub(matched.index)))
 }
 
-/// Whether a replica has not applied all but `entries` of what is committed, or does not know what is.
+/// Whether a replica's apply lags the commit index by more than `entries`, or the commit index is unknown.
 pub(super) fn is_behind(group: &Group, applied: u64, entries: u64) -> bool {
     let data = group.data_metrics();
     let committed = data.borrow_watched().cluster_committed.as_ref().map(|at| at.index);

@@ -17,10 +17,10 @@ use crate::raft::{Detector, Progress};
 pub struct Leadership {
     /// The newest term.
     pub term: u64,
-    /// Its leader, once known. Whether it still leads, or still is there, is another question.
+    /// The leader of that term, once known. It may since have been deposed or lost.
     pub leader: Option<u64>,
-    /// This replica's node hears from the leader's; or, if this replica leads, a quorum answers it, or has elected it
-    /// just now.
+    /// On a follower: the leader's node is not lost. On the leader: a quorum has responded recently, or has just
+    /// elected it.
     pub heard: bool,
     /// This replica leads, has applied an entry of its own term (so all that was ever acknowledged), and a quorum has
     /// answered it within the election timeout.
@@ -82,8 +82,7 @@ pub(super) async fn keep(watch: Watch, told: watch::Sender<Leadership>) {
     told.send_modify(|now| *now = Leadership { leader: None, heard: false, serving: false, ..*now });
 }
 
-/// A line for each new leader; and one if this replica leads on without a quorum. What comes between is of interest to
-/// few.
+/// Logs at info level each new leader, and a leader's loss of its quorum. Intermediate states go to debug level.
 fn tell(shard: ShardId, names: &Names, before: Leadership, now: Leadership, leads: bool) {
     let Leadership { term, leader, serving, .. } = now;
     let lost = before.serving && !serving && before.term == term;
@@ -98,7 +97,7 @@ fn caught_up(progress: &Progress, term: u64) -> bool {
     progress.applied().borrow().0 >= term
 }
 
-/// What the group says; `heard` is whether a quorum answers it.
+/// Reads the leadership from openraft's metrics. Here `heard` only says whether a quorum responds to this replica.
 fn observe(group: &Group, applied_term: u64, patience: Duration) -> Leadership {
     let (term, leader, leads, alone) = {
         let server = group.server_metrics();
@@ -106,8 +105,8 @@ fn observe(group: &Group, applied_term: u64, patience: Duration) -> Leadership {
         let leads = server.state == ServerState::Leader && server.vote.committed;
         let mut voters = server.membership_config.voter_ids();
         let alone = voters.next() == Some(server.id) && voters.next().is_none();
-        // The vote is the durable one, and the leader that of the vote in memory, which is of a later term if it could
-        // not be written.
+        // `vote` is the durable vote, while `current_leader` comes from the vote in memory, which has a later term if
+        // it could not be written. The leader counts only if both agree.
         let elected = server.vote.committed.then_some(server.vote.leader_id.voted_for);
         let leader = server.current_leader.filter(|leader| Some(*leader) == elected);
         (server.vote.leader_id.term, leader, leads, alone)

@@ -9,13 +9,13 @@ use tokio::time::sleep;
 use super::host::ShardHost;
 use super::replica::Replica;
 
-/// The time between two checks. A second: at full speed a fraction of a segment, so that segments are given up one by
-/// one and written over, not many at once and deleted.
+/// The time between two checks. At full speed a second fills a fraction of a segment, so segments are freed one by one
+/// and reused, rather than freed in bulk and deleted.
 pub(crate) const PERIOD: Duration = Duration::from_secs(1);
 
 impl ShardHost {
-    /// Has shards give up what keeps the log longer than [`Tuning::log_bytes`](crate::raft::Tuning::log_bytes). Runs
-    /// until it is aborted.
+    /// Makes shards purge the entries that keep the log above [`Tuning::log_bytes`](crate::raft::Tuning::log_bytes).
+    /// Runs until it is aborted.
     pub async fn bound_log(self: Arc<Self>) {
         loop {
             sleep(PERIOD).await;
@@ -29,7 +29,7 @@ impl ShardHost {
 }
 
 impl Replica {
-    /// Purges the log up to this entry, or makes what it says durable first: then it is purged at a later look.
+    /// Purges the log up to `index`. If no snapshot covers it yet, triggers one instead, and a later check purges.
     pub(super) async fn give_up(&self, index: u64) {
         let group = &self.inner.group;
         let snapshot = group.data_metrics().borrow_watched().snapshot;

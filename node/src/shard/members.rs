@@ -13,14 +13,14 @@ use super::replica::Replica;
 use crate::raft::types::{Types, parts};
 use crate::raft::{Member, NodeInfo};
 
-/// How often it is asked whether a new replica is still to be waited for.
+/// How often `objection` is polled while a new replica catches up.
 const OBJECTIONS: Duration = Duration::from_secs(1);
 
 type WriteError = RaftError<Types, ClientWriteError<Types>>;
 
 impl Replica {
-    /// Founds the group with these voters, on one of them and once for all: the caller sees to it that nobody else
-    /// founds it. Does nothing if the group has been founded, so it may be repeated.
+    /// Bootstraps the group with these voters. Call it on exactly one of them; the caller must ensure that no other
+    /// node bootstraps the group. Does nothing if the group exists, so it may be repeated.
     ///
     /// # Errors
     /// This node is not among the voters, or the shard has stopped.
@@ -33,10 +33,11 @@ impl Replica {
         }
     }
 
-    /// Makes these nodes the voters, and the only members: new ones first catch up as learners (they must host the
-    /// shard already), then the voters change jointly, then who is left over goes. Repeating it continues where it
-    /// stopped. `objection` is asked for again and again while it waits, and ends the change: the catching up may take
-    /// so long that others are wanted meanwhile, or never end, as the new one is lost.
+    /// Makes these nodes the voters and the only members. Repeating the call resumes where it stopped.
+    ///
+    /// New nodes, which must already host the shard, first catch up as learners. Then the voters change by joint
+    /// consensus, and the remaining members are removed. `objection` is polled during the catch-up and aborts the
+    /// change: the placement may have changed meanwhile, or the new node may be lost.
     ///
     /// # Errors
     /// Not the leader, the objection, another change under way, or a learner that does not catch up in time.
@@ -67,24 +68,24 @@ impl Replica {
             self.change("removing learners", ChangeMembers::RemoveNodes(left_over)).await?;
         }
         self.membership_committed().await?;
-        // Else another leader has cut the change off.
+        // If the voters differ, another leader has interrupted the change.
         if self.voter_sets() == [wanted] { Ok(()) } else { Err(MembershipError::InProgress) }
     }
 
-    /// Whose votes count: one set of node ids. While a change stands half way, two, the former voters and the next:
-    /// each entry needs a majority of either. The leader that began it takes the second step; if it was lost in
-    /// between, nobody does unless asked.
+    /// The sets of voters: normally one, and the old and the new during joint consensus, when each entry needs a
+    /// majority of both. The leader that began the change completes it. If that leader is lost, the membership stays
+    /// joint until a new leader is asked to finish.
     fn voter_sets(&self) -> Vec<BTreeSet<u64>> {
         let server = self.inner.group.server_metrics();
         server.borrow_watched().membership_config.membership().get_joint_config().clone()
     }
 
-    /// Whether a change of the voters stands half way.
+    /// Whether the membership is in joint consensus, half way through a change of voters.
     pub fn is_joint(&self) -> bool {
         self.voter_sets().len() > 1
     }
 
-    /// All members, voters or not, as a quorum knows them and no other leader can have changed them meanwhile.
+    /// All members, voting or not, from a committed membership and with leadership confirmed by a quorum.
     ///
     /// # Errors
     /// Not the leader, or no quorum in time.
@@ -101,9 +102,9 @@ impl Replica {
         Ok(members.nodes().map(|(id, _)| *id).collect())
     }
 
-    /// Waits until the membership in effect is committed too. It takes effect when it is appended, maybe by an attempt
-    /// before this one; while only the leader has it, another leader may do without it, and then a former voter that
-    /// was switched off is missed.
+    /// Waits until the effective membership is also committed. A membership takes effect when it is appended, perhaps
+    /// by an earlier attempt. While only the leader has it, a new leader may discard it, and would then need a former
+    /// voter that has been switched off.
     pub(super) async fn membership_committed(&self) -> Result<(), MembershipError> {
         let appended = {
             let server = self.inner.group.server_metrics();
@@ -122,7 +123,8 @@ impl Replica {
         let (id, group) = (node.id, &self.inner.group);
         let caught_up = async {
             group.add_learner(id, node.into(), true).await.map_err(membership_error)?;
-            // What is near enough for openraft may be half of what there is.
+            // openraft's own threshold for a learner that has caught up is too loose: it may still lack half of the
+            // log.
             let close = |now: &RaftMetrics<Types>| lag::is_close(now, id);
             group.wait(None).metrics(close, "a learner").await.map_err(|e| MembershipError::Stopped(e.to_string()))
         };
@@ -140,7 +142,7 @@ impl Replica {
         changed.map_err(|_| MembershipError::Late { what, after: within })?.map(drop).map_err(membership_error)
     }
 
-    /// Whether a leadership would be handed over to a node, if that one does not have it anyway.
+    /// Checks that leadership can be transferred to `to`, or that this node is `to` and already leads.
     ///
     /// # Errors
     /// Not the leader, not a voter, or a voter that lacks entries.

@@ -52,7 +52,7 @@ impl MetaShard {
     /// Hands the leadership over, as [`ShardHost::transfer_leader`](super::ShardHost::transfer_leader) does.
     ///
     /// # Errors
-    /// As there.
+    /// Those of `ShardHost::transfer_leader`.
     pub async fn transfer_leader(&self, to: u64) -> Result<(), MembershipError> {
         self.replica.transfer_leader(to).await
     }

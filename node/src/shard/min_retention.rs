@@ -27,7 +27,7 @@ pub(super) struct MinRetention {
     meta: Option<ShardRows>,
 }
 
-/// What is known of somebody who writes.
+/// The minimum retention rules that apply to one writer.
 #[derive(Clone, Default)]
 struct Writer {
     groups: Vec<LeastTime>,
@@ -88,19 +88,19 @@ impl MinRetention {
     }
 }
 
-/// Judges least times for one erasure.
+/// Checks minimum retention for one erasure.
 pub(super) struct MinRetentionCheck {
     times: MinRetention,
     room: RoomId,
-    /// Two people let go what was written before, microseconds UTC.
+    /// Two people have approved the early erasure of what was written before this time, in microseconds UTC.
     let_go_us: i64,
     now_us: i64,
-    /// Rules could not be read: nothing is to be erased by what was said since.
+    /// Set if the rules could not be read. The check's results must then not be used to erase anything.
     pub(super) failed: Option<StoreError>,
 }
 
 impl MinRetentionCheck {
-    /// Nothing has a least time.
+    /// Whether no room or group has a minimum retention.
     pub(super) fn has_no_rules(&self) -> bool {
         self.times.rooms.is_empty() && self.times.groups.is_empty()
     }
@@ -118,7 +118,8 @@ impl MinRetentionCheck {
 }
 
 impl ShardHandle {
-    /// What must still be kept of what somebody wants to erase in a room, but for what two people let go.
+    /// Builds the minimum retention check for an erasure in a room, allowing for an early erasure that two people have
+    /// approved.
     pub(super) fn early(&self, room: RoomId, wanted: &ErasureTarget) -> Result<MinRetentionCheck, ProposeError> {
         let meta = self.people().meta().map_err(unreadable)?;
         let (person, what) = match wanted {
@@ -130,7 +131,7 @@ impl ShardHandle {
             times: MinRetention::new(meta).map_err(unreadable)?,
             room,
             let_go_us: let_go.map_err(unreadable)?,
-            // Nothing is over before it is sure what time it is.
+            // While the time is uncertain, no retention period counts as over.
             now_us: self.surely_us().unwrap_or(i64::MIN),
             failed: None,
         })

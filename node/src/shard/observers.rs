@@ -37,7 +37,7 @@ impl Replica {
         self.change_votes(ChangeMembers::ReplaceAllVoters(voters)).await
     }
 
-    /// Takes the second step of a change that [stands half way](Replica::is_joint). Does nothing if none does.
+    /// Completes a change that is in [joint consensus](Replica::is_joint). Does nothing if there is none.
     ///
     /// # Errors
     /// Not the leader, or the first step is not committed.

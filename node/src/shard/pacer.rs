@@ -12,10 +12,10 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// What a command that left buys for the next to gather. A node that is given less than 10,000 commands a second never
-/// waits for long: what left last is worth less than the next needs to come.
+/// The batching delay that each proposed command adds for the next entry. Below 10,000 commands a second a node never
+/// waits long, because the delay is shorter than the gap between commands.
 const WORTH: Duration = Duration::from_micros(100);
-/// The longest that anything gathers. A fraction of what an ack takes when so much is under way.
+/// The longest batching delay. It is a fraction of the ack latency under such a load.
 const LONGEST: Duration = Duration::from_millis(20);
 
 /// One for all proposers of a node.
@@ -28,12 +28,12 @@ pub(super) struct Pacer {
 #[derive(Default)]
 struct State {
     under_way: usize,
-    /// From here on entries leave even though others are under way.
+    /// After this time, entries are proposed even if others are still in flight.
     next: Option<Instant>,
 }
 
 impl State {
-    /// Until when a proposer with commands waits; not at all if there is nothing to say.
+    /// Until when a proposer must wait, or `None` if it may propose now.
     fn gathers_until(&self, now: Instant) -> Option<Instant> {
         self.next.filter(|next| self.under_way > 0 && now < *next)
     }
@@ -54,8 +54,8 @@ impl Pacer {
         self.state.lock().expect("no holder panics")
     }
 
-    /// Waits for the next departure. It is that of all who wait by then: if the proposer that is polled first had the
-    /// others wait for its entry, some would wait again and again.
+    /// Waits until entries may be proposed again. All waiting proposers are released together: if the first one polled
+    /// made the others wait for its entry, some would starve.
     pub(super) async fn turn(&self) {
         let freed = self.freed.notified();
         let Some(until) = self.state().gathers_until(Instant::now()) else { return };
@@ -65,7 +65,7 @@ impl Pacer {
         }
     }
 
-    /// An entry of so many commands leaves.
+    /// Registers an entry of `commands` commands as in flight.
     pub(super) fn depart(self: &Arc<Self>, commands: usize) -> UnderWay {
         self.state().depart(Instant::now(), commands);
         UnderWay(self.clone())

@@ -8,7 +8,7 @@ use hansard_domain::meta::{brake, person};
 use hansard_domain::{Content, GroupId, PersonId, RequestId, RoomId, ShardId, read};
 use hansard_storage::{ShardRows, Store, StoreError};
 
-/// Members of groups that are looked for in a room for one message: more stand for everybody in it.
+/// The most group members that are checked for one message. A mention of more counts as a mention of the whole room.
 const LOOKED_AT: usize = 10_000;
 
 /// Read access to the people in meta.
@@ -28,8 +28,8 @@ impl People {
         }
     }
 
-    /// The people in a room whom content mentions, by name or with a group. The system stands for everybody: also where
-    /// they are more than can be told one by one.
+    /// The room's members that `content` mentions, by name or through a group. `PersonId::SYSTEM` stands for the whole
+    /// room, and is also returned if there are too many to notify individually.
     pub(super) fn mentioned(
         &self,
         rows: &ShardRows,
@@ -88,7 +88,7 @@ impl People {
         let Some(meta) = self.meta()? else { return Ok(None) };
         let Some(view) = person(&meta, absent)? else { return Ok(None) };
         let known = &view.account.attributes;
-        // Nothing is said in the name of who is locked out, nor by an account that has sent the same to many.
+        // No auto-reply is sent for an inactive account, or for one that the brake has stopped.
         let stopped = brake::stop(&meta, absent)?.is_some_and(|stop| stop.holds(now_us));
         if known.has(Attribute::Inactive) || stopped {
             return Ok(None);
@@ -101,7 +101,8 @@ impl People {
         }
         let parts = [Attribute::Availability, Attribute::AbsentUntil, Attribute::AbsenceNote, Attribute::AbsenceAnswer];
         let mut parts = parts.map(|part| known.get(part)).to_vec();
-        // One that says nothing of it has the name that it always had.
+        // The start time is included only if it is set, so that an absence without one keeps the request id it always
+        // had.
         parts.extend(Some(known.get(Attribute::AbsentFrom)).filter(|from| !from.is_empty()));
         let request = RequestId::derive_answer(&parts);
         Ok(Some((request, Content { automatic: Some(String::new()), ..Content::text(answer) })))

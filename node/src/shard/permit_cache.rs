@@ -14,10 +14,10 @@ use tokio::time::Instant;
 
 use super::room_policy::PolicyEpoch;
 
-/// People in rooms that are kept for one shard, about 300 bytes each. Beyond it all are forgotten: the next send of
-/// each reads the rows once.
+/// The most (person, room) pairs cached per shard, at about 300 bytes each. On overflow the cache is cleared, and each
+/// pair's next send reads the rows once.
 const KEPT: usize = 8_192;
-/// In a direct talk the other may be absent, which only a look at the rows tells: it is taken so often.
+/// How long facts are cached for a direct room. The partner may have become absent, which only the rows show.
 const LOOK_AGAIN: Duration = Duration::from_secs(5);
 
 /// The cached facts of one shard, by person and room.
@@ -59,7 +59,7 @@ impl PermitCache {
         });
     }
 
-    /// Forgets what an outcome shows to be old.
+    /// Evicts the entry that an outcome shows to be stale.
     pub(super) fn learn(&self, epoch: PolicyEpoch, actor: PersonId, action: &Action, outcome: Outcome) {
         let touched = match (*action, outcome) {
             (Action::SendMessage { room }, Outcome::Refused(_)) | (Action::Leave { room }, _) => (actor, room),

@@ -89,7 +89,7 @@ struct Proposer {
     pacer: Arc<Pacer>,
     patience: Duration,
     in_flight: Arc<Semaphore>,
-    /// Held by each entry until it is done with: who has it alone sees the shard stand still.
+    /// Each entry holds a read lock until it finishes, so the write lock quiesces the shard.
     gate: Arc<RwLock<()>>,
     timings: Arc<Timings>,
 }
@@ -117,7 +117,8 @@ impl Proposer {
         }
     }
 
-    /// Room for one more entry; or why there is none: this replica does not serve, or no entry is done with in time.
+    /// Acquires a slot for one more in-flight entry. Fails if this replica is not serving, or if no slot frees up in
+    /// time.
     async fn slot(&mut self) -> Result<OwnedSemaphorePermit, ProposeError> {
         let now = *self.leadership.borrow_and_update();
         if !now.serving {
@@ -138,7 +139,7 @@ impl Proposer {
     #[expect(clippy::disallowed_methods, reason = "ends with one entry")]
     async fn propose<T: Item>(&self, batch: Gathered<T>, pass: Pass, under_way: UnderWay) {
         let Gathered { items, answers, spans } = batch;
-        // The last look before the entry has its time for good.
+        // This is the last check of the clock before the entry's timestamp becomes permanent.
         let stamp_us = match self.seams.clocks.stamp() {
             Ok(stamp_us) => stamp_us,
             Err(wrong) => return answer_all::<T>(answers, &ProposeError::WrongClock(wrong)),

@@ -10,8 +10,8 @@ use tokio::sync::Notify;
 use super::{batch::Item, responder::Responder};
 use crate::sync::Mutex;
 
-/// Bytes of commands that may wait: eight full entries. Beyond it whoever has more than an equal part is told to come
-/// back.
+/// The most bytes of queued commands: eight full entries. Beyond it, people with more than an equal share are told to
+/// retry.
 const QUEUED_BYTES: usize = 8 * MAX_BATCH_BYTES;
 
 /// A command and who waits for its outcome.
@@ -39,7 +39,7 @@ pub(super) struct Handle<T: Item>(Arc<Shared<T>>);
 /// The end that entries are made of.
 pub(super) struct Queue<T: Item>(Arc<Shared<T>>);
 
-/// An empty queue. What leaves with the next entry needs no turns.
+/// Creates an empty queue. Commands that fit into the next entry need no fair scheduling.
 pub(super) fn queue<T: Item>() -> (Handle<T>, Queue<T>) {
     let waiting = FairQueue::new(QUEUED_BYTES, MAX_BATCH_BYTES);
     let shared = Arc::new(Shared { state: Mutex::new(State { waiting, closed: false }), news: Notify::new() });
@@ -69,7 +69,7 @@ impl<T: Item> Drop for Handle<T> {
 }
 
 impl<T: Item> Queue<T> {
-    /// Waits until there is something. False: there never will be.
+    /// Waits until a command is queued. Returns false if the queue is closed and empty.
     pub(super) async fn any(&self) -> bool {
         loop {
             {
@@ -82,7 +82,7 @@ impl<T: Item> Queue<T> {
         }
     }
 
-    /// The next ones, at most so many, and so many bytes unless the first has more.
+    /// Takes up to `most` commands and `bytes` bytes. The first command is taken even if it is larger.
     pub(super) fn take(&self, most: usize, bytes: usize) -> Vec<Waiting<T>> {
         let mut state = self.0.state.lock();
         let (mut taken, mut left) = (Vec::with_capacity(most.min(state.waiting.len())), bytes);
@@ -99,7 +99,7 @@ impl<T: Item> Queue<T> {
 impl<T: Item> Drop for Queue<T> {
     fn drop(&mut self) {
         self.0.state.lock().closed = true;
-        // Told outside the lock that their shard stopped.
+        // Dropping the commands tells their callers that the shard stopped, which must happen outside the lock.
         drop(self.take(usize::MAX, usize::MAX));
     }
 }

@@ -10,15 +10,15 @@ use std::sync::{Arc, Mutex, PoisonError, mpsc};
 use tokio::runtime::{Handle, RuntimeFlavor};
 use tokio::sync::{Semaphore, oneshot};
 
-/// Reads at a time, of all shards: so many keep a disk busy.
+/// Concurrent reads across all shards: enough to keep a disk busy.
 const THREADS: usize = 8;
 
-/// Reads that are under way or wait for a thread; who comes then waits for a place.
+/// The most reads that are running or queued. Further callers wait for a permit.
 const PLACES: usize = 5 * THREADS;
 
 type Read = Box<dyn FnOnce() + Send>;
 
-/// A node's readers. They end with their last user.
+/// A node's pool of reader threads. They exit when the pool is dropped.
 pub(super) struct Readers {
     /// None in a single-threaded runtime, which is a simulation's: there reads run in line, so that it stays
     /// deterministic.
@@ -27,7 +27,7 @@ pub(super) struct Readers {
 }
 
 impl Readers {
-    /// Threads, for the runtime that this is called in.
+    /// Starts the threads, unless the current runtime is single-threaded.
     pub(super) fn start() -> Arc<Readers> {
         let threaded = Handle::try_current().is_ok_and(|now| now.runtime_flavor() != RuntimeFlavor::CurrentThread);
         Arc::new(Readers { reads: threaded.then(threads), places: Arc::new(Semaphore::new(PLACES)) })
@@ -57,7 +57,7 @@ fn threads() -> mpsc::SyncSender<Read> {
             loop {
                 let next = queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
                 let Ok(read) = next else { return };
-                // Its thread serves others, too.
+                // A panic must not end the thread, which serves other reads too.
                 let _ = catch_unwind(AssertUnwindSafe(read));
             }
         };

@@ -17,7 +17,7 @@ use crate::raft::types::parts;
 
 /// Reads that may wait for a confirmation; beyond it readers are refused.
 pub(super) const QUEUED: usize = 8_192;
-/// Confirmations under way. A reader that just misses one need not wait for its end.
+/// The most confirmation rounds in flight. With several, a reader that just misses a round need not wait for it to end.
 const ROUNDS: usize = 4;
 
 pub(super) type Reader = oneshot::Sender<Result<(), Unconfirmed>>;
@@ -92,7 +92,8 @@ async fn one_round(
     Ok(())
 }
 
-/// Waits for what a quorum answers to the leader of a term. Once another term has begun, that may never come.
+/// Waits for a quorum's responses to the leader of `term`. Gives up when a later term begins, as they may then never
+/// come.
 async fn in_term(
     term: u64,
     mut leadership: watch::Receiver<Leadership>,

@@ -62,7 +62,7 @@ impl Refusals {
             Some(count) => {
                 count.count += 1;
                 count.last_us = now_us;
-                // One count speaks of one room, or of none.
+                // A count that spans several rooms names none.
                 if count.room != room {
                     count.room = None;
                 }
@@ -72,7 +72,7 @@ impl Refusals {
         Verdict::Counted
     }
 
-    /// All counts. Who has had ten recorded in this minute is counted on.
+    /// Takes all counts. A person who has had ten refusals recorded in this minute continues to be counted.
     pub fn take(&mut self) -> Vec<RefusalReport> {
         let counted = |(&person, minute): (&PersonId, &mut Minute)| {
             let counts = std::mem::take(&mut minute.counts);
@@ -85,7 +85,7 @@ impl Refusals {
     pub fn due(&mut self, now_us: i64) -> Vec<RefusalReport> {
         let mut due = Vec::new();
         self.people.retain(|&person, minute| {
-            // Over, too, if the clock was set back: else it would last until the clock is there again.
+            // The minute also ends if the clock was set back; otherwise it would last until the clock caught up.
             if (0..MINUTE_US).contains(&now_us.saturating_sub(minute.started_us)) {
                 return true;
             }

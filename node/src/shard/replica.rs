@@ -22,8 +22,7 @@ use super::succession::Succession;
 use crate::raft::types::{Group, Types};
 use crate::raft::{Admission, CLOSE, Detector, NodeInfo, Progress, ReadAcks, RecordHead, Tuning};
 
-/// How long apply may take to come as far as the leader's, for a reader who puts up with some age: beyond it the leader
-/// answers sooner.
+/// How long a stale read waits for apply to reach the leader's index. Beyond that, asking the leader is faster.
 const CATCHING_UP: Duration = Duration::from_millis(500);
 
 /// This node's part in a shard's group.
@@ -135,7 +134,7 @@ impl Replica {
         self.inner.leadership.clone()
     }
 
-    /// Whether this node leads: a quorum has answered it lately. One that is cut off only believes that it does.
+    /// Whether this node leads and a quorum has responded recently. A partitioned leader does not qualify.
     pub fn is_leader(&self) -> bool {
         let now = self.leads();
         now.leader == Some(self.node()) && now.heard
@@ -145,7 +144,8 @@ impl Replica {
         *self.inner.leadership.borrow()
     }
 
-    /// Waits until all that was proposed here is done with. Nothing more is proposed until what is returned is dropped.
+    /// Quiesces the shard: waits until all entries proposed here have finished, and blocks new ones until the guard is
+    /// dropped.
     pub(crate) async fn stand_still(&self) -> OwnedRwLockWriteGuard<()> {
         self.inner.gate.clone().write_owned().await
     }
@@ -191,12 +191,13 @@ impl Replica {
         self.read_applied(read).await
     }
 
-    /// How old the rows here are at most, if that is no more than `max`, leader or not: they have all that was
-    /// acknowledged so long before the answer. If need be, `ask` is awaited, for the index up to which a leader that a
-    /// quorum has confirmed since has applied, and then that apply has come as far here.
+    /// Returns an upper bound on the staleness of the local rows, on a leader or a follower, if it is within `max`.
+    ///
+    /// The rows hold every write acknowledged at least that long ago. If needed, this awaits `ask` for the applied
+    /// index of a leader that a quorum has just confirmed, and then waits for local apply to reach it.
     ///
     /// # Errors
-    /// Older, as far as is known.
+    /// The rows are not known to be that fresh.
     pub async fn age_within(
         &self,
         max: Duration,
@@ -240,8 +241,8 @@ impl Replica {
         }
     }
 
-    /// Whether it has not applied all but `entries` of what the shard has committed, or has not heard yet what it has:
-    /// its own log does not tell, which is short as long as it catches up.
+    /// Whether apply lags the shard's commit index by more than `entries`, or that index is not known yet. The local
+    /// log cannot show this, since it is short during a catch-up.
     pub fn is_behind(&self, entries: u64) -> bool {
         lag::is_behind(&self.inner.group, self.inner.progress.applied().borrow().1, entries)
     }
@@ -256,10 +257,10 @@ impl Replica {
         &self.inner.admission
     }
 
-    /// Whether a majority of the voters counts, of both halves while the membership is joint; none where no voters are
-    /// known.
+    /// Whether a majority of the voters satisfies `counts`, in both halves of a joint membership. `None` if no voters
+    /// are known.
     pub(crate) async fn is_majority(&self, counts: impl Fn(u64) -> bool) -> Option<bool> {
-        // The group itself is asked: what it shows of itself may be from before it had read its log.
+        // The Raft state is queried directly, because the metrics may date from before the log was read.
         let group = &self.inner.group;
         let voters =
             |state: &RaftState<Types>| state.membership_state.effective().membership().get_joint_config().clone();

@@ -13,7 +13,7 @@ impl<T> Responder<T> {
         Responder(Some(Box::new(tell)))
     }
 
-    /// Tells it.
+    /// Delivers the outcome.
     pub(super) fn send(mut self, result: Result<T, ProposeError>) {
         if let Some(tell) = self.0.take() {
             tell(result);

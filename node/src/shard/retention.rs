@@ -17,11 +17,11 @@ pub(super) struct Retention {
     rooms: HashMap<RoomId, i64>,
     groups: HashMap<GroupId, i64>,
     else_us: i64,
-    /// By people's groups.
+    /// Each writer's retention period, cached from their groups.
     known: HashMap<PersonId, i64>,
     least: MinRetention,
     meta: Option<ShardRows>,
-    /// Groups could not be read: nothing is to go by what was said since.
+    /// Set if a lookup failed. The periods returned must then not be used to erase anything.
     pub(super) failed: Option<StoreError>,
 }
 
@@ -44,13 +44,13 @@ impl Retention {
         Ok(keep)
     }
 
-    /// The least that anything in a room is kept.
+    /// The shortest retention period that can apply in a room.
     pub(super) fn shortest_us(&self, room: RoomId) -> i64 {
         let by_group = || self.groups.values().copied().fold(self.else_us, i64::min);
         self.rooms.get(&room).copied().unwrap_or_else(by_group)
     }
 
-    /// The least that anything is kept anywhere.
+    /// The shortest retention period of any rule.
     pub(super) fn least_us(&self) -> i64 {
         self.rooms.values().chain(self.groups.values()).copied().fold(self.else_us, i64::min)
     }

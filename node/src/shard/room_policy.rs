@@ -15,7 +15,7 @@ use super::rules::Rules;
 
 /// Rooms that are remembered, about 100 bytes each. Beyond it all are forgotten, and looked at again.
 const KEPT: usize = 65_536;
-/// After so long whoever was let into a room is in its rows, or never will be.
+/// After this long, a person who was admitted to a room is either in its rows or never will be.
 pub(super) const SETTLED: Duration = Duration::from_secs(15);
 
 /// A leader's term and the version of the rule book. Cached decisions hold within one epoch only.
@@ -39,14 +39,14 @@ pub(super) struct RoomPolicy(Mutex<RoomPolicyState>);
 #[derive(Default)]
 struct RoomPolicyState {
     epoch: PolicyEpoch,
-    /// All rooms have been looked at, and nobody is in any who must not be.
+    /// All rooms have been checked, and none has a member whom the rule book excludes.
     all: bool,
-    /// Rooms of which that is so, until then.
+    /// The rooms known to be compliant, until `all` is set.
     whole: HashSet<RoomId>,
     occupancies: HashMap<RoomId, Occupancy>,
-    /// Who was let in lately, and may be in no row yet.
+    /// Recently admitted people, whose membership may not be in the rows yet.
     entrants: HashMap<RoomId, Vec<(PersonId, Instant)>>,
-    /// How often people have moved.
+    /// Counts the changes to people's segments.
     moves: u64,
 }
 
@@ -56,7 +56,7 @@ struct Occupancy {
     segments: Segments,
     /// When somebody was last let in.
     grown: Instant,
-    /// People have moved since: it is to be looked at again, for more than is known of it.
+    /// People have changed segments since, so `segments` may be incomplete and must be read again.
     old: bool,
 }
 
@@ -76,13 +76,13 @@ impl RoomPolicy {
         });
     }
 
-    /// All rooms were.
+    /// Records that all rooms were checked.
     pub(super) fn mark_all_compliant(&self, epoch: PolicyEpoch) {
         self.with(epoch, |judged| (judged.all, judged.whole) = (true, HashSet::new()));
     }
 
-    /// People belong elsewhere: what was known of rooms may be too little. Whoever was let in lately may be in no row
-    /// yet, and still counts.
+    /// Invalidates the cached occupancies after people have changed segments. Those that grew recently are only marked
+    /// stale, because a newly admitted person may not be in the rows yet and must still count.
     pub(super) fn invalidate_occupancy(&self) {
         let mut judged = self.lock();
         judged.moves += 1;
@@ -107,7 +107,7 @@ impl RoomPolicy {
             Action::CreateRoom { room, peer: Some(peer), .. } => {
                 let meeting = rules.may_meet([actor, peer], now.us)?;
                 if !meeting.bars() {
-                    // A talk that the book had ended was empty until now.
+                    // A direct room that the rule book had ended was empty until now, so both count as entering.
                     for person in [actor, peer] {
                         self.comes_in(rules, rows, epoch, room, person, Segments::NONE)?;
                     }
@@ -139,8 +139,7 @@ impl RoomPolicy {
         }
     }
 
-    /// Whether somebody may come into a room, by what the book says of them and everybody in it; and whether what was
-    /// said there before is for them.
+    /// Decides whether the rule book lets `person` join the room's members, and whether they may read its history.
     fn enters(
         &self,
         rules: &Rules,
@@ -157,7 +156,7 @@ impl RoomPolicy {
         {
             return Ok(Meeting::Never);
         }
-        // Mostly nobody is there whom it could be about.
+        // Usually no member needs an approved contact, so the members are read only if one might.
         let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
         let present = if asks { read::present(rows, room)? } else { Vec::new() };
         let present = present.into_iter().map(|member| member.person);
@@ -167,7 +166,7 @@ impl RoomPolicy {
         if !self.lets_in(rules, rows, epoch, (book, room), person)? {
             return Ok(Meeting::Never);
         }
-        // Two may have come at the same time.
+        // Checked again, because another person may have been admitted concurrently.
         if self.needs_approval(rules, epoch, (book, room), person, (std::iter::empty(), now.us))? {
             return Ok(Meeting::Ask);
         }
@@ -200,7 +199,8 @@ impl RoomPolicy {
         Ok(false)
     }
 
-    /// Whether a stranger finds a public room: nobody in it is behind a wall, and those from outside find none.
+    /// Whether a non-member can find a public room: no wall separates them from a member. People from outside the
+    /// company find none.
     pub(super) fn is_open(
         &self,
         rules: &Rules,
@@ -220,8 +220,8 @@ impl RoomPolicy {
         Ok(!hides(self.current_occupancy(rules, rows, epoch, room, hides)?))
     }
 
-    /// Whether no wall is between a person and anybody in the room; from then on the person counts as in it, so that
-    /// two who must not meet are not let in at the same time.
+    /// Admits `person` unless a wall separates them from a member. They count as a member from then on, so that two
+    /// people who must not meet cannot be admitted concurrently.
     fn lets_in(
         &self,
         rules: &Rules,
@@ -237,7 +237,7 @@ impl RoomPolicy {
         self.comes_in(rules, rows, epoch, room, person, walled)
     }
 
-    /// The same, where it is known whom the person must not meet.
+    /// Like `lets_in`, with the segments that the person must not meet given as `walled`.
     fn comes_in(
         &self,
         rules: &Rules,
@@ -251,7 +251,7 @@ impl RoomPolicy {
         loop {
             self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?;
             let let_in = self.with(epoch, |judged| {
-                // What was forgotten meanwhile is looked at again.
+                // If the occupancy was evicted or went stale meanwhile, the loop reads it again.
                 let occupancy = judged.occupancies.get_mut(&room).filter(|occupancy| !occupancy.old)?;
                 let free = !walled.meets(occupancy.segments);
                 if free {
@@ -272,7 +272,8 @@ impl RoomPolicy {
         }
     }
 
-    /// Everybody in a room, all together; looked at again if that `matters`, since somebody may have left.
+    /// The union of the segments of a room's members. If `matters` accepts the cached value and it has not grown
+    /// recently, it is read again, since a member may have left.
     pub(super) fn current_occupancy(
         &self,
         rules: &Rules,
@@ -294,7 +295,7 @@ impl RoomPolicy {
         Ok(self.occupancy(rules, rows, epoch, room)?.segments)
     }
 
-    /// Where all who are in a room belong, and perhaps some who have left.
+    /// The union of the segments of a room's members, which may include people who have left.
     pub(super) fn everybody(
         &self,
         rules: &Rules,
@@ -305,7 +306,7 @@ impl RoomPolicy {
         self.occupancy(rules, rows, epoch, room).map(|occupancy| occupancy.segments)
     }
 
-    /// Everybody in a room, all together, and perhaps some who have left.
+    /// The room's occupancy, from the cache or else from the rows. It may include people who have left.
     fn occupancy(
         &self,
         rules: &Rules,
@@ -325,16 +326,16 @@ impl RoomPolicy {
                 judged.occupancies.clear();
             }
             let occupancy = judged.occupancies.entry(room).or_insert(found);
-            // Whoever was let in meanwhile stays in it.
+            // Merged rather than replaced, so that people admitted concurrently still count.
             occupancy.segments = occupancy.segments.and(segments);
-            // Whoever has moved meanwhile may count for too little.
+            // If people changed segments during the read, the result may be incomplete.
             occupancy.old = judged.moves != moves;
             *occupancy
         }))
     }
 
-    /// Whether somebody from outside is in the room, for the banner that all in it see. A replica that does not lead
-    /// does not hear of whoever enters, and looks from time to time.
+    /// Whether a person from outside the company is in the room, for the banner that its members see. A follower is not
+    /// told of admissions, so it reads the rows again periodically.
     pub(super) fn has_outsiders(
         &self,
         rules: &Rules,
@@ -362,8 +363,8 @@ impl RoomPolicy {
     }
 }
 
-/// Whether what was said in a public room is for somebody who comes in now: by the book they could have read all of it
-/// when it was said.
+/// Whether a person who joins a public room now may read its history: the rule book would have let them read all of it
+/// when it was written.
 fn reads_back(
     rules: &Rules,
     rows: &ShardRows,
@@ -376,7 +377,7 @@ fn reads_back(
         return Ok(false);
     }
     let writers: Vec<PersonId> = read::ever_present(rows, room)?.into_iter().filter(|other| *other != person).collect();
-    // Large rooms have few kinds of people.
+    // Even large rooms have few distinct sets of segments, so each allowed set is evaluated once.
     let mut free: Vec<Segments> = Vec::new();
     for (writer, theirs) in writers.iter().zip(rules.standings(&writers)?) {
         if free.contains(&theirs) {
@@ -394,8 +395,8 @@ fn reads_back(
     Ok(true)
 }
 
-/// Who must leave a room by a book; of a direct talk both or neither. `standings` says where people belong by it,
-/// `may_talk` whether two may talk.
+/// The members that must leave a room under `book`; in a direct room, both or neither. `standings` gives people's
+/// segments, and `may_talk` says whether two people may talk.
 pub(crate) fn leaving(
     rows: &ShardRows,
     book: &Book,

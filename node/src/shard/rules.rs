@@ -18,20 +18,20 @@ use tokio::sync::{broadcast, watch};
 
 use crate::raft::blocking::blocking;
 
-/// People who are remembered, about 60 bytes each. Beyond it all are forgotten, and looked up again.
+/// The most people cached, at about 60 bytes each. On overflow the cache is cleared.
 const KEPT: usize = 262_144;
-/// News of people that a shard may lag behind; it looks at all its rooms then.
+/// How many notifications about people a shard may lag behind. A shard that lags more checks all its rooms.
 const NEWS: usize = 64;
 
-/// People of whom the book may say something else now; an empty list means that there is another book.
+/// People whose segments may have changed. An empty list means that there is a new rule book.
 pub(super) type Concerned = Arc<Vec<PersonId>>;
 
 /// The current rule book and its cache of people, shared by all shards of a node.
 pub(crate) struct Rules {
     store: Store,
-    /// That of the book in force; 0 without one. Every send looks at it.
+    /// The version of the rule book in force, or 0 without one. Atomic because every send reads it.
     version: AtomicU64,
-    /// Whether it says anything of texts. Every send looks at this, too.
+    /// Whether the rule book screens texts. Every send reads this too.
     screens: AtomicBool,
     screen: RwLock<Option<Arc<Screen>>>,
     state: Mutex<State>,
@@ -42,9 +42,9 @@ pub(crate) struct Rules {
 struct State {
     book: Arc<Book>,
     people: HashMap<PersonId, Segments>,
-    /// By their owners, those of them who are bots: they move together.
+    /// The cached bots, by owner. A bot changes segments together with its owner.
     bots: HashMap<PersonId, Vec<PersonId>>,
-    /// Grows when people move, so that nothing is remembered that was read before.
+    /// Incremented when people change segments, so that a lookup that began earlier is not cached.
     moves: u64,
 }
 
@@ -73,7 +73,7 @@ impl Rules {
         (self.version() > 0).then(|| self.state().book.clone())
     }
 
-    /// What it says of texts, if it says anything.
+    /// The rule book's compiled content rules, if it has any.
     pub(super) fn screen(&self) -> Option<Arc<Screen>> {
         if !self.screens.load(Ordering::Acquire) {
             return None;
@@ -81,10 +81,10 @@ impl Rules {
         self.screen.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Makes ready what a book says of texts, once for all shards.
+    /// Compiles a book's content rules, once for all shards.
     fn prepare(&self, book: &Book) {
         let screen = blocking(|| Screen::new(book)).unwrap_or_else(|error| {
-            // Whoever proposed the book has made the same ready.
+            // This is unexpected: the same rules were compiled when the book was proposed.
             tracing::error!(%error, "the rule book's content rules can't be used by this release: none is in force here");
             None
         });
@@ -113,11 +113,11 @@ impl Rules {
         }
     }
 
-    /// Takes over what meta says since an entry of its record; the first one that it has not said yet.
+    /// Processes meta's record from index `next` on, and returns the first index not yet processed.
     fn learn(&self, now: &MetaView, mut next: u64) -> Result<u64, StoreError> {
         let Some(rows) = self.meta()? else { return Ok(next) };
         if self.version() != now.book_version {
-            // What is known of people went by the book before.
+            // The cached segments were computed under the previous book.
             next = record_size(&rows)?;
             self.prepare(&now.book);
             *self.state() = State { book: now.book.clone(), ..State::default() };
@@ -164,7 +164,7 @@ impl Rules {
         }
     }
 
-    /// Where people belong, in their order.
+    /// The segments of each of `people`, in the same order.
     pub(crate) fn standings(&self, people: &[PersonId]) -> Result<Vec<Segments>, StoreError> {
         let (book, moves, known) = {
             let state = self.state();
@@ -205,7 +205,7 @@ impl Rules {
         Ok(all)
     }
 
-    /// Whether two people may talk. The one question that all ask who bring people together or show them to each other.
+    /// Whether two people may talk. Everything that brings people together or shows them to each other asks this.
     pub(crate) fn may_meet(&self, pair: [PersonId; 2], now_us: i64) -> Result<Meeting, StoreError> {
         let Some(book) = self.book().filter(|_| pair[0] != pair[1]) else { return Ok(Meeting::Free) };
         let sides = self.standings(&pair)?;
@@ -218,7 +218,7 @@ impl Rules {
         Ok(book.may_meet(sides[0], sides[1], contact).meeting)
     }
 
-    /// The same of two who are in a room, or are to be: one of them may be approved for it as a whole.
+    /// Like `may_meet`, for two present or future members of a room. One of them may be approved for the whole room.
     pub(crate) fn may_share(&self, room: RoomId, pair: [PersonId; 2], now_us: i64) -> Result<bool, StoreError> {
         match self.may_meet(pair, now_us)? {
             Meeting::Ask => {}

@@ -22,16 +22,16 @@ use super::{
 };
 
 impl ShardHandle {
-    /// Whether rules or reviewers may have to do with a message: then it takes the longer way.
+    /// Whether a content rule or review sampling may apply to a message, which must then take the slow path.
     pub(super) fn is_remarkable(&self, request: &ProposeRequest, content: &Content) -> bool {
         let Some(screen) = self.rules.screen() else { return false };
-        // What can't be looked up now is looked up there.
+        // A failed lookup also selects the slow path, which repeats it.
         !screen.find(content).is_empty()
             || !matches!(self.drawn(&screen, request.actor, request.request, &request.action), Ok(None))
     }
 
-    /// Looks at what somebody wrote, and adds to the command what reviewers have to do with it. What the writer is to
-    /// be told, if it must not pass.
+    /// Applies the content rules to a text, and attaches any review to the command. Returns the note for the writer if
+    /// the text must not pass.
     pub(super) fn screen(
         &self,
         epoch: PolicyEpoch,
@@ -67,8 +67,8 @@ impl ShardHandle {
         Ok(None)
     }
 
-    /// By which share of the rule book a message is drawn for reviewers, if it is. A request is drawn whenever it
-    /// comes, or never.
+    /// The rule book's share under which a message is sampled for review, if any. The result depends on the request id,
+    /// so a retry gets the same one.
     fn drawn(
         &self,
         screen: &Screen,
@@ -86,9 +86,9 @@ impl ShardHandle {
         Ok(screen.draw(writer, dice.finish()).map(str::to_owned))
     }
 
-    /// Refuses what the rule book does not let pass, as the command's rule says. Apply has the last word, and remembers
-    /// it: an earlier try may have passed by another book, or while others were in the room, and one may still be on
-    /// its way.
+    /// Refuses a command that the rule book stops, under the command's rule. The refusal goes through the log, so that
+    /// apply decides and remembers it: an earlier attempt may have passed under another book or with other members in
+    /// the room, or may still be in flight.
     pub(super) async fn stop(&self, item: Permitted, note: String) -> Result<Outcome, ProposeError> {
         match self.put(item).await? {
             Outcome::Refused(
@@ -98,7 +98,8 @@ impl ShardHandle {
         }
     }
 
-    /// Says what was held, in the name of whoever wrote it. However often a reviewer asks for it, it is said once.
+    /// Publishes a held message in its writer's name. It is published once, however often a reviewer repeats the
+    /// request.
     ///
     /// # Errors
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
@@ -135,13 +136,13 @@ impl ShardHandle {
             // where it is.
             Err(refusal) => return Ok(Outcome::Refused(refusal)),
         };
-        // Others may have come into the room since it was held, or another book.
+        // The room's members or the rule book may have changed since the message was held.
         if let Some(note) = self.bars_files(epoch, &rows, (writer, &action), &content).map_err(unreadable)? {
             return Err(ProposeError::Told { refusal: Refusal::FileBarred, note });
         }
         let wanted = ProposeRequest { actor: writer, operator: false, request, action, content: content.encode() };
         let mut item = permitted(&permit, wanted);
-        // A reviewer overrules what holds a text, and not what refuses it for those who would read it now.
+        // A reviewer overrides a rule that holds a text, but not one that refuses it for the room's current readers.
         let told = self.screen(epoch, &rows, &mut item, &content).map_err(unreadable)?;
         if let Some(note) = told.filter(|_| item.rule == RuleId::ContentIsRefused.number()) {
             return Err(ProposeError::Told { refusal: Refusal::ContentRefused, note });
@@ -169,7 +170,7 @@ impl ShardHandle {
         let content = Content { reason: Some(note).filter(|note| !note.is_empty()), ..Content::default() };
         let action = Action::Review { room, item, rejected };
         let wanted = ProposeRequest { actor: by, operator: false, request, action, content: content.encode() };
-        // No person can ask a room for this: the reviewer's scope was looked at.
+        // No permit is needed: the caller has checked the reviewer's scope.
         self.put(Permitted::new(wanted, self.level(), RuleId::ReviewersDecide.number())).await
     }
 }

@@ -17,7 +17,8 @@ use crate::raft::{
     types::{Group, Types, Vote},
 };
 
-/// The pause before the second try; doubled up to the turn. The others may notice a little later, and deny the first.
+/// The pause before the second election attempt; it doubles up to `turn`. Other voters may notice the loss a little
+/// later and deny the first.
 const FIRST_PAUSE: Duration = Duration::from_millis(20);
 
 /// One replica's part in the succession of its shard's leaders.
@@ -73,7 +74,7 @@ impl Succession {
         Ok(())
     }
 
-    /// This replica's place among those who may succeed the leader; none if it has no vote.
+    /// This replica's position in the candidate order, or `None` if it is not a voter.
     fn place(&self, lost: Vote) -> Option<u32> {
         let server = self.group.server_metrics();
         let voters: Vec<u64> = server.borrow_watched().membership_config.voter_ids().collect();

@@ -19,12 +19,12 @@ use super::{
     retention::Retention,
 };
 
-/// Where the look at the queue begins.
+/// The start of a scan of the review queue.
 const START: QueuePlace = (false, 0);
 
 impl ShardHandle {
-    /// Erases some of what is `wanted` and no hold keeps; how many texts, and where to go on. `by`: who, and on what
-    /// legal ground; none if their time is over.
+    /// Erases one page of the withheld texts that are `wanted` and under no legal hold. Returns their number and where
+    /// to continue. `by` is the officer and the legal ground, or `None` for expiry.
     async fn erase_some_unsaid(
         &self,
         by: Option<(PersonId, &str)>,
@@ -46,7 +46,7 @@ impl ShardHandle {
             if items.is_empty() {
                 return Ok((0, next));
             }
-            // What is decided comes with the newest first.
+            // Decided items are read newest first.
             items.sort_unstable();
             let (actor, rule) = match by {
                 Some((officer, _)) => (officer, RuleId::OfficersErase),
@@ -68,7 +68,7 @@ impl ShardHandle {
         Err(ProposeError::Unknown { reason: "holds come and go" })
     }
 
-    /// Erases all that a person has written in a room and never said, but for what must be kept; how many texts.
+    /// Erases a person's withheld texts in a room, except those that must be kept. Returns their number.
     pub(super) async fn erase_unsaid(
         &self,
         officer: PersonId,
@@ -92,7 +92,8 @@ impl ShardHandle {
         Ok(erased)
     }
 
-    /// Erases some of what is older than its time; where to go on, and when. None: it could not be done now.
+    /// Erases one page of expired withheld texts. Returns where and when to continue, or `None` if it cannot be done
+    /// now.
     pub(super) async fn expire_unsaid(&self, expiry: &Expiry, now_us: i64) -> Option<(QueuePlace, i64)> {
         let (at, _) = expiry.unsaid;
         let keep = Retention::new(&expiry.rules, self.people().meta().ok()?).ok()?;
