@@ -17,7 +17,7 @@ pub fn timestamp(us: i64) -> Timestamp {
     hansard_proto::convert::timestamp(us.clamp(SECONDS.start() * 1_000_000, SECONDS.end() * 1_000_000))
 }
 
-/// A timestamp from seconds UTC; the first or last one for what is beyond them, as tokens and clients may say.
+/// A timestamp from seconds UTC, clamped to the valid range because tokens and clients may send any value.
 pub fn timestamp_s(seconds: i64) -> Timestamp {
     Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
 }

@@ -11,12 +11,14 @@ pub const HELLO_TIMEOUT: Duration = Duration::from_secs(10);
 pub const PING_INTERVAL: Duration = Duration::from_secs(20);
 /// Silence after which a session is dead.
 pub const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
-/// A client that takes nothing for so long is cut.
+/// A client that reads nothing for this long is disconnected.
 pub const STALLED_TIMEOUT: Duration = Duration::from_secs(30);
-/// So is one that does not take in so long all that waited for it, if that is more than [`BACKLOG_BYTES`].
+/// A client is also disconnected if it takes longer than this to read a backlog of more than [`BACKLOG_BYTES`].
 pub const BACKLOG_TIMEOUT: Duration = Duration::from_secs(90);
-/// What may wait for a client that takes something now and then, bytes: more than its follows alone leave there, which are
-/// a full queue, [`MAX_PAGES`] pages, and the live entries that are taken at once; unless JSON escapes much of them.
+/// The backlog in bytes that a slow client may keep.
+///
+/// It exceeds what follows alone can queue (a full queue, [`MAX_PAGES`] pages and one batch of live entries), unless
+/// JSON escapes much of it.
 pub const BACKLOG_BYTES: usize = 3 << 20;
 /// Longest agent string in a hello, bytes.
 pub const MAX_AGENT_BYTES: usize = 128;
@@ -36,7 +38,7 @@ pub const PAGE_BYTES: u32 = 128 << 10;
 /// Pages (of history, and lists) that one person may have under way at one shard, over all sessions and calls: a quarter of
 /// those that a node takes from a router, so that others always find room.
 pub const PAGES_PER_PERSON: usize = 64;
-/// How long a follow waits before it asks for a page again that could not be had.
+/// How long a follow waits before it retries a failed page read.
 pub const PAGE_RETRY: Duration = Duration::from_millis(250);
 /// Malformed frames that a session survives.
 pub const MAX_MALFORMED: u32 = 32;
@@ -47,11 +49,12 @@ pub const OUTBOUND_FRAMES: usize = 256;
 pub const OUTBOUND_BYTES: usize = 256 << 10;
 /// Frames that wait for a client before the router stops reading from it.
 pub const OUTBOUND_HARD_FRAMES: usize = 4_096;
-/// Their bytes, beyond which no call of the client starts either; what is under way by then may cross it.
+/// The same bound in bytes. Beyond it no new call of the client starts; calls in flight may still exceed it.
 pub const OUTBOUND_HARD_BYTES: usize = 4 << 20;
-/// Bytes that a call for a list may be answered with, but for what JSON escapes: so many of them are under way at once as have room.
+/// Bytes reserved for the answer to a list call, before JSON escaping. Only as many such calls run at once as fit.
 pub const CALL_RESERVE: usize = 1 << 20;
-/// Soft state (typing, presence, read marks) that waits for a session; more is dropped, and typing while the client is slow.
+/// Soft events (typing, presence, read marks) queued for a session. Any excess is dropped, and so is typing while the
+/// client is slow.
 pub const INBOX_SIGNALS: usize = 128;
 
 /// Bytes of the largest frame that is sent: a page of history, or of rooms, in JSON, which writes a control character in
@@ -61,7 +64,7 @@ pub const REPLY_BYTES: usize = {
     let rooms = JSON_ESCAPE * MAX_PAGE * (MAX_NAME_BYTES + MAX_TOPIC_BYTES);
     MAX_PAGE * JSON_ITEM_BYTES + if history > rooms { history } else { rooms }
 };
-/// Bytes of one that JSON escapes.
+/// Bytes that one escaped character takes in JSON.
 const JSON_ESCAPE: usize = 6;
 /// Bytes of an item in JSON but for its texts: names of fields, ids, times.
 const JSON_ITEM_BYTES: usize = 1 << 10;
@@ -76,7 +79,7 @@ pub const RINGS_BYTES: usize = 256 << 20;
 pub const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The largest file, unless configured: a long recording, and what a virus scanner looks through within seconds.
 pub const FILE_BYTES: u64 = 256 << 20;
-/// Followers of a room on one router beyond which presence is not delivered there: it would cost their square.
+/// Presence is not delivered in a room with more followers than this on one router, since the cost is quadratic.
 pub const PRESENCE_FOLLOWERS: usize = 512;
 /// Rooms that hear of one change of a person's presence.
 pub const PRESENCE_ROOMS: usize = 64;
@@ -84,11 +87,12 @@ pub const PRESENCE_ROOMS: usize = 64;
 pub const TYPING_INTERVAL: Duration = Duration::from_secs(1);
 /// How often changes of one person's presence are passed on.
 pub const PRESENCE_INTERVAL: Duration = Duration::from_secs(1);
-/// How often the presence of people who are here is told to the other routers again, where the bytes allow it.
+/// How often the presence of local people is resent to the other routers, if the byte budget allows.
 pub const PRESENCE_REPEAT: Duration = Duration::from_secs(5);
-/// Bytes a second that this may take, however many are here: every router gets them from each of the others.
+/// The budget for resending presence, in bytes per second. It is fixed because every router receives it from all
+/// others.
 pub const PRESENCE_REPEAT_BYTES: u32 = 16 << 10;
-/// Bytes a second that telling changes of presence may take besides.
+/// The additional budget for sending changes of presence, in bytes per second.
 pub const PRESENCE_CHANGE_BYTES: u32 = 64 << 10;
 /// People whose presence is remembered.
 pub const PRESENCES: usize = 131_072;
@@ -101,10 +105,10 @@ pub const LINK_CALLS: usize = 65_536;
 pub const WINDOW_CALLS: usize = 7_168;
 /// Of these, for one shard: seven eighths of those that a node takes before it refuses.
 pub const WINDOW_CALLS_PER_SHARD: usize = 3_584;
-/// Bytes of calls for one shard that wait until the node has room. Beyond it whoever has more than an equal part is
+/// Bytes of calls for one shard that may wait for room at the node. Beyond it, people with more than an equal share are
 /// refused.
 pub const HELD_BYTES: usize = 4 << 20;
-/// What a call counts as at least, bytes: what is remembered of it weighs, too.
+/// The minimum weight of a held call in bytes, which accounts for its bookkeeping.
 pub const HELD_LEAST_BYTES: usize = 1 << 10;
 /// Items in one batch on a link.
 pub const BATCH_ITEMS: usize = 1_024;
@@ -112,8 +116,8 @@ pub const BATCH_ITEMS: usize = 1_024;
 pub const BATCH_BYTES: usize = 1 << 20;
 /// How long the router tries to get one call answered.
 pub const CALL_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long the leader of meta is looked for to confirm the cluster's status. Beyond an election, so that only a cluster in
-/// trouble answers without.
+/// How long a status request waits for meta's leader to confirm it. It outlasts an election, so only a cluster in
+/// trouble answers unconfirmed.
 pub const STATUS_CONFIRM: Duration = Duration::from_secs(3);
 /// How long each node has then to say what it knows.
 pub const STATUS_KNOWN: Duration = Duration::from_secs(1);
@@ -128,19 +132,20 @@ pub const LINK_PAUSE: (Duration, Duration) = (Duration::from_millis(50), Duratio
 pub const DIRECTORY_STALE: Duration = Duration::from_secs(10);
 /// Age of the directory beyond which sessions are closed.
 pub const DIRECTORY_DEAD: Duration = Duration::from_secs(30);
-/// How long no linked node may say any more what the directory holds before it believes what they say instead. Beyond an election.
+/// How long the directory keeps a state that no linked node confirms before it adopts theirs. It outlasts an election.
 pub const DIRECTORY_DOUBT: Duration = Duration::from_secs(3);
 
 /// People kept in the login cache.
 pub const PEOPLE_CACHE: usize = 65_536;
 /// Credentials of the cluster's own that are remembered.
 pub const CREDENTIALS_CACHE: usize = 65_536;
-/// Seconds for which they are: far shorter than their end is told.
+/// How long a cached credential is trusted, in seconds: far less than the time for which its revocation is announced.
 pub const CREDENTIAL_TRUST_S: i64 = 600;
 /// Difference of clocks that is forgiven in a token's times, seconds.
 pub const TOKEN_LEEWAY_S: i64 = 5;
-/// The same in what the identity provider itself hands over while somebody signs in or out: as much as Microsoft's libraries forgive. What was
-/// drawn for the try binds the token, not its times.
+/// The clock skew tolerated in tokens that come directly from the provider at sign-in or sign-out, in seconds.
+///
+/// It matches Microsoft's libraries. The attempt's nonce binds the token, not its times.
 pub const SIGN_IN_LEEWAY_S: i64 = 300;
 /// How often key files are looked at.
 pub const JWKS_FILE_INTERVAL: Duration = Duration::from_secs(2);
@@ -148,8 +153,8 @@ pub const JWKS_FILE_INTERVAL: Duration = Duration::from_secs(2);
 pub const JWKS_URL_INTERVAL: Duration = Duration::from_secs(300);
 /// Least time between two fetches for unknown key ids.
 pub const JWKS_UNKNOWN_INTERVAL: Duration = Duration::from_secs(10);
-/// How long keys are trusted after they were last told, microseconds: a day. One that leaked is withdrawn, and a router
-/// that can't hear of it must not go on with it for ever.
+/// How long keys are trusted after they were last loaded, in microseconds: a day. A router that cannot reach the
+/// provider must not trust a leaked and withdrawn key for ever.
 pub const JWKS_TRUST_US: i64 = 86_400 * 1_000_000;
 /// Largest key set, bytes.
 pub const JWKS_BYTES: usize = 256 << 10;
@@ -167,14 +172,15 @@ pub const GRPC_FRAMES: usize = 128;
 pub const GRPC_BYTES: usize = 64 << 10;
 /// Largest HTTP header list, bytes.
 pub const HEADER_BYTES: u32 = 32 << 10;
-/// Age at which a gRPC connection takes no more streams, and ends with its last one: at once if it has none. Sessions go on, and
-/// clients open another connection by themselves; nobody holds one for nothing.
+/// The age at which a gRPC connection stops accepting streams; it closes once it has none.
+///
+/// Open sessions continue, and clients reconnect by themselves. This keeps unused connections from being held open.
 pub const CONNECTION_AGE: Duration = Duration::from_secs(300);
 /// HTTP/2 streams per connection.
 pub const STREAMS: u32 = 256;
 /// HTTP/2 streams that were reset before they were accepted, per connection.
 pub const PENDING_RESETS: usize = 32;
-/// Tokens of keys that are not known which may wait, from one address, until the keys were asked for.
+/// How many tokens with unknown keys from one address may wait for the keys to be reloaded.
 pub const UNKNOWN_KEYS_PER_ADDRESS: usize = 64;
 /// Unary calls under way on the router.
 pub const UNARY_CALLS: usize = 4_096;
@@ -186,19 +192,23 @@ pub const UNARY_BODY_TIMEOUT: Duration = Duration::from_secs(2);
 pub const ARCHIVE_BYTES: u32 = 48_000_000;
 /// Archives that are made or sent at a time.
 pub const ARCHIVES: usize = 1;
-/// How long making one may take: it is a look for each message.
+/// How long building an archive may take; it needs one read for each message.
 pub const ARCHIVE_TIMEOUT: Duration = Duration::from_secs(300);
 /// Longest unary call.
 pub const UNARY_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long an HTTP/1 client may take to send its request's head.
 pub const HEAD_TIMEOUT: Duration = Duration::from_secs(10);
-/// How long an HTTP/1 connection may be idle between two requests: longer than load balancers keep theirs, which use them again (AWS and nginx 60 s,
-/// Google 600 s). Whoever closes first loses what is sent meanwhile.
+/// How long an HTTP/1 connection may be idle between requests.
+///
+/// It outlasts load balancers' idle timeouts (AWS and nginx 60 s, Google 600 s), since closing first would lose a
+/// request that they send on the connection at that moment.
 pub const KEEP_ALIVE: Duration = Duration::from_secs(620);
-/// How long an HTTP/1 client may take nothing of what waits for it. Beyond a session's own bounds, which say why.
+/// How long an HTTP/1 client may read nothing of a pending response. It outlasts a session's own timeouts, which report
+/// a reason.
 pub const ANSWER_STALLED: Duration = Duration::from_secs(60);
 
-/// Frames that a follow counts as, also one by a cursor of a hello. A burst has room for all that a session may follow.
+/// How many frames a follow counts as, including one from a hello's cursor. A burst covers all that a session may
+/// follow.
 pub const FOLLOW_COST: u32 = 10;
 
 /// How fast people may go. Generous: they keep a runaway client from starving others, and are no quota.

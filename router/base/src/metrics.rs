@@ -50,15 +50,15 @@ pub struct Metrics {
     pub rejected: Family<ReasonLabel, Counter>,
     /// Tokens that were admitted.
     pub admitted: Counter,
-    /// Sign-ins by a browser that came to nothing.
+    /// Browser sign-ins that failed.
     pub(crate) sign_ins_refused: Family<ReasonLabel, Counter>,
     /// The identity provider says that it is another issuer than the settings name.
     pub issuer_wrong: Gauge,
-    /// Since when the provider's keys are known, by its last word.
+    /// Seconds since the keys were last fetched from the provider.
     pub keys_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// Calls to the store of files that failed or took long.
     pub file_store_troubles: Counter,
-    /// Sessions that ended by the router's will.
+    /// Sessions that the router closed.
     pub ended: Family<ReasonLabel, Counter>,
     /// Calls to nodes that failed.
     pub(crate) upstream_failures: Family<ReasonLabel, Counter>,
@@ -66,7 +66,7 @@ pub struct Metrics {
     pub(crate) upstream_retries: Counter,
     /// Seconds until a node's answer.
     pub(crate) upstream_seconds: Histogram,
-    /// Links that stand.
+    /// Open links to nodes.
     pub links: Gauge,
     /// Links that broke or could not be made.
     pub link_breaks: Counter,
@@ -78,17 +78,17 @@ pub struct Metrics {
     pub rings_bytes: Gauge,
     /// Holes in feeds, each answered by a new subscription.
     pub feed_holes: Counter,
-    /// Seconds since the last sure news of revocations.
+    /// Seconds since revocations were last confirmed as current.
     pub directory_age: Gauge<f64, std::sync::atomic::AtomicU64>,
     /// Fetches of keys that failed.
     pub jwks_failures: Counter,
     /// Refusals that were not reported, since too many waited or no node took them.
     pub(crate) refusals_dropped: Counter,
-    /// Looks at the company's directory that took over what it says.
+    /// Successful polls of the company's directory.
     pub ldap_looks: Counter,
-    /// Looks and sign-ins to which the directory, or the cluster, said something else than yes or no.
+    /// Polls and sign-ins that failed with an error of the directory or the cluster.
     pub ldap_failures: Counter,
-    /// People whom the directory had at the last look of this router.
+    /// People in the directory at this router's last poll.
     pub ldap_people: Gauge,
     /// People who seem to have left it, and are too many to be locked out.
     pub ldap_leavers_held: Gauge,

@@ -10,9 +10,9 @@ use tokio::time::Instant;
 
 use crate::limits::Rates;
 
-/// Messages that may be written at once after a pause, as seconds of the pace.
+/// The burst allowed after a pause, in seconds' worth of the message rate.
 const BURST_S: u32 = 20;
-/// The longest that one waits for their own messages: below what clients give a call.
+/// The longest delay imposed on a message; shorter than clients' call timeout.
 const LONGEST: Duration = Duration::from_secs(10);
 
 /// How many messages a second one account may write on this router, on average; 0: as many as it likes.
@@ -31,7 +31,7 @@ impl Default for MessageRates {
     }
 }
 
-/// Messages of one kind of clients.
+/// The message rate limit for one kind of client.
 #[derive(Debug)]
 struct Writing {
     bucket: Bucket,
@@ -40,18 +40,18 @@ struct Writing {
 
 impl Writing {
     fn new(per_second: u32, now: Instant) -> Self {
-        // What has no bound is measured by what people type.
+        // Without a limit, floods are still detected against the default rate for browsers.
         let pace = if per_second > 0 { per_second } else { MessageRates::default().browsers };
         Self { bucket: Bucket::new(pace, pace.saturating_mul(BURST_S), now), waits: per_second > 0 }
     }
 }
 
-/// What comes of a message.
+/// The rate limiter's decision on a message.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Paced {
-    /// The account writes more than people type.
+    /// The account sends faster than a person types.
     pub is_flood: bool,
-    /// How long whoever wrote it waits.
+    /// How long the sender is delayed.
     pub wait: Duration,
 }
 
@@ -64,7 +64,7 @@ pub struct Pace {
 }
 
 impl Pace {
-    /// Of somebody who has done nothing yet.
+    /// Creates the buckets of a person with no activity yet.
     pub fn new(rates: &Rates, messages: &MessageRates, now: Instant) -> Self {
         Self {
             frames: Bucket::new(rates.person_per_second, rates.person_burst, now),
@@ -73,12 +73,12 @@ impl Pace {
         }
     }
 
-    /// Takes so many frames; an error says how long to wait for them.
+    /// Takes `cost` tokens from the frame bucket; an error says how long to wait for them.
     pub fn take(&mut self, cost: u32, now: Instant) -> Result<(), Duration> {
         self.frames.take(cost, now)
     }
 
-    /// Somebody writes a message.
+    /// Charges one message to the bucket for browsers or for programs.
     pub fn write(&mut self, by_program: bool, now: Instant) -> Paced {
         let writing = if by_program { &mut self.programs } else { &mut self.browsers };
         let owed = writing.bucket.owe(1, LONGEST, now);
@@ -86,7 +86,7 @@ impl Pace {
     }
 }
 
-/// Whether it is something that people type.
+/// Whether the action sends or edits a message.
 pub fn is_typed(action: &Action) -> bool {
     matches!(action, Action::SendMessage { .. } | Action::Reply { .. } | Action::EditMessage { .. })
 }

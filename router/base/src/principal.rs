@@ -27,18 +27,19 @@ pub struct Principal {
     pub scopes: Scopes,
     /// The newest notice that the person had accepted when the token was looked up.
     pub notice: u64,
-    /// The token is no browser's: a program may have it.
+    /// The token is not a browser's, so a program may be using it.
     pub program: bool,
-    /// Of a bot: whose it is.
+    /// The owner, if the person is a bot.
     pub owner: Option<PersonId>,
 }
 
-/// What a token may be used for, of what its person may do. Tokens of the company's sign-in may be used for all of it.
+/// The subset of its person's rights that a token may use. Tokens from the company's identity provider have all of
+/// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scopes {
     /// Rooms, messages and people.
     pub chat: bool,
-    /// Keeping people and groups as the company's directory has them.
+    /// Provisioning people and groups from the company's directory.
     pub provision: bool,
     /// What operators do.
     pub operate: bool,
@@ -47,13 +48,13 @@ pub struct Scopes {
 }
 
 impl Scopes {
-    /// All that the person may.
+    /// The scopes of an unrestricted token.
     pub const ALL: Self = Self { chat: true, provision: false, operate: true, account: true };
 
-    /// The words that a token may have.
+    /// The scope names that a token may carry.
     pub const WORDS: [&str; 3] = ["chat", "provision", "operate"];
 
-    /// Reads words that are parted by blanks; none mean all.
+    /// Parses space-separated scope names; an empty list means unrestricted.
     pub fn read(words: &str) -> Self {
         let has = |scope: &str| words.split_ascii_whitespace().any(|word| word == scope);
         match words.trim().is_empty() {
@@ -62,7 +63,7 @@ impl Scopes {
         }
     }
 
-    /// As clients are told; nothing for all.
+    /// The scope names as shown to clients; empty for an unrestricted token.
     pub fn words(self) -> Vec<String> {
         let Self { chat, provision, operate, account } = self;
         let said = Self::WORDS.iter().zip([chat, provision, operate]).filter(|(_, has)| *has && !account);
@@ -71,7 +72,7 @@ impl Scopes {
 }
 
 impl Principal {
-    /// As nodes are told.
+    /// Converts to the wire form sent to nodes.
     pub(crate) fn to_wire(&self) -> edge::Principal {
         edge::Principal {
             person: bytes(self.person),

@@ -10,7 +10,7 @@ pub const FRAME_MALFORMED: &str = "FRAME_MALFORMED";
 pub const TOO_MANY_MALFORMED: &str = "TOO_MANY_MALFORMED";
 /// A client was silent for too long.
 pub const IDLE: &str = "IDLE";
-/// A client took nothing for too long, or too little of what waited for it.
+/// A client read nothing for too long, or read its backlog too slowly.
 pub const CLIENT_STALLED: &str = "CLIENT_STALLED";
 /// A unary call's body took too long to come.
 pub(crate) const BODY_TOO_SLOW: &str = "BODY_TOO_SLOW";
@@ -26,7 +26,7 @@ pub const AGENT_TOO_LONG: &str = "AGENT_TOO_LONG";
 pub const BAD_ID: &str = "BAD_ID";
 /// A request id is missing or is not 128 bits.
 pub const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
-/// What somebody reacts with is missing, too long, or has control characters.
+/// A reaction is missing, too long, or has control characters.
 pub(crate) const BAD_REACTION: &str = "BAD_REACTION";
 /// A text is empty.
 pub const TEXT_EMPTY: &str = "TEXT_EMPTY";
@@ -44,7 +44,7 @@ pub(crate) const BAD_SUBJECT: &str = "BAD_SUBJECT";
 pub(crate) const BAD_ROLE: &str = "BAD_ROLE";
 /// A visibility is none that can be chosen.
 pub const BAD_VISIBILITY: &str = "BAD_VISIBILITY";
-/// A page size, an age or a page token is not one that is taken, or a page is asked for both ways.
+/// A page size, maximum staleness or page token is invalid, or a page is requested in both directions.
 pub const BAD_PAGE: &str = "BAD_PAGE";
 /// A seq is 0 where there must be one.
 pub const BAD_SEQ: &str = "BAD_SEQ";
@@ -62,21 +62,21 @@ pub const HISTORY_HOLE: &str = "HISTORY_HOLE";
 pub const PERSON_UNKNOWN: &str = "PERSON_UNKNOWN";
 /// The person's role has changed; the session begins anew with the same token.
 pub const ROLE_CHANGED: &str = "ROLE_CHANGED";
-/// A token is for something else.
+/// The token lacks the scope that the call needs.
 pub const SCOPE_MISSING: &str = "SCOPE_MISSING";
-/// Another site's page has made the request, or one at another address than the router knows.
+/// The request's origin is another site, or an address that the router does not know as its own.
 pub const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
-/// A rule book makes no sense; the metadata say where.
+/// A rule book is invalid; the metadata say where.
 pub const BOOK_INVALID: &str = "BOOK_INVALID";
 /// A new password is too short, or easy to guess.
 pub const BAD_PASSWORD: &str = "BAD_PASSWORD";
 /// Name and password don't belong together, or the passkey is not known.
 pub const SIGN_IN_REFUSED: &str = "SIGN_IN_REFUSED";
-/// People don't sign in this way here.
+/// This sign-in method is not enabled here.
 pub const SIGN_IN_UNAVAILABLE: &str = "SIGN_IN_UNAVAILABLE";
 /// The browser is not signed in, or not any more.
 pub const SIGNED_OUT: &str = "SIGNED_OUT";
-/// The keys of the company's identity provider can't be had, so that no token of its can be checked.
+/// The identity provider's keys are unavailable, so its tokens cannot be verified.
 pub const PROVIDER_AWAY: &str = "PROVIDER_AWAY";
 /// This router has no store for files.
 pub const FILES_OFF: &str = "FILES_OFF";
@@ -86,7 +86,7 @@ pub const FILE_TOO_LARGE: &str = "FILE_TOO_LARGE";
 pub const FILE_SENT: &str = "FILE_SENT";
 /// Parts of an upload are missing.
 pub const UPLOAD_INCOMPLETE: &str = "UPLOAD_INCOMPLETE";
-/// An upload is at another place than the client believes.
+/// The client's offset does not match that of the upload.
 pub const UPLOAD_OFFSET: &str = "UPLOAD_OFFSET";
 /// The person has too many uploads that are in no message.
 pub const TOO_MANY_UPLOADS: &str = "TOO_MANY_UPLOADS";

@@ -29,7 +29,7 @@ struct Counted {
     last_us: i64,
 }
 
-/// A count on its way, which does not grow any more: whatever comes of it, this request is recorded at most once.
+/// A frozen count with its own request id, so that it is recorded at most once however often it is sent.
 #[derive(Debug)]
 struct Report {
     request: RequestId,
@@ -42,7 +42,7 @@ struct Report {
 #[derive(Debug, Default)]
 struct Waiting {
     counts: HashMap<(PersonId, String), Counted>,
-    /// Whose outcome is unknown, and is to be learnt by sending them again.
+    /// Reports with an unknown outcome, which are resent to resolve it.
     unknown: VecDeque<Report>,
 }
 
@@ -59,7 +59,7 @@ enum Fate {
     NotDone,
     /// It may have been recorded.
     Unknown,
-    /// It is not taken.
+    /// The cluster rejected it.
     Refused,
 }
 
@@ -72,7 +72,7 @@ pub struct Refusals {
 }
 
 impl Refusals {
-    /// None wait.
+    /// Starts with no pending refusals.
     pub fn new(clock: Arc<dyn Clock>, entropy: Arc<dyn Entropy>, metrics: Arc<Metrics>) -> Self {
         Self { waiting: Mutex::default(), clock, entropy, metrics }
     }
@@ -106,7 +106,8 @@ impl Refusals {
         }
     }
 
-    /// Reports a round, all at once: a shard without a leader holds up no other's. What cannot be reported waits for the next.
+    /// Sends one round of reports concurrently, so that a shard without a leader delays no other. Reports that cannot
+    /// be delivered wait for the next round.
     pub async fn report(&self, upstream: &Upstream) {
         let send = |report: Report| async move {
             let Counted { who, count, first_us, last_us } = &report.counted;
@@ -125,13 +126,13 @@ impl Refusals {
         stream::iter(self.round()).for_each_concurrent(REFUSALS_ROUND, send).await;
     }
 
-    /// What is reported next: up to a half of it for the second time.
+    /// Picks the reports of the next round; at most half of its capacity goes to retries.
     fn round(&self) -> Vec<Report> {
         let mut waiting = self.waiting();
         let again = waiting.unknown.len().min(REFUSALS_ROUND / 2);
         let mut round: Vec<_> = waiting.unknown.drain(..again).collect();
         let mut keys: Vec<_> = waiting.counts.keys().take(REFUSALS_ROUND - again).cloned().collect();
-        // So that the same dice give the same requests.
+        // Sorted so that the same random seed yields the same requests.
         keys.sort_unstable();
         for key in keys {
             let Some(((_, reason), counted)) = waiting.counts.remove_entry(&key) else { continue };
@@ -141,13 +142,14 @@ impl Refusals {
         round
     }
 
-    /// Keeps a report that was not answered, as it was if it may have been recorded. What is surely not is counted on.
+    /// Requeues a failed report. One that may have been recorded is kept unchanged; one that certainly was not goes
+    /// back into the running counts.
     fn failed(&self, report: Report, why: &Status) {
         let mut waiting = self.waiting();
         let full = waiting.is_full();
         match fate(why) {
             Fate::Refused => self.drop_report(&report, why),
-            // Turned away this time says nothing of the times before.
+            // A rejection of this attempt says nothing about the outcome of earlier ones.
             Fate::Unknown | Fate::NotDone if report.unknown => waiting.unknown.push_back(report),
             Fate::Unknown if full => self.drop_report(&report, why),
             Fate::Unknown => waiting.unknown.push_back(Report { unknown: true, ..report }),

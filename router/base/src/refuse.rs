@@ -16,9 +16,9 @@ pub const REVOKED_TEXT: &str = "the token was revoked";
 /// Why a request of an authenticated person came to nothing.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Fault {
-    /// This router refused it; the person's home shard keeps an account of that.
+    /// This router refused it; the refusal is reported to the person's home shard.
     Here(Status),
-    /// A node refused it, which keeps its own account, or its outcome is unknown.
+    /// A node refused it and records that itself, or the outcome is unknown.
     There(Status),
 }
 

@@ -16,7 +16,7 @@ use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;
 use crate::{reason, refuse};
 
-/// People whose rate is remembered without a session; beyond it those who are not active are forgotten, now and then.
+/// The number of cached rate limiters from which those not in use are periodically evicted.
 const RATES: usize = 65_536;
 
 #[derive(Debug)]
@@ -30,12 +30,12 @@ struct State {
     here: HashMap<u64, OpenSession>,
     by_person: HashMap<PersonId, HashSet<u64>>,
     by_token: HashMap<Arc<str>, HashSet<u64>>,
-    /// Those of bots.
+    /// Sessions of bots, by the bot's owner.
     by_owner: HashMap<PersonId, HashSet<u64>>,
     /// When each session's token expires, seconds since 1970, soonest first.
     ends: BTreeSet<(i64, u64)>,
     rates: HashMap<PersonId, Arc<Mutex<Pace>>>,
-    /// How many there were when those who are not active were last forgotten.
+    /// The size of `rates` after the last eviction.
     active: usize,
 }
 
@@ -49,12 +49,12 @@ pub struct Sessions {
 }
 
 impl Sessions {
-    /// Nobody is here.
+    /// Creates an empty registry.
     pub fn new(rates: Rates, messages: MessageRates) -> Self {
         Self { state: Mutex::default(), next: AtomicU64::new(1), rates, messages }
     }
 
-    /// How fast people may go.
+    /// The configured limits.
     pub fn rates(&self) -> &Rates {
         &self.rates
     }
@@ -69,7 +69,7 @@ impl Sessions {
         self.lock().here.len()
     }
 
-    /// Whether nobody is here.
+    /// Whether there are no open sessions.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
@@ -141,10 +141,10 @@ impl Sessions {
         self.lock().by_person.contains_key(&person)
     }
 
-    /// How fast the person goes here, over all sessions and calls.
+    /// The person's rate limiter on this router, shared by all their sessions and calls.
     pub fn rate(&self, person: PersonId) -> Arc<Mutex<Pace>> {
         let mut state = self.lock();
-        // When there are twice as many as were active at the last time: as all are looked at, that costs each a little.
+        // Evict only once the map has doubled since the last eviction, which amortizes the cost of the full scan.
         if state.rates.len() >= RATES.max(state.active * 2) {
             state.rates.retain(|_, rate| Arc::strong_count(rate) > 1);
             state.active = state.rates.len();
@@ -153,7 +153,7 @@ impl Sessions {
         state.rates.entry(person).or_insert_with(pace).clone()
     }
 
-    /// Leaves soft state with all sessions of a person here, maybe but one.
+    /// Sends a soft event to all of a person's sessions on this router, except the session `but`.
     pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
         let state = self.lock();
         for session in state.by_person.get(&person).into_iter().flatten().filter(|session| Some(**session) != but) {
@@ -173,11 +173,12 @@ impl Sessions {
         }
     }
 
-    /// Cuts the sessions that a person began before an epoch, whatever their tokens say of when they were issued: the
+    /// Closes the sessions that a person opened before `epoch`. The tokens' issue times are ignored, because the
     /// issuer's clock may be ahead.
     pub fn revoke_person(&self, person: PersonId, epoch: u64) {
         self.end_before(person, epoch, &revoked());
-        // Their owner may have left, and then they hear nothing more: nodes say so when they come back.
+        // The person's bots must reconnect: if their owner has left, they get nothing more, and nodes tell them so
+        // then.
         let text = "the account of this bot's owner has changed: come back with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
@@ -189,7 +190,7 @@ impl Sessions {
         }
     }
 
-    /// Has such sessions begin anew, by the same tokens: the person has other roles.
+    /// Makes a person's sessions from before `epoch` reconnect with the same tokens, because their roles have changed.
     pub fn renew_person(&self, person: PersonId, epoch: u64) {
         let text = "your role has changed: come back with the same token";
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
@@ -205,9 +206,10 @@ impl Sessions {
         }
     }
 
-    /// Ends the sessions whose tokens have expired by now. A token ends at a date, which is compared with the date: how
-    /// long that is from the login on can't be measured, as this machine may sleep in between, or its clock be put
-    /// right.
+    /// Closes the sessions whose tokens have expired by `now_s`.
+    ///
+    /// Expiry is compared with the wall clock. A timer started at login would be wrong if the machine is suspended or
+    /// its clock is corrected.
     pub fn expire(&self, now_s: i64) {
         let mut state = self.lock();
         while let Some((_, session)) = state.ends.first().copied().filter(|(expires_s, _)| *expires_s <= now_s) {
@@ -221,7 +223,7 @@ impl Sessions {
         }
     }
 
-    /// Gives orders to sessions, by whose they are.
+    /// Closes each session for whose principal `order` returns a close order.
     pub fn order_some(&self, order: impl Fn(&Principal) -> Option<CloseOrder>) {
         for here in self.lock().here.values() {
             if let Some(order) = order(&here.principal) {
@@ -230,7 +232,7 @@ impl Sessions {
         }
     }
 
-    /// All inboxes, for what concerns everybody.
+    /// The inboxes of all sessions, for broadcasts.
     pub fn inboxes(&self) -> Vec<Arc<Inbox>> {
         self.lock().here.values().map(|here| here.inbox.clone()).collect()
     }

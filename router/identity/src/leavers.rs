@@ -18,7 +18,8 @@ use tonic::Code;
 use crate::accounts::Holder;
 use crate::context::Identity;
 
-/// The directory's own account, a person of the cluster's: so operators can let it go on, and the record names it for what LDAP says.
+/// The subject of the directory's own account in the cluster. Operators release a held lockout through it, and the
+/// record attributes LDAP's changes to it.
 const DIRECTORY: &str = "directory by LDAP";
 /// People whom nodes take in one call.
 const AT_ONCE: usize = 1_000;
@@ -28,7 +29,7 @@ pub fn is_directory(person: &wire::PersonView) -> bool {
     person.issuer == OWN_ISSUER && person.subject == DIRECTORY
 }
 
-/// As whom the directory changes people, and that account.
+/// The principal under which the directory changes people, and its account.
 pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
     let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY, "").await?;
     let directory = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
@@ -41,7 +42,7 @@ pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Statu
     Ok((directory, holder))
 }
 
-/// What is to be told of these people, if they are not to be locked out now. `most`: so many may be within an hour.
+/// Returns an explanation if locking out these people must wait for an operator. `most` is the limit per hour.
 pub async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Result<Option<String>, Status> {
     if people.is_empty() {
         return Ok(None);
@@ -54,7 +55,7 @@ pub async fn held(identity: &Identity, people: &[PersonId], most: usize) -> Resu
         let held = match identity.upstream.call(Some(&directory), Target::Meta, call).await {
             Ok(Outcome::Leavers(told)) => told.held,
             Ok(_) => return Err(wrong_answer().into_status()),
-            // Nodes of the release before count nobody.
+            // Nodes of the previous release do not know this call, so only this chunk's size is checked.
             Err(refused) if status::code_of(&refused) == Code::InvalidArgument => part.len() > most as usize,
             Err(refused) => return Err(refused),
         };

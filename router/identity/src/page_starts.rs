@@ -8,17 +8,17 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::time::Instant;
 
-/// Places that are remembered: the pages of a large company.
+/// How many page boundaries are cached: enough for a large company.
 const REMEMBERED: usize = 4_096;
-/// For how long: people come and go meanwhile.
+/// How long a boundary is trusted; positions shift as people join and leave.
 const LASTS: Duration = Duration::from_secs(600);
 
-/// By the number of a person in the list, from 1 on, the id of the one before, and since when that is known.
+/// Maps a position in the list, from 1, to the id of the preceding person and the time when that was noted.
 #[derive(Debug, Default)]
 pub struct PageStarts(Mutex<BTreeMap<usize, (Bytes, Instant)>>);
 
 impl PageStarts {
-    /// The nearest known place at or before this one: its number, and after which id it is.
+    /// The nearest cached position at or before `start`, and the id after which it begins.
     pub fn before(&self, start: usize) -> (usize, Bytes) {
         let places = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut known = places.range(..=start).rev().filter(|(_, (_, since))| since.elapsed() < LASTS);

@@ -17,27 +17,28 @@ pub struct LdapConfig {
     pub plaintext: bool,
     /// The authorities that the servers' certificates must come from, PEM; the machine's if absent.
     pub ca: Option<PathBuf>,
-    /// As whom it is read.
+    /// The account that the router binds as to read the directory.
     pub user: String,
     /// That account's password.
     pub password: Hidden,
-    /// Below what people and groups are looked for.
+    /// The base DN under which people and groups are searched.
     pub base: String,
     /// A filter that fits people.
     pub people: Option<String>,
-    /// A filter that fits groups; empty to take none over.
+    /// A filter that matches groups; if empty, no groups are imported.
     pub groups: Option<String>,
-    /// The attribute that names people and groups for good.
+    /// The attribute that holds the permanent id of a person or group.
     pub id: Option<String>,
     /// The attribute that people sign in with.
     pub user_name: Option<String>,
     /// A filter that fits operators.
     pub operators: Option<String>,
-    /// How often it is looked who is there, seconds.
+    /// The interval between polls of the directory, in seconds.
     pub look_seconds: u64,
-    /// People whom the company's directory may lock out within an hour, by LDAP or SCIM; more are held to be a mistake.
+    /// How many people the company's directory may lock out within an hour, by LDAP or SCIM. A larger number is treated
+    /// as a mistake.
     pub most_leavers: usize,
-    /// Wrong passwords for one account that the directory hears of before there is a pause.
+    /// How many wrong passwords for one account are passed to the directory before further attempts must wait.
     pub wrong_passwords: u32,
 }
 
@@ -68,7 +69,7 @@ impl LdapConfig {
         !self.urls.is_empty()
     }
 
-    /// The directory; nobody is asked yet.
+    /// Builds the directory client, without contacting a server.
     pub fn directory(&self) -> Result<Directory, DirectoryError> {
         Directory::new(Config {
             urls: self.urls.clone(),

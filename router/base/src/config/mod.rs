@@ -37,7 +37,7 @@ pub struct RouterConfig {
     /// The URL that clients reach its WebSocket by, path and all, told to them as an alternate; made likewise.
     #[serde(default)]
     pub advertise_ws: Option<String>,
-    /// Whether whoever reaches it by gRPC may ask which services and messages there are, without a token.
+    /// Whether gRPC reflection is served. It needs no token.
     #[serde(default)]
     pub grpc_reflection: bool,
     /// Nodes to begin with, `host:port`.
@@ -45,10 +45,10 @@ pub struct RouterConfig {
     /// Its identity among routers and nodes; without one the links are plaintext, on loopback only unless allowed.
     #[serde(default)]
     pub tls: Option<TlsPaths>,
-    /// What it shows to clients; without it clients talk plaintext, on loopback only unless allowed.
+    /// The TLS identity presented to clients. Without it clients use plaintext, on loopback only unless allowed.
     #[serde(default)]
     pub client_tls: Option<TlsPaths>,
-    /// Plaintext outside loopback is wanted, as something in front of this router encrypts.
+    /// Allows plaintext outside loopback, for when a proxy in front of this router terminates TLS.
     #[serde(default)]
     pub allow_plaintext: bool,
     /// The JSON Web Key Set: a file's path, or a URL; outside loopback https, unless plaintext is wanted.
@@ -56,15 +56,15 @@ pub struct RouterConfig {
     /// The authorities that a https URL's certificate must come from, PEM; the machine's if absent.
     #[serde(default)]
     pub jwks_ca: Option<PathBuf>,
-    /// Whom tokens must be of.
+    /// The issuer (`iss`) that tokens must have.
     pub issuer: String,
-    /// Whom tokens must be for.
+    /// The audience (`aud`) that tokens must have.
     #[serde(default = "default_audience")]
     pub audience: String,
     /// The claim that names a person: `sub`, or with Entra ID `oid`, which all of a company's applications share.
     #[serde(default = "person_claim")]
     pub person_claim: String,
-    /// The claim that says who is an operator; dots lead into claims that hold others.
+    /// The claim that identifies operators; a dotted path selects a nested claim.
     #[serde(default = "operator_claim")]
     pub operator_claim: String,
     /// The values of that claim that mean operator.
@@ -73,16 +73,17 @@ pub struct RouterConfig {
     /// `inside`, or `dmz`: where people from outside the company sign in as well.
     #[serde(default = "default_zone")]
     pub zone: String,
-    /// How people come in by a browser.
+    /// Settings for signing in with a browser.
     #[serde(default)]
     pub sign_in: SignInConfig,
-    /// Where files are kept: a directory, or `s3://BUCKET/PREFIX`; all routers and nodes name the same. Without one nobody sends files.
+    /// The file store: a directory, or `s3://BUCKET/PREFIX`. It must be the same on all routers and nodes. Without it,
+    /// files cannot be sent.
     #[serde(default)]
     pub files: Option<String>,
     /// Bytes of the largest file that is taken.
     #[serde(default = "default_file")]
     pub files_max_bytes: u64,
-    /// How fast people may go.
+    /// Rate and session limits.
     #[serde(default)]
     pub rates: Rates,
     /// How many messages a second one account may write.
@@ -96,10 +97,10 @@ pub struct RouterConfig {
     pub drain_seconds: u64,
 }
 
-/// A configuration that would not do what was meant.
+/// Why a configuration is invalid.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
-    /// Plaintext where others could listen.
+    /// A non-loopback address would use plaintext.
     #[error(
         "{key} is {address}, which is not loopback, and {missing} is not set: give it certificates, or say \
          allow_plaintext = true if something in front of this router encrypts"
@@ -109,31 +110,31 @@ pub enum ConfigError {
         key: &'static str,
         /// Its value.
         address: String,
-        /// What would encrypt it.
+        /// The missing TLS setting.
         missing: &'static str,
     },
-    /// Keys that somebody on the way could replace by their own.
+    /// The key set would be fetched in plaintext, so an attacker on the path could replace it.
     #[error(
         "jwks is {0}, which is neither https nor loopback: whoever is on the way could make tokens of their own; give an https URL or \
          a file, or say allow_plaintext = true if the way is safe"
     )]
     PlaintextKeys(String),
-    /// Something must be said.
+    /// A required setting is empty.
     #[error("{0} is empty")]
     Empty(&'static str),
     /// There is no such zone for a router.
     #[error("zone is {0:?}: write inside, or dmz for a router where people from outside the company sign in, too")]
     Zone(String),
-    /// Clients could not dial it.
+    /// `advertise_ws` is not a WebSocket URL that clients can dial.
     #[error("advertise_ws is {0}: clients dial ws://host:port/v1/connect, or wss:// where something encrypts")]
     WebSocketUrl(String),
-    /// People could not sign in, or others could.
+    /// The sign-in settings are unusable or unsafe.
     #[error(transparent)]
     SignIn(#[from] SignInError),
 }
 
 impl RouterConfig {
-    /// Refuses what would not do what was meant.
+    /// Validates the configuration.
     ///
     /// # Errors
     /// [`ConfigError`] says what to change.
@@ -179,7 +180,7 @@ impl RouterConfig {
         Zone::named(&self.zone).unwrap_or_default()
     }
 
-    /// Whether nobody issues tokens: people have passwords of their own, or those of the company's directory.
+    /// Whether there is no external token issuer, and people sign in with local or LDAP passwords.
     fn has_own_people(&self) -> bool {
         let by_password = self.sign_in.passwords == Some(true) || self.sign_in.ldap.is_set();
         by_password && self.issuer.is_empty() && self.jwks.is_empty()
@@ -207,7 +208,7 @@ impl RouterConfig {
     }
 }
 
-/// Whether nobody on the way to what a URL names could change what it says. What is no URL is a file.
+/// Whether a URL is safe from tampering in transit. Text that is not a URL is a file path, which is safe.
 pub(crate) fn is_safe_url(url: &str) -> bool {
     let Ok(uri) = url.parse::<http::Uri>() else { return true };
     uri.scheme_str() != Some("http") || uri.host().is_some_and(is_loopback_host)
@@ -239,12 +240,12 @@ pub fn person_claim() -> String {
     "sub".to_owned()
 }
 
-/// The claim that tells operators, unless another is named.
+/// The default claim that identifies operators.
 pub fn operator_claim() -> String {
     "roles".to_owned()
 }
 
-/// What it says of them, unless something else is named.
+/// The default values of that claim that mark an operator.
 pub fn operator_values() -> Vec<String> {
     vec!["operator".to_owned()]
 }

@@ -9,7 +9,7 @@ use crate::config::{LdapConfig, RouterConfig, is_loopback, is_safe_url};
 
 /// Longest time that a browser may stay signed in, hours: 400 days, as long as browsers keep a cookie.
 const MAX_SESSION_HOURS: u64 = 400 * 24;
-/// Google's, where everybody in the world has an account.
+/// The host of Google's issuer, at which anyone can create an account.
 const GOOGLE: &str = "accounts.google.com";
 
 /// A secret text, which `Debug` does not print.
@@ -29,23 +29,23 @@ impl fmt::Debug for Hidden {
 pub struct SignInConfig {
     /// The company's name.
     pub company: String,
-    /// Where browsers find the router, such as `https://chat.example.com`; whatever they ask for if absent.
+    /// The router's URL for browsers, such as `https://chat.example.com`. If absent, it is taken from each request.
     pub public_url: Option<String>,
-    /// What the tokens' issuer calls this application; people sign in there if it is set.
+    /// This application's OIDC client id. Setting it enables sign-in at the issuer.
     pub oidc_client_id: Option<String>,
     /// The application's secret there.
     pub oidc_client_secret: Hidden,
-    /// What people call the issuer.
+    /// The issuer's display name.
     pub oidc_name: Option<String>,
-    /// What the issuer is asked for.
+    /// The scopes requested from the issuer.
     pub oidc_scopes: Vec<String>,
-    /// Claims that whoever signs in must have, `claim=value`.
+    /// Claims that a person must have to sign in, as `claim=value`.
     pub oidc_require: Vec<String>,
-    /// Whether people have passwords and passkeys of their own; if absent, they do where they don't sign in elsewhere.
+    /// Whether local passwords and passkeys are enabled. If absent, they are unless OIDC or LDAP is configured.
     pub passwords: Option<bool>,
     /// How long a browser stays signed in.
     pub browser_session_hours: u64,
-    /// Names as which everybody may sign in.
+    /// Demo accounts, which anyone may sign in to.
     pub demo_people: Vec<String>,
     /// The company's directory, where people have their passwords.
     pub ldap: LdapConfig,
@@ -69,18 +69,18 @@ impl Default for SignInConfig {
     }
 }
 
-/// Settings by which people could not sign in, or others could.
+/// Why the sign-in settings are unusable or unsafe.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum SignInError {
-    /// Everybody could be anybody.
+    /// Demo accounts are enabled on a non-loopback address.
     #[error(
         "demo_people lets everybody in who reaches ws_listen, which is {0}: it is for loopback alone; leave it out where people work"
     )]
     OpenDemo(String),
-    /// Browsers could not go there.
+    /// `public_url` is not a plain origin.
     #[error("public_url is {0}: say https://host or https://host:port, without a path")]
     PublicUrl(String),
-    /// Somebody on the way could let others in.
+    /// The issuer is not an https URL, so an attacker on the path could forge sign-ins.
     #[error("issuer is {0}, where people are to sign in: it must be an https URL")]
     Issuer(String),
     /// An issuer that vouches for people of every company.
@@ -91,22 +91,22 @@ pub enum SignInError {
     /// An issuer where everybody in the world has an account.
     #[error("at {GOOGLE} everybody has an account: say whose are let in, as in oidc_require = [\"hd=example.com\"]")]
     Everybody,
-    /// It has no value.
+    /// An entry of `oidc_require` is not of the form `claim=value`.
     #[error("oidc_require has {0:?}: say claim=value, as in hd=example.com")]
     Require(String),
-    /// A part alone.
+    /// A client secret is set without a client id.
     #[error("oidc_client_secret is set, and oidc_client_id is not: give both")]
     SecretAlone,
-    /// The company's directory can't be used so.
+    /// The LDAP settings are invalid.
     #[error("{0}")]
     Ldap(String),
-    /// No time, or too much.
+    /// The session lifetime is zero or too long.
     #[error("browser_session_hours is {0}: say 1 to {MAX_SESSION_HOURS}")]
     Hours(u64),
 }
 
 impl SignInConfig {
-    /// Refuses what would not do what was meant.
+    /// Validates the sign-in settings.
     pub fn check(&self, router: &RouterConfig) -> Result<(), SignInError> {
         if !self.demo_people.is_empty() && !is_loopback(&router.ws_listen) {
             return Err(SignInError::OpenDemo(router.ws_listen.clone()));
@@ -160,7 +160,7 @@ fn is_origin(url: &str) -> bool {
     uri.is_some_and(|uri| matches!(uri.scheme_str(), Some("http" | "https")) && !url.contains('@'))
 }
 
-/// What people call an issuer, told by its URL.
+/// Derives an issuer's display name from its URL.
 pub fn name_of(issuer: &str) -> String {
     let host = issuer.parse::<Uri>().ok().and_then(|uri| uri.host().map(str::to_owned)).unwrap_or_default();
     match host.as_str() {

@@ -27,7 +27,7 @@ pub struct Directory {
 }
 
 impl Directory {
-    /// Nothing is known yet.
+    /// Creates an empty directory.
     pub fn new(clock: Arc<dyn Clock>) -> Self {
         Self { state: RwLock::default(), clock }
     }
@@ -101,12 +101,12 @@ impl Directory {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()
     }
 
-    /// Where other routers than `own` serve gRPC.
+    /// The gRPC addresses of all routers except `own`.
     pub fn alternates(&self, own: &str) -> Vec<String> {
         self.read().routers().iter().filter(|router| *router != own).cloned().collect()
     }
 
-    /// Where other routers than `own` serve WebSocket.
+    /// The WebSocket addresses of all routers except `own`.
     pub fn ws_alternates(&self, own: &str) -> Vec<String> {
         self.read().ws_routers().iter().filter(|router| *router != own).cloned().collect()
     }
@@ -128,7 +128,7 @@ impl Directory {
         self.read().is_dead(&*self.clock)
     }
 
-    /// How old the newest sure news is, seconds; a day if there never was any.
+    /// Seconds since revocations were last confirmed as current; one day if they never were.
     pub fn age_s(&self) -> f64 {
         self.read().age(&*self.clock).map_or(86_400.0, |age| age.as_secs_f64())
     }

@@ -21,12 +21,12 @@ pub(super) struct NodeReports(HashMap<ConnId, NodeReport>);
 struct NodeReport {
     revision: u64,
     placement: Option<edge::Placement>,
-    /// Shards with the terms and their leaders, as far as the node knows of any.
+    /// The term and leader of each shard, as far as the node knows them.
     leaders: HashMap<ShardId, (u64, NodeId)>,
 }
 
 impl NodeReports {
-    /// A node has said this.
+    /// Records a node's directory update.
     pub(super) fn heard(&mut self, link: ConnId, message: &edge::Directory) {
         let word = self.0.entry(link).or_default();
         word.revision = word.revision.max(message.revision);
@@ -40,24 +40,24 @@ impl NodeReports {
         }
     }
 
-    /// The link is gone, and what was said over it.
+    /// Drops the report of a link that has closed.
     pub(super) fn forget(&mut self, link: ConnId) {
         self.0.remove(&link);
     }
 
-    /// The newest revision that a node speaks of, and the placement there.
+    /// The highest revision that any node reports, with its placement.
     pub(super) fn newest(&self) -> Option<(u64, Option<&edge::Placement>)> {
         let newest = self.0.values().max_by_key(|word| (word.revision, word.placement.is_some()))?;
         Some((newest.revision, newest.placement.as_ref()))
     }
 
-    /// Who leads a shard in the newest term that a node speaks of.
+    /// The highest term for which any node reports a leader of the shard, and that leader.
     pub(super) fn leader(&self, shard: ShardId) -> Option<(u64, NodeId)> {
         let said = self.0.values().filter_map(|word| word.leaders.get(&shard).copied());
         said.filter(|(_, node)| *node != 0).max()
     }
 
-    /// Whether a node says that this one leads the shard in this term, or that there has been a newer one.
+    /// Whether any node confirms this leader for this term, or reports a newer term.
     pub(super) fn bear_out(&self, shard: ShardId, (term, leader): (u64, NodeId)) -> bool {
         let said = self.0.values().filter_map(|word| word.leaders.get(&shard));
         said.into_iter().any(|said| *said == (term, leader) || said.0 > term)

@@ -4,7 +4,7 @@ use hansard_runtime::{Clock, Moment};
 
 use crate::limits::TOKEN_LEEWAY_S;
 
-/// What was told of one person.
+/// The latest known revocation of one person's tokens.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Revoked {
     not_before_s: i64,
@@ -13,12 +13,12 @@ pub(super) struct Revoked {
 }
 
 impl Revoked {
-    /// Told now.
+    /// Records a revocation as received now.
     pub(super) fn new(not_before_s: i64, epoch: u64, clock: &dyn Clock) -> Self {
         Self { not_before_s, epoch, told: Moment::now(clock) }
     }
 
-    /// Takes in what is told now. False: it is nothing new.
+    /// Merges a revocation that was just received. Returns false if it adds nothing.
     pub(super) fn merge(&mut self, newer: Self) -> bool {
         let news = newer.not_before_s > self.not_before_s || newer.epoch > self.epoch;
         if news {
@@ -33,13 +33,15 @@ impl Revoked {
         self.epoch
     }
 
-    /// What was told as the second before which tokens are revoked.
+    /// The cutoff as it was received, without the cap that [`Self::not_before_s`] applies.
     pub(super) fn told_not_before_s(&self) -> i64 {
         self.not_before_s
     }
 
-    /// Tokens issued before this second are revoked. All that were issued when it was told are of that time at most, as clocks go: a
-    /// revocation that speaks of a later one was dated by a clock that was ahead, and ends none that were issued since.
+    /// Tokens issued before this second are revoked.
+    ///
+    /// The cutoff is capped at the time the revocation was received, plus leeway for clock skew. A later cutoff comes
+    /// from a clock that was ahead, and must not revoke tokens issued since.
     pub(super) fn not_before_s(&self, clock: &dyn Clock) -> i64 {
         let since_us = i64::try_from(self.told.uptime_elapsed(clock).as_micros()).unwrap_or(i64::MAX);
         let told_s = clock.now_us().saturating_sub(since_us).div_euclid(1_000_000);

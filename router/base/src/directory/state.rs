@@ -14,7 +14,7 @@ use crate::conn_id::ConnId;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
 use crate::principal::Principal;
 
-/// Revoked tokens that are worth no look for expired ones.
+/// Lower bound on the count used to schedule sweeps of expired tokens; a small set is not worth sweeping.
 const FORGET_FROM: usize = 1_024;
 
 /// Where a call goes.
@@ -69,16 +69,16 @@ pub enum NoticeStanding {
     Refused(edge::NoticeHead),
 }
 
-/// People who are remembered to have accepted the notice since they were looked up; beyond it all are forgotten, and asked for again.
+/// How many people's acceptances of the notice are cached. Beyond it the cache is cleared, and they are fetched again.
 const ACCEPTED: usize = 100_000;
 
 /// A shard's leader.
 #[derive(Debug, Clone, Copy, Default)]
 struct Led {
     term: u64,
-    /// 0 if nobody knows.
+    /// The leader's id; 0 if unknown.
     node: NodeId,
-    /// Since when no linked node bears it out, while others say something else.
+    /// Since when linked nodes have reported another leader, with none confirming this one.
     doubted: Option<Moment>,
 }
 
@@ -93,26 +93,27 @@ pub struct State {
     leaders: HashMap<ShardId, Led>,
     /// Revoked tokens, and when they expire, seconds since 1970.
     pub(super) tokens: HashMap<String, i64>,
-    /// How many there were when those that have expired were last forgotten.
+    /// The size of `tokens` after the last sweep of expired ones.
     unexpired: usize,
     people: HashMap<PersonId, Revoked>,
-    /// What meta said of people who logged in. It may be newer than what links have told, whose news end the sessions.
+    /// Revocations that meta reported at login. They may be newer than the updates from links, which are what ends
+    /// sessions.
     logins: HashMap<PersonId, Revoked>,
-    /// When a quorum of meta last stood behind what is known.
+    /// When a quorum of meta last confirmed this state.
     fresh: Option<Moment>,
     words: NodeReports,
-    /// Since when one stands behind an earlier revision, and no linked node knows this one.
+    /// Since when meta's quorum has confirmed an earlier revision, while no linked node knows the current one.
     doubted: Option<Moment>,
     routers: Vec<String>,
     ws_routers: Vec<String>,
     /// The notice that is in force, if one was published.
     notice: Option<edge::NoticeHead>,
-    /// Who has accepted which one since they were looked up.
+    /// The notice version that each person has accepted since they were looked up.
     accepted: HashMap<PersonId, u64>,
 }
 
 impl State {
-    /// A node said which cluster it is of. False: another one than the others.
+    /// Records the cluster id that a node reports. Returns false if it differs from the one already known.
     pub fn joined(&mut self, cluster: ClusterId, before: Vec<ClusterId>) -> bool {
         self.cluster.get_or_insert((cluster, before)).0 == cluster
     }
@@ -122,7 +123,7 @@ impl State {
         self.cluster.as_ref()
     }
 
-    /// A linked node says this, which is to be merged: see [`NodeReports`].
+    /// Records a linked node's report, which the caller must also merge; see [`NodeReports`].
     pub fn heard(&mut self, link: ConnId, message: &edge::Directory) {
         self.words.heard(link, message);
     }
@@ -156,7 +157,7 @@ impl State {
         if let Some(notice) = message.notice
             && self.notice.as_ref().is_none_or(|known| known.version < notice.version)
         {
-            // Who has accepted it may have heard of it before this router.
+            // A person may have accepted the notice before this router learned of it.
             self.accepted.retain(|_, accepted| *accepted >= notice.version);
             (self.notice, changes.notice) = (Some(notice), true);
         }
@@ -167,7 +168,7 @@ impl State {
         changes
     }
 
-    /// What the notice says of somebody: nothing but memory is asked.
+    /// Decides whether the current notice admits a person. Reads only memory.
     pub fn judge(&self, who: &Principal, clock: &dyn Clock) -> NoticeStanding {
         let Some(notice) = &self.notice else { return NoticeStanding::Free };
         let accepted = who.notice.max(self.accepted.get(&who.person).copied().unwrap_or(0));
@@ -181,7 +182,7 @@ impl State {
         }
     }
 
-    /// Somebody has accepted a notice.
+    /// Records that a person has accepted this version of the notice.
     pub fn accepted(&mut self, person: PersonId, version: u64) {
         if self.accepted.len() >= ACCEPTED {
             self.accepted.clear();
@@ -240,7 +241,8 @@ impl State {
         &self.ws_routers
     }
 
-    /// How old the newest sure news of revocations is, time included in which the machine slept; `None` if there never was any.
+    /// The time since revocations were last confirmed as current, including time the machine was suspended; `None` if
+    /// they never were.
     pub fn age(&self, clock: &dyn Clock) -> Option<Duration> {
         self.fresh.map(|fresh| fresh.elapsed(clock))
     }
@@ -250,7 +252,8 @@ impl State {
         self.placement.is_some() && self.age(clock).is_some_and(|age| age < DIRECTORY_STALE)
     }
 
-    /// Whether sessions must be closed. A clock that is set forward ends none: the next news come in a moment, or the time passes.
+    /// Whether the state is so stale that sessions must be closed. It goes by uptime, so a wall clock that jumps
+    /// forward closes none.
     pub fn is_dead(&self, clock: &dyn Clock) -> bool {
         self.fresh.is_some_and(|fresh| fresh.uptime_elapsed(clock) >= DIRECTORY_DEAD)
     }
@@ -260,7 +263,7 @@ impl State {
         self.tokens.contains_key(token_id)
     }
 
-    /// Tokens of this person issued before this second are revoked (0: none), and the person's epoch as far as told.
+    /// The second before which this person's tokens are revoked (0 if none are), and their highest known epoch.
     pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
         let told = [self.people.get(&person), self.logins.get(&person)].into_iter().flatten();
         told.fold((0, 0), |(not_before_s, epoch), told| {
@@ -268,7 +271,8 @@ impl State {
         })
     }
 
-    /// Takes over what meta says of a person's revocations at login: whoever asks later finds it here, as old as it is.
+    /// Moves the revocation that meta reported at login out of `said` into the directory, where later checks find it
+    /// together with its age.
     pub(crate) fn logged_in(&mut self, said: &mut edge::PersonView, clock: &dyn Clock) {
         let Ok(person) = PersonId::from_slice(&said.person) else { return };
         let not_before_s = std::mem::take(&mut said.not_before_s);
@@ -290,13 +294,13 @@ impl State {
     fn leads(&mut self, leader: &edge::Leader, changes: &mut Changes) {
         let Ok(shard) = ShardId::from_slice(&leader.shard) else { return };
         let known = self.leaders.entry(shard).or_default();
-        // Within a term there is one leader; who does not know it says 0.
+        // A term has only one leader; a node that does not know it reports 0.
         if leader.term > known.term || (leader.term == known.term && known.node == 0) {
             known.becomes(shard, (leader.term, leader.node), changes);
         }
     }
 
-    /// Believes what nodes say of leaders whom none of them has borne out for long.
+    /// Adopts the leader that nodes report when none of them has confirmed the known leader for too long.
     fn doubt_leaders(&mut self, clock: &dyn Clock, changes: &mut Changes) {
         for (shard, known) in &mut self.leaders {
             let other = self.words.leader(*shard).filter(|_| !self.words.bear_out(*shard, (known.term, known.node)));
@@ -312,7 +316,8 @@ impl State {
         }
     }
 
-    /// A quorum of meta stands behind this revision. If it is an earlier one for long, and nobody knows the newer one, that is gone.
+    /// Handles a revision confirmed by meta's quorum. If it stays behind the known revision for too long, and no linked
+    /// node has the known one, the directory falls back to the nodes' revision.
     fn doubt_revision(&mut self, confirmed: u64, clock: &dyn Clock, changes: &mut Changes) {
         let newest = self.words.newest().filter(|(newest, _)| *newest < self.revision && confirmed < self.revision);
         let Some((revision, placement)) = newest else {
@@ -365,7 +370,7 @@ impl State {
         }
     }
 
-    /// When there are twice as many as at the last time: as all are looked at, that costs each a little.
+    /// Sweeps expired tokens once the set has doubled since the last sweep, which amortizes the cost of the full scan.
     fn forget_expired(&mut self, now_s: i64) {
         if self.tokens.len() > 2 * self.unexpired.max(FORGET_FROM) {
             self.tokens.retain(|_, expires_s| expires_s.saturating_add(REVOKED_TOKEN_GRACE_S) >= now_s);

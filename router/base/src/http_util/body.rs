@@ -10,10 +10,11 @@ use tonic::Code;
 use crate::limits::UNARY_BODY_TIMEOUT;
 use crate::{reason, refuse};
 
-/// What is still read of a body that is too large, so that its sender reads the answer instead of a broken connection.
+/// How much of an oversized body is read and discarded, so that the client gets the response instead of a broken
+/// connection.
 const DISCARDED: usize = 1 << 20;
 
-/// Reads a body of at most so many bytes.
+/// Reads a body of at most `limit` bytes.
 pub async fn read(body: Body, limit: usize) -> Result<Vec<u8>, Status> {
     let read = timeout(UNARY_BODY_TIMEOUT, read_all(body, limit)).await;
     read.unwrap_or_else(|_| Err(refuse::body_too_slow(UNARY_BODY_TIMEOUT)))

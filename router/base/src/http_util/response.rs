@@ -23,7 +23,7 @@ pub fn json(code: StatusCode, body: impl Into<Body>) -> Response {
 /// A refusal or failure.
 pub fn refused(refused: &Status) -> Response {
     let text = json::encode(refused).unwrap_or_else(|_| {
-        // Details of a kind that only newer nodes know.
+        // The details have a type that only newer nodes know, so they are dropped.
         let bare = Status { details: vec![], ..refused.clone() };
         json::encode(&bare).expect("a status without details has a JSON form")
     });
@@ -31,7 +31,7 @@ pub fn refused(refused: &Status) -> Response {
     let mut answer = json(code, text);
     let headers = answer.headers_mut();
     if let Some(after) = status::retry_after(refused) {
-        // Whole seconds; never too early.
+        // Rounded up to whole seconds, so that the client never retries too early.
         headers.insert(RETRY_AFTER, HeaderValue::from(after.as_secs() + u64::from(after.subsec_nanos() > 0)));
     }
     if code == StatusCode::UNAUTHORIZED {
@@ -60,7 +60,7 @@ fn code(refused: &Status) -> StatusCode {
     }
 }
 
-/// For paths that take nothing else.
+/// Answers 405 on paths that accept only POST.
 pub async fn only_post() -> Response {
     (StatusCode::METHOD_NOT_ALLOWED, "This path takes POST, with JSON in the body.\n").into_response()
 }

@@ -17,7 +17,7 @@ use crate::limits::INBOX_SIGNALS;
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SoftEvent {
-    /// Somebody types.
+    /// A person is typing.
     Typing {
         /// Where.
         room: RoomId,
@@ -48,7 +48,7 @@ pub enum SoftEvent {
 }
 
 impl SoftEvent {
-    /// Whether whoever hears of the one need not hear of the other, which came before.
+    /// Whether this event supersedes the earlier event `before`.
     fn replaces(&self, before: &Self) -> bool {
         match (self, before) {
             (Self::Typing { .. } | Self::Left { .. }, before) => self == before,
@@ -58,8 +58,8 @@ impl SoftEvent {
         }
     }
 
-    /// What must go for others goes in this order: typing, which is over soon; presence, which changes again; read marks and
-    /// leavings, which nobody tells again.
+    /// Priority when the inbox overflows; the lowest is dropped first. Typing is short-lived and presence changes
+    /// again, but read marks and room departures are never resent.
     fn rank(&self) -> u8 {
         match self {
             Self::Typing { .. } => 0,
@@ -106,14 +106,15 @@ impl Inbox {
         Self { session, left: Mutex::default(), notify: Notify::new() }
     }
 
-    /// Leaves an answer. True: it is the first one since the last look, and the session must be woken when all of them are there.
+    /// Queues an outcome. Returns true if it is the first since the inbox was emptied: the caller must then wake the
+    /// session after delivering the rest of the batch.
     pub fn answered(&self, number: u32, answer: ProposalOutcome) -> bool {
         let mut left = self.lock();
         left.answers.push((number, answer));
         left.answers.len() == 1
     }
 
-    /// Has the session look.
+    /// Wakes the session.
     pub fn wake(&self) {
         self.notify.notify_one();
     }
@@ -124,7 +125,7 @@ impl Inbox {
         self.notify.notify_one();
     }
 
-    /// Leaves soft state, the newest of each kind; the oldest of what matters least goes when there is too much.
+    /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
         let mut left = self.lock();
         if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
@@ -140,19 +141,21 @@ impl Inbox {
         self.notify.notify_one();
     }
 
-    /// Orders the session to leave; the first order stands.
+    /// Orders the session to close; the first order wins.
     pub fn order(&self, order: CloseOrder) {
         self.lock().order.get_or_insert(order);
         self.notify.notify_one();
     }
 
-    /// Takes what was left.
+    /// Takes everything in the inbox.
     pub fn take(&self) -> InboxContents {
         std::mem::take(&mut *self.lock())
     }
 
-    /// Takes what was left but for soft state, for which the client has no room: that waits here, where it is bounded and
-    /// newer replaces older. Typing does not wait, since nobody types any more by then.
+    /// Takes everything except soft events, for a client that has no room for them.
+    ///
+    /// They stay here, where they are bounded and newer ones replace older ones. Typing events are dropped, since they
+    /// would be stale on delivery.
     pub fn take_but_soft(&self) -> InboxContents {
         let mut left = self.lock();
         let mut soft = std::mem::take(&mut left.soft);
@@ -160,7 +163,7 @@ impl Inbox {
         std::mem::replace(&mut *left, InboxContents { soft, ..InboxContents::default() })
     }
 
-    /// Returns once something was left since the last call. Cancel safe.
+    /// Waits until something has been queued since the last call. Cancel safe.
     pub async fn changed(&self) {
         self.notify.notified().await;
     }

@@ -13,7 +13,7 @@ pub enum Lost {
     Down,
     /// The link broke, or the shard has another leader now: whether it was carried out is unknown.
     Unknown,
-    /// Its time is over: whether it was carried out is unknown.
+    /// The deadline passed: whether it was carried out is unknown.
     Late,
 }
 

@@ -32,7 +32,7 @@ pub fn request(text: &str) -> Checked<RequestId> {
     })
 }
 
-/// What somebody says.
+/// Validates the text of a message.
 pub fn text(text: &str) -> Checked<&str> {
     if text.is_empty() {
         return Err(field(reason::TEXT_EMPTY, "text", "`text` is empty"));
@@ -55,12 +55,12 @@ pub fn topic(text: &str) -> Checked<&str> {
     bounded(reason::TOPIC_TOO_LONG, "topic", text, MAX_TOPIC_BYTES)
 }
 
-/// Why something is done; may be empty.
+/// Validates a stated reason, which may be empty.
 pub fn why(text: &str) -> Checked<&str> {
     bounded(reason::REASON_TOO_LONG, "reason", text, MAX_REASON_BYTES)
 }
 
-/// What somebody reacts with.
+/// Validates a reaction.
 pub fn reaction(text: &str) -> Checked<&str> {
     if !is_visible(text) || text.len() > MAX_REACTION_BYTES {
         let wanted =
@@ -85,7 +85,7 @@ pub fn paragraph<'a>(name: &str, text: &'a str, limit: usize) -> Checked<&'a str
     bounded(reason::TEXT_TOO_LONG, name, text, limit)
 }
 
-/// What clients keep with an account.
+/// Validates the settings that clients store with an account: JSON, or empty.
 pub fn settings(text: &str) -> Checked<&str> {
     let bounded = bounded(reason::TEXT_TOO_LONG, "settings", text, MAX_NOTES_BYTES)?;
     match text.is_empty() || serde_json::from_str::<serde::de::IgnoredAny>(text).is_ok() {
@@ -94,7 +94,7 @@ pub fn settings(text: &str) -> Checked<&str> {
     }
 }
 
-/// When something is to end, seconds since 1970, if that is said.
+/// Validates an optional expiry time, and returns it in seconds since 1970.
 pub fn end(name: &str, at: Option<prost_types::Timestamp>) -> Checked<Option<i64>> {
     match at.map(|at| at.seconds) {
         Some(seconds) if seconds <= 0 => Err(field(reason::INVALID_ARGUMENT, name, format!("`{name}` is long ago"))),
@@ -110,7 +110,7 @@ pub fn subject(text: &str) -> Checked<&str> {
     bounded(reason::BAD_SUBJECT, "subject", text, MAX_SUBJECT_BYTES)
 }
 
-/// A subject for somebody who is not known: issuers tell what people see.
+/// Validates the subject of a new person, which must not have control characters or invisible ends.
 pub fn new_subject(text: &str) -> Checked<&str> {
     if !is_visible(text) {
         let wanted = "nobody has this `subject`, and nobody gets one with control characters, or with blanks or invisible ones at its ends";
@@ -148,7 +148,7 @@ pub fn page_size(size: i32) -> Checked<u32> {
     }
 }
 
-/// How old a view may be, in milliseconds, rounded down; 0 if it may not.
+/// Validates a read's maximum staleness, and returns it in milliseconds, rounded down; 0 if none is allowed.
 pub fn max_staleness(asked: Option<Duration>) -> Checked<u32> {
     let Some(asked) = asked else { return Ok(0) };
     let milliseconds =
@@ -166,7 +166,7 @@ pub fn people(name: &str, texts: &[String]) -> Checked<Vec<PersonId>> {
     texts.iter().map(|text| person(name, text)).collect()
 }
 
-/// A page goes one way.
+/// Checks that a page is requested in only one direction.
 pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
     match after_seq != 0 && before_seq != 0 {
         true => Err(field(reason::BAD_PAGE, "before_seq", "give `after_seq` or `before_seq`, not both")),
@@ -174,7 +174,7 @@ pub fn one_way(after_seq: u64, before_seq: u64) -> Checked<()> {
     }
 }
 
-/// Ids as content holds them, each once; none if there are none.
+/// Validates ids and concatenates them without duplicates, as content stores them; `None` for an empty list.
 pub fn ids(name: &str, texts: &[String], most: usize) -> Checked<Option<String>> {
     if texts.len() > most {
         return Err(too_long(reason::TOO_MANY_ITEMS, name, texts.len(), most, "items"));

@@ -8,7 +8,7 @@ use hansard_proto::convert;
 /// A validated proposal.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Proposal {
-    /// The identity of the intent.
+    /// The request id, which stays the same across retries.
     pub request: RequestId,
     /// The room.
     pub room: RoomId,
@@ -36,7 +36,7 @@ impl Proposal {
         }
     }
 
-    /// As nodes are told.
+    /// Converts to the wire form sent to nodes.
     pub(crate) fn into_wire(self) -> Propose {
         convert::propose_encoded(self.request, &self.action, self.content)
     }

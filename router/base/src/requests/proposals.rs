@@ -10,14 +10,14 @@ use crate::refuse::Fault;
 use crate::requests::fields;
 use crate::requests::proposal::Proposal;
 
-/// Says something, in a frame that is plain; `None` if there is something wrong with the text.
+/// Builds the proposal for a plain send frame; `None` if its text is invalid.
 pub fn send_of(send: &SendFrame<'_>) -> Option<Proposal> {
     let SendFrame { request, room, text } = *send;
     let content = Content::text_bytes(fields::text(text).ok()?);
     Some(Proposal { request, room, action: Action::SendMessage { room }, content })
 }
 
-/// Says something, perhaps in a thread.
+/// Builds the proposal for a message, or for a reply in a thread.
 pub fn send(send: &Send) -> Result<Proposal, Fault> {
     let (request, room) = (fields::request(&send.request_id)?, fields::room(&send.room)?);
     let content = said(&send.text, &send.mentions, send.mention_all, &send.mention_groups)?;
@@ -30,7 +30,7 @@ pub fn send(send: &Send) -> Result<Proposal, Fault> {
     Ok(Proposal { request, room, action, content })
 }
 
-/// What is said, and whom it mentions.
+/// Builds a message's content from its text and mentions.
 pub fn said(text: &str, people: &[String], all: bool, groups: &[String]) -> Result<Content, Fault> {
     Ok(Content {
         mentions: fields::ids("mentions", people, MAX_MENTIONS)?,

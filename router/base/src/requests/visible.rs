@@ -26,7 +26,7 @@ const INVISIBLE: [RangeInclusive<char>; 18] = [
     '\u{e0000}'..='\u{e0fff}',
 ];
 
-/// What ends an emoji: the selector of its form, and the last of the letters that make a flag.
+/// Invisible characters that may end an emoji: the variation selector, and the tag that terminates a flag sequence.
 const ENDS_OF_EMOJI: [char; 2] = ['\u{fe0f}', '\u{e007f}'];
 
 /// Whether a text has no control characters, and begins and ends with something that is seen.

@@ -22,7 +22,7 @@ pub(super) enum Item<'a> {
 }
 
 impl Item<'_> {
-    /// Who asks, if it is a call of somebody.
+    /// The person on whose behalf the call is made; the system for any other item.
     pub(super) fn person(&self) -> PersonId {
         match self {
             Item::Propose(call) => call.person,
@@ -34,7 +34,7 @@ impl Item<'_> {
         }
     }
 
-    /// As a part of a `LinkRequest`.
+    /// Encodes the item as a fragment of a `LinkRequest`.
     pub(super) fn encode(self, out: &mut BytesMut) {
         let request = match self {
             Item::Propose(call) => return put_call(out, &call),
@@ -50,16 +50,16 @@ impl Item<'_> {
 /// The queued batches. A batch is the bytes of a `LinkRequest`, whose items can be concatenated.
 #[derive(Debug, Default)]
 pub(super) struct Batches {
-    /// Full, or to come before what did not fit into them.
+    /// Finished batches with their item counts: full, or closed early to preserve order.
     closed: VecDeque<(BytesMut, usize)>,
     open: BytesMut,
-    /// In the open batch.
+    /// The number of items in the open batch.
     items: usize,
-    /// In all.
+    /// The number of items in all batches.
     waiting: usize,
     /// The open batch ends a subscription.
     unsubscribes: bool,
-    /// Of the link's writer, while it has nothing to write.
+    /// Wakes the link's writer; set while it has nothing to write.
     pub(super) writer: Option<Waker>,
 }
 
@@ -69,7 +69,7 @@ impl Batches {
         if self.waiting >= LINK_QUEUE {
             return false;
         }
-        // Within a batch a node subscribes before it unsubscribes: what came the other way round needs another batch.
+        // A node handles a batch's subscribes before its unsubscribes, so the opposite order needs a new batch.
         let conflicts = matches!(item, Item::Subscribe(_)) && self.unsubscribes;
         if conflicts || self.items >= BATCH_ITEMS || self.open.len() >= BATCH_BYTES {
             self.close();

@@ -30,13 +30,14 @@ use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
-/// How long a replica near may take to answer before the leader is asked: it asks the leader itself, for less.
+/// How long a replica at this site may take to answer before the leader is asked. The replica itself asks the leader,
+/// with a shorter timeout.
 const NEAR: Duration = Duration::from_millis(1_500);
 
 /// What people are told of an unknown outcome.
 const UNKNOWN: &str = "no leader answered in time; the outcome is unknown: send again with the same request id";
 
-/// What a try came to, when it came to nothing.
+/// How a failed attempt ended, which decides whether to retry.
 #[derive(Debug)]
 enum Again {
     /// Nothing was done.
@@ -47,18 +48,18 @@ enum Again {
     Refused(Status),
 }
 
-/// A proposal on its way for the first time.
+/// A proposal whose first attempt is in flight.
 #[derive(Debug)]
 pub struct Ticket {
     /// The link that it was queued for; it goes with the next kick.
     pub conn: Arc<Conn>,
     /// The call's id there.
     pub call: u64,
-    /// Who led the shard then.
+    /// The shard's leader when the proposal was queued.
     led: Option<NodeId>,
 }
 
-/// A first try that came to nothing.
+/// A first attempt that failed.
 #[derive(Debug)]
 pub struct FailedTry {
     led: Option<NodeId>,
@@ -69,8 +70,8 @@ impl Upstream {
     /// Makes a call to the leader of the target's shard.
     ///
     /// # Errors
-    /// The node's refusal, or `UNAVAILABLE` with `RetryInfo` when the outcome is unknown after [`CALL_TIMEOUT`]; `OVERLOADED` for a page of
-    /// somebody who has too many under way.
+    /// The node's refusal; `UNAVAILABLE` with `RetryInfo` if the outcome is unknown after [`CALL_TIMEOUT`]; or
+    /// `OVERLOADED` for a paged read by a person who has too many in flight.
     pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(who, target, &call).await?;
         let (started, traceparent) = (Instant::now(), telemetry::traceparent(&tracing::Span::current()));
@@ -88,8 +89,10 @@ impl Upstream {
         answer
     }
 
-    /// Asks one replica of the target's shard at this router's site for a page, once. `None`: there is none, it does not answer that in
-    /// time, or the person has too many pages under way; the leader is to be asked.
+    /// Asks one replica of the target's shard at this router's site for a page, without retrying.
+    ///
+    /// `None` means that the caller must ask the leader: there is no such replica, it did not answer in time, or the
+    /// person has too many paged reads in flight.
     pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
         let started = Instant::now();
         let _held = self.try_page_permit(who, target)?;
@@ -111,11 +114,11 @@ impl Upstream {
         Some(outcome)
     }
 
-    /// Asks one linked node after the other, those at this router's site first, until one does not refuse: for what any of them can pass
-    /// on.
+    /// Tries the linked nodes in turn, those at this router's site first, until one accepts. For calls that any node
+    /// can forward.
     ///
     /// # Errors
-    /// Why none can, rather than that one does not know the call.
+    /// If no node accepts. `SEARCH_UNAVAILABLE` is preferred to other refusals, such as a node not knowing the call.
     pub async fn ask_any(&self, who: &Principal, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(Some(who), Target::Meta, &call).await?;
         let (started, near) = (Instant::now(), self.directory.nodes_at(&self.hello.site));
@@ -147,7 +150,8 @@ impl Upstream {
         Err(refused)
     }
 
-    /// Asks every linked node at once, without another try; their answers, but no refusals. None: the router asks for itself.
+    /// Asks all linked nodes concurrently, without retries, and returns the answers that are not refusals. `who` is
+    /// `None` when the router asks on its own behalf.
     pub async fn ask_all(&self, who: Option<&Principal>, call: Call, within: Duration) -> Vec<Outcome> {
         let (shard, deadline) = (ShardId::META, Instant::now() + within);
         let call = NodeCall {
@@ -163,7 +167,7 @@ impl Upstream {
         answers.filter(|answer| !matches!(answer, Outcome::Status(_))).collect()
     }
 
-    /// Has a proposal committed.
+    /// Proposes a change and waits until it is committed.
     ///
     /// # Errors
     /// As [`Upstream::call`].
@@ -174,7 +178,7 @@ impl Upstream {
         committed(answer?)
     }
 
-    /// A proposal as nodes are told it.
+    /// The proposal as it is sent to nodes: unchanged, unless the planted bug `DedupPerRouter` is active.
     pub fn as_sent(&self, mut proposal: Proposal) -> Proposal {
         if bug::is(Bug::DedupPerRouter) {
             let mut id = *proposal.request.as_bytes();
@@ -184,11 +188,13 @@ impl Upstream {
         proposal
     }
 
-    /// Queues a proposal of a session, without a task or a timer of its own: the answer comes to `caller`, at the latest soon after
-    /// [`CALL_TIMEOUT`]. One that is no commit is for [`Upstream::go_on`].
+    /// Queues a session's proposal, without a task or timer of its own.
+    ///
+    /// The answer goes to `caller`, at the latest soon after [`CALL_TIMEOUT`]. If it is not a commit, continue with
+    /// [`Upstream::go_on`].
     ///
     /// # Errors
-    /// What to go on with when it could not be queued.
+    /// The failed attempt to continue from, if the proposal could not be queued.
     pub fn submit(
         &self,
         who: &Principal,
@@ -224,7 +230,7 @@ impl Upstream {
         }
     }
 
-    /// Tries a proposal on whose first try came to nothing.
+    /// Retries a proposal whose first attempt failed.
     ///
     /// # Errors
     /// As [`Upstream::call`].
@@ -280,7 +286,7 @@ impl Upstream {
                 Err(Again::Unknown) => None,
             };
             unknown |= nothing.is_none();
-            // At once where a leader was named, but not twice in a row: two nodes may name each other.
+            // Follow a leader hint at once, but not twice in a row: two nodes may name each other.
             hinted = hint.is_some() && !hinted;
             let wait = if hinted { Duration::ZERO } else { self.jittered(pause) };
             if Instant::now() + wait >= deadline {
@@ -321,7 +327,7 @@ impl Upstream {
 }
 
 impl Ticket {
-    /// What to go on with when the answer is no commit.
+    /// Turns an answer that is not a commit into the state from which to retry.
     pub fn first(self, answer: CallResult) -> FailedTry {
         let again = match judge(answer) {
             Ok(_) => Again::Refused(refuse::wrong_answer().into_status()),
@@ -331,12 +337,12 @@ impl Ticket {
     }
 }
 
-/// Pauses for so long, or until there is `news` that makes another try worth while; `told` says when to look.
+/// Sleeps for `wait`, or until `news` says that a retry is worthwhile. `news` is checked whenever `told` is notified.
 async fn pause_for(wait: Duration, told: &Notify, news: impl Fn() -> bool) {
     let until = Instant::now() + wait;
     loop {
         let mut told = std::pin::pin!(told.notified());
-        // From here on nothing is missed.
+        // Register before checking, so that no notification is missed.
         told.as_mut().enable();
         if news() || tokio::time::timeout_at(until, told).await.is_err() {
             return;
@@ -380,8 +386,8 @@ fn judge_status(status: Status) -> Again {
     }
 }
 
-/// Whether a refusal is the answer to the request. Who is only turned away this time, for haste or since the session was revoked, learns
-/// nothing of the times before.
+/// Whether a refusal is the request's final outcome. A retryable refusal or a revoked session rejects only this
+/// attempt, and says nothing about earlier ones.
 fn settles(status: &Status) -> bool {
     status::retry_after(status).is_none() && status::code_of(status) != Code::Unauthenticated
 }
@@ -392,7 +398,7 @@ fn leader_hint(status: &Status) -> Option<NodeId> {
     info.metadata.get("leader")?.parse().ok().filter(|node| *node != 0)
 }
 
-/// What clients are told when nothing was done since nobody led: inner reasons stay inside.
+/// The status for clients when nothing was done for lack of a leader. Internal reason codes are not exposed.
 fn no_leader(status: Status) -> Status {
     let text = format!("nothing was done, try again: {}", status.message);
     status::retryable(Code::Unavailable, reason::NO_LEADER, text, Duration::from_millis(500))

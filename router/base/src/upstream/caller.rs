@@ -14,7 +14,7 @@ use crate::requests::proposal::Committed;
 pub enum Caller {
     /// A future of its own.
     Call(oneshot::Sender<CallResult>),
-    /// A session, for its proposal of this number: it is told of many at a time.
+    /// A session, with the number of its proposal. Sessions receive their answers in batches.
     Session(Arc<Inbox>, u32),
 }
 
@@ -25,20 +25,20 @@ pub(super) struct Answers {
 }
 
 impl Answers {
-    /// Leaves a commit with the one who asked.
+    /// Delivers a commit to its caller.
     pub(super) fn committed(&mut self, caller: Caller, committed: Committed) {
         match caller {
             Caller::Call(caller) => {
                 let Committed { seq, time_us } = committed;
                 let proposed = Proposed { seq, time_us, ..Proposed::default() };
-                // Whoever asked may have gone.
+                // The caller may have stopped waiting.
                 drop(caller.send(Ok(Outcome::Proposed(proposed))));
             }
             Caller::Session(inbox, number) => self.answered(inbox, number, ProposalOutcome::Committed(committed)),
         }
     }
 
-    /// Leaves any other answer with the one who asked.
+    /// Delivers any other answer to its caller.
     pub(super) fn otherwise(&mut self, caller: Caller, answer: CallResult) {
         match caller {
             Caller::Call(caller) => drop(caller.send(answer)),

@@ -69,7 +69,7 @@ impl Conn {
         self.kick();
         let forget = Forget { conn: self, id };
         let answer = answered.await.unwrap_or(Err(Lost::Unknown));
-        // Whoever answered has taken it out.
+        // The code that answered has already removed the call, so the guard must not run.
         std::mem::forget(forget);
         answer
     }
@@ -108,13 +108,13 @@ impl Conn {
         Ok(id)
     }
 
-    /// Has the writer take what was queued.
+    /// Wakes the writer to send what was queued.
     pub fn kick(&self) {
         let writer = self.outgoing.lock().batches.writer.take();
         wake(writer);
     }
 
-    /// Queues something that has no answer, and has it taken; never waits.
+    /// Queues an item that gets no answer, and wakes the writer. Never blocks.
     pub(super) fn send(&self, item: Item<'_>) -> Result<(), Lost> {
         {
             let mut state = self.outgoing.lock();
@@ -129,7 +129,7 @@ impl Conn {
         Ok(())
     }
 
-    /// Answers came: to proposals that were committed, and others.
+    /// Delivers a batch of answers: the committed proposals, and all other replies.
     pub fn answer(&self, committed: wire::Committed, others: Vec<NodeReply>) {
         let wire::Committed { calls, seqs, times_us } = committed;
         let mut answers = Answers::default();
@@ -152,7 +152,7 @@ impl Conn {
         answers.tell();
     }
 
-    /// Tells those whose time is over. One look at all of them now and then is cheaper than a timer for each.
+    /// Fails the calls whose deadline has passed. A periodic scan is cheaper than a timer for each call.
     pub fn expire(&self, now: Instant) {
         self.lose(Lost::Late, |call| call.deadline <= now);
     }
@@ -175,7 +175,7 @@ impl Conn {
         answers.tell();
     }
 
-    /// Nobody waits for the call any more.
+    /// Removes a call whose caller has stopped waiting.
     pub fn forget(&self, id: u64) {
         let writer = {
             let mut state = self.outgoing.lock();
@@ -185,7 +185,7 @@ impl Conn {
         wake(writer);
     }
 
-    /// The link is gone.
+    /// Marks the link as closed, and fails all waiting calls with an unknown outcome.
     pub fn close(&self) {
         let writer = {
             let mut state = self.outgoing.lock();
@@ -212,7 +212,7 @@ impl State {
         Some(waiting)
     }
 
-    /// Has a call wait until the node has room. Returns its id, and the calls that have to give way.
+    /// Holds a call back until the window has room. Returns its id, and the calls that were evicted from the queue.
     fn hold<'a>(
         &mut self,
         lane: usize,
@@ -227,8 +227,7 @@ impl State {
         Ok((id, too_many.into_iter().filter_map(|held| Some((held.id, self.waiting.remove(held.id)?))).collect()))
     }
 
-    /// Sends on those that were held back, as far as the node has room now. Returns the writer if it has something to
-    /// do.
+    /// Queues held calls for sending while the window has room. Returns the writer's waker if any were queued.
     fn go_on(&mut self) -> Option<Waker> {
         let mut any = false;
         while let Some((lane, held)) = self.window.next() {
@@ -238,7 +237,7 @@ impl State {
                     self.batches.put_held(&held.call);
                     any = true;
                 }
-                // Nobody waits for it any more.
+                // The caller has stopped waiting.
                 None => self.window.done(lane),
             }
         }
@@ -246,8 +245,8 @@ impl State {
     }
 }
 
-/// Tells those who wait for these calls why there is no answer. True: the call `own` is among them, whose caller is
-/// still here to be told.
+/// Fails these calls with `why`. Returns true if `own` is among them; that call is skipped, since its caller is still
+/// here and gets the error directly.
 fn tell(lost: Vec<(u64, Waiting)>, why: Lost, own: u64) -> bool {
     let (mut answers, mut of_own) = (Answers::default(), false);
     for (id, call) in lost {

@@ -42,7 +42,7 @@ impl Feeds for Upstream {
     }
 
     fn unsubscribe(&self, id: ConnId, room: RoomId) {
-        // A queue that is full or a link that is gone: the node's next entry for it is answered the same way.
+        // If the queue is full or the link is gone, the node's next entry for this room triggers another unsubscribe.
         if let Some(conn) = self.conn(id.node).filter(|conn| conn.id == id) {
             let _ = conn.send(Item::Unsubscribe(bytes(room)));
         }

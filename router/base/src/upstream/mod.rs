@@ -45,11 +45,11 @@ pub struct Upstream {
     conns: RwLock<HashMap<NodeId, Arc<Conn>>>,
     generation: AtomicU64,
     review: Notify,
-    /// Wakes the tasks that wait with another address of a node, whose link may have ended.
+    /// Wakes the tasks that hold another address of an already linked node, whose link may have ended.
     unlinked: Notify,
     /// Wakes calls that wait for a leader: some shard has another one.
     led: Notify,
-    /// Pages that people have under way at shards.
+    /// Permits for the paged reads in flight, by person and shard.
     pages: Shares<(PersonId, ShardId)>,
 }
 
@@ -91,13 +91,13 @@ impl Upstream {
         self.led.notify_waiters();
     }
 
-    /// How many links stand, and how many calls wait for answers.
+    /// The number of open links, and of calls that wait for answers.
     pub fn load(&self) -> (usize, usize) {
         let conns = self.conns();
         (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
     }
 
-    /// The links that stand.
+    /// The ids of the open links.
     pub fn links(&self) -> HashSet<ConnId> {
         self.conns().iter().map(|conn| conn.id).collect()
     }

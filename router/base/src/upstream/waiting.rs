@@ -6,7 +6,7 @@ use tokio::time::Instant;
 use super::caller::Caller;
 use crate::limits::LINK_CALLS;
 
-/// Bits of a call's id that are its place; the others count how often the place was taken.
+/// The number of low bits of a call's id that index its slot; the others count how often the slot was used.
 const PLACE_BITS: u32 = LINK_CALLS.trailing_zeros();
 const _: () = assert!(LINK_CALLS.is_power_of_two(), "places are the lowest bits of ids");
 
@@ -31,12 +31,12 @@ pub(super) struct WaitingCalls {
 #[derive(Debug, Default)]
 struct Slot {
     turn: u32,
-    /// With the number of those added before it.
+    /// The call with its sequence number, which preserves the order of insertion.
     call: Option<(u64, Waiting)>,
 }
 
 impl WaitingCalls {
-    /// Adds a call and names it; `None` when there are too many.
+    /// Adds a call and returns its id; `None` when there are too many.
     pub(super) fn add(&mut self, call: Waiting) -> Option<u64> {
         let at = match self.free.pop() {
             Some(at) => at,
@@ -69,7 +69,7 @@ impl WaitingCalls {
         self.places.get_mut(at(id)).filter(|place| u64::from(place.turn) == id >> PLACE_BITS)
     }
 
-    /// Takes out those that `which` says, in the order in which they were added.
+    /// Removes the calls that match `which`, and returns them in the order in which they were added.
     pub(super) fn extract(&mut self, which: impl Fn(&Waiting) -> bool) -> Vec<Waiting> {
         let mut taken = Vec::new();
         for (at, place) in (0..).zip(&mut self.places) {

@@ -14,7 +14,7 @@ pub(super) struct Window {
     under_way: usize,
     /// Calls that wait, in all lanes.
     held: usize,
-    /// Where the next search for one that may leave begins: shards take turns, too.
+    /// The lane at which the next search for a sendable call starts, so that shards are served round-robin.
     turn: usize,
 }
 
@@ -42,10 +42,9 @@ impl Window {
         })
     }
 
-    /// Whether a call may leave at once; it is under way then.
+    /// Whether a call may be sent at once; if so, it is counted as in flight.
     pub(super) fn enter(&mut self, lane: usize) -> bool {
-        // While one waits in a lane, either the lane is full or the window: see `next`, which is asked whenever a call
-        // is done.
+        // A lane holds calls only while it or the window is full, because `next` runs whenever a call completes.
         let may = self.lanes[lane].held.is_empty() && self.has_room(lane);
         if may {
             self.page_permit(lane);
@@ -53,7 +52,7 @@ impl Window {
         may
     }
 
-    /// Has a call wait. Returns those that there is no room for, which may include this one.
+    /// Queues a call. Returns the calls evicted for lack of room, which may include this one.
     pub(super) fn hold(&mut self, lane: usize, person: PersonId, held: QueuedCall) -> Vec<QueuedCall> {
         let weight = held.call.len().max(HELD_LEAST_BYTES);
         let too_many = self.lanes[lane].held.push(person, weight, held);
@@ -67,7 +66,7 @@ impl Window {
         self.under_way -= 1;
     }
 
-    /// The next call that may leave, and its lane; it is under way then.
+    /// Dequeues the next call that may be sent, with its lane, and counts it as in flight.
     pub(super) fn next(&mut self) -> Option<(usize, QueuedCall)> {
         if self.held == 0 {
             return None;

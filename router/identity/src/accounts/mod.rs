@@ -50,9 +50,9 @@ pub struct Holder {
     pub person: PersonId,
     /// The person's epoch.
     pub epoch: u64,
-    /// What is known of the person; nothing, if they have no account.
+    /// The person's account; empty if they have none.
     pub account: Account,
-    /// The newest notice that the person has accepted; a bot's owner, for it.
+    /// The newest notice that the person has accepted; for a bot, that its owner has accepted.
     pub notice: u64,
 }
 
@@ -63,12 +63,12 @@ pub struct HeldCredential {
     pub id: CredentialId,
     /// What it is.
     pub credential: Credential,
-    /// Who; none for an invitation that was made on a node's machine.
+    /// The holder; `None` for an invitation that was created on a node's machine.
     pub(crate) holder: Option<Holder>,
 }
 
 impl Holder {
-    /// Somebody, as a node says.
+    /// Decodes a node's view of a person.
     pub fn read(view: &wire::PersonView) -> Result<Self, Status> {
         let damaged = || wrong_answer().into_status();
         let account = match view.account.is_empty() {
@@ -79,7 +79,7 @@ impl Holder {
         Ok(Self { person, epoch: view.epoch, account, notice: view.notice })
     }
 
-    /// What the person is called: by name, or as they sign in.
+    /// The person's display name, or their user name if they have none.
     pub fn name(&self) -> &str {
         match self.account.attributes.text(Attribute::Name) {
             "" => self.account.attributes.text(Attribute::UserName),
@@ -126,8 +126,9 @@ impl<'a> Accounts<'a> {
         Self { upstream, clock, entropy }
     }
 
-    /// The person who is this issuer's subject; who never came gets an id now. `former`: what else the issuer calls the person, by which
-    /// they may have been known before; empty if there is nothing.
+    /// Resolves an issuer's subject to a person, and allocates an id if the subject is new.
+    ///
+    /// `former` is another subject by which the person may have been known at this issuer; empty if there is none.
     pub async fn person(&self, issuer: &str, subject: &str, former: &str) -> Result<Holder, Status> {
         let call = Call::ResolvePerson(wire::ResolvePerson {
             issuer: issuer.to_owned(),
@@ -141,7 +142,7 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// The same, but nobody gets an id by being asked for.
+    /// Like [`Self::person`], but never allocates an id.
     pub async fn known(&self, issuer: &str, subject: &str) -> Result<Option<Holder>, Status> {
         let call = Call::ResolvePerson(wire::ResolvePerson {
             issuer: issuer.to_owned(),
@@ -166,7 +167,7 @@ impl<'a> Accounts<'a> {
         self.look_up(wanted).await?.as_ref().map(Holder::read).transpose()
     }
 
-    /// The same as nodes say it.
+    /// Finds the first matching account, in its wire form.
     pub(crate) async fn look_up(&self, wanted: wire::FindAccounts) -> Result<Option<wire::PersonView>, Status> {
         if wanted.user_name.is_empty() && wanted.external_id.is_empty() {
             return Ok(None);
@@ -177,8 +178,10 @@ impl<'a> Accounts<'a> {
         }
     }
 
-    /// Makes a browser's session of so many seconds, 400 days at most. `label`: what the browser is called in the person's list. `operator`:
-    /// the company's sign-in says that the person is one, as long as the session lasts. `named`: what it calls the session; empty if it does not.
+    /// Creates a browser session that lasts `life_s` seconds, at most 400 days.
+    ///
+    /// `label` names the browser in the person's list of sessions. `operator` says that the identity provider grants
+    /// that role, for the session's lifetime. `named` is the provider's session id, or empty.
     pub(crate) async fn begin_session(
         &self,
         holder: &Holder,
@@ -206,14 +209,14 @@ impl<'a> Accounts<'a> {
         Ok((secret, expires_s))
     }
 
-    /// Who holds this secret, if it is good for anything.
+    /// The credential of this secret, if it exists and has not expired.
     pub async fn by_secret(&self, secret: &Secret) -> Result<Option<HeldCredential>, Status> {
         let found = self.credential(secret.id()).await?;
         let good = |held: &HeldCredential| held.credential.attributes.get(Attribute::SecretHash) == secret.hash();
         Ok(found.filter(|held| good(held) && held.credential.expires_s() > self.now_s()))
     }
 
-    /// Whose browser's session the company's sign-in calls so.
+    /// The holder of the browser session that has this session id at the identity provider.
     pub(crate) async fn by_session(&self, named: &str) -> Result<Option<Holder>, Status> {
         if named.is_empty() {
             return Ok(None);
@@ -222,7 +225,7 @@ impl<'a> Accounts<'a> {
         Ok(read_credential(self.upstream, wanted).await?.and_then(|held| held.holder))
     }
 
-    /// All of one kind by which a person comes in.
+    /// All of a person's credentials of one kind.
     pub async fn credentials(
         &self,
         holder: &Holder,
@@ -243,7 +246,7 @@ impl<'a> Accounts<'a> {
         Ok(all.into_iter().filter(|(_, row)| row.kind == kind).collect())
     }
 
-    /// What a page shows instead of its browser's session, and when that ends: in an hour, or with the session.
+    /// The token that a page uses instead of the session's secret, and its expiry: in an hour, or with the session.
     pub fn page_token(&self, secret: &Secret, session: &Credential) -> (String, i64) {
         let expires_s = session.expires_s().min(self.now_s() + DERIVED_TOKEN_LIFE_S);
         (secret.page_token(expires_s), expires_s)
@@ -254,11 +257,11 @@ impl<'a> Accounts<'a> {
         self.change(Some(&holder.principal()), request, &AccountAction::EndCredential(id)).await.map(drop)
     }
 
-    /// Ends all by which the person came in until now, but for passwords and passkeys.
+    /// Revokes all of the person's existing sessions and tokens. Passwords and passkeys stay valid.
     pub(crate) async fn end_all(&self, holder: &Holder, request: RequestId) -> Result<(), Status> {
         let command = wire::operate::Command::RevokePerson(bytes(holder.person));
         let call = Call::Operate(wire::Operate { request_id: bytes(request), command: Some(command) });
-        // What operators may do to everybody, people may do to themselves.
+        // Revoking is an operator's command, but people may apply it to themselves.
         let who = Principal { operator: true, ..holder.principal() };
         self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
     }
@@ -269,8 +272,11 @@ impl<'a> Accounts<'a> {
         Ok(found.and_then(|held| String::from_utf8(held.credential.data.to_vec()).ok()))
     }
 
-    /// Counts a try of a password over all routers, before it is looked at: how long to wait, if there were too many. `right`: it was looked
-    /// at, and does not count. `most`: the company's directory looks at it, and locks accounts after more than so many; 0 for passwords of the cluster's own.
+    /// Counts a password attempt across all routers, before it is verified. Returns how long to wait if there were too
+    /// many.
+    ///
+    /// `right` says that the password proved correct, so the attempt does not count. `most` is the limit for passwords
+    /// checked by the company's directory, which locks accounts beyond it; it is 0 for local passwords.
     pub(crate) async fn count_guess(
         &self,
         account: &str,
@@ -297,7 +303,7 @@ impl<'a> Accounts<'a> {
         self.credential(passkey_id(raw_id)).await
     }
 
-    /// Gives the person one more passkey, or puts another state into the place of the same one's.
+    /// Adds a passkey for the person, or replaces the stored state of an existing one.
     pub(crate) async fn add_passkey(
         &self,
         holder: &Holder,
@@ -307,7 +313,7 @@ impl<'a> Accounts<'a> {
         state: &[u8],
     ) -> Result<(), Status> {
         let mut attributes = Attributes::default().with(Attribute::Label, truncate(label, 128));
-        // By it an authenticator is told which ones it has.
+        // The id is kept so that an authenticator can be told which passkeys it already has.
         let name = BASE64URL_NOPAD.encode(raw_id);
         if name.len() <= MAX_NAME_BYTES {
             attributes.set(Attribute::ExternalId, name);
@@ -328,8 +334,8 @@ impl<'a> Accounts<'a> {
         self.change(Some(&holder.principal()), request, &make).await.map(drop)
     }
 
-    /// Somebody comes by an invitation, under this user name, and with this hash of a password; empty for who makes a passkey instead.
-    /// Repeated with the same secret it is the same person.
+    /// Accepts an invitation under this user name. `password` is a hash, or empty if the person creates a passkey
+    /// instead. A retry with the same secret yields the same person.
     pub async fn accept(
         &self,
         invitation: &Secret,
@@ -359,7 +365,7 @@ impl<'a> Accounts<'a> {
         self.change_meta(who, request, action.kind(), action.content()).await
     }
 
-    /// The same for whatever people may ask of meta, by its kind and content.
+    /// Commits any command that people may send to meta, given by its kind and content.
     pub async fn change_meta(
         &self,
         who: Option<&Principal>,
@@ -384,7 +390,8 @@ impl<'a> Accounts<'a> {
     }
 }
 
-/// The credential with this id, with whom it lets in. `confirmed`: as a quorum of meta knows it, not as a replica did a moment ago.
+/// The credential with this id, and its holder. With `confirmed` the read is confirmed by a quorum of meta; otherwise a
+/// replica may answer from slightly stale state.
 pub async fn credential(
     upstream: &Upstream,
     id: CredentialId,
@@ -405,7 +412,7 @@ async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> 
     Ok(Some(HeldCredential { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
 }
 
-/// The beginning of a text that has so many bytes at most.
+/// Truncates a text to at most `bytes` bytes, at a character boundary.
 pub fn truncate(text: &str, bytes: usize) -> &str {
     &text[..text.floor_char_boundary(bytes)]
 }

@@ -7,14 +7,14 @@ use hansard_domain::CredentialId;
 use hansard_domain::meta::accounts::id_of_hash;
 use hansard_runtime::Entropy;
 
-/// What all of them begin with, so that whoever finds one knows what it is.
+/// The prefix of every secret, which makes a leaked one recognizable.
 const PREFIX: &str = "hansard_";
 /// Bytes of a page token's signature.
 const SIGNATURE_BYTES: usize = 64;
 /// Bytes of what it signs: a credential's id, and when the token ends.
 const SIGNED_BYTES: usize = 16 + 8;
 
-/// What its holder alone has. It shows itself to nobody, but by [`Secret::text`].
+/// A bearer secret. `Debug` hides it; only [`Secret::text`] reveals it.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Secret([u8; 32]);
 
@@ -37,7 +37,7 @@ impl Secret {
         decode(text)?.try_into().ok().map(Self)
     }
 
-    /// For its holder alone.
+    /// Encodes the secret as text, which must be given only to its holder.
     pub fn text(&self) -> String {
         encode(&self.0)
     }
@@ -52,13 +52,14 @@ impl Secret {
         id_of_hash(&self.hash())
     }
 
-    /// The key that a page's tokens are checked by. Nobody can make any from it.
+    /// The public key that verifies page tokens. It cannot be used to create them.
     pub(crate) fn page_key(&self) -> [u8; 32] {
         let key = self.signing_key();
         key.public_key().as_ref().try_into().expect("Ed25519 keys have 32 bytes")
     }
 
-    /// A token that a page shows in its stead until then, seconds since 1970; nothing need be written for it.
+    /// Signs a token that a page uses instead of the secret until `expires_s` (seconds since 1970). Issuing it needs no
+    /// write.
     pub fn page_token(&self, expires_s: i64) -> String {
         let mut token = self.id().as_bytes().to_vec();
         token.extend_from_slice(&expires_s.to_be_bytes());
@@ -73,7 +74,7 @@ impl Secret {
     }
 }
 
-/// A page's token that nobody has checked yet.
+/// A page token that has not been verified yet.
 #[derive(Clone, PartialEq, Eq)]
 pub struct PageToken {
     bytes: [u8; SIGNED_BYTES + SIGNATURE_BYTES],

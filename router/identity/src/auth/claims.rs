@@ -13,10 +13,10 @@ use tonic::Code;
 
 use super::roles::OperatorRule;
 
-/// Why a token is not admitted. Says what is wanted, and nothing of what is in the token.
+/// Why a token is rejected. The messages say what is expected, and reveal nothing of the token's content.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TokenError {
-    /// It is none that can be read.
+    /// The token cannot be parsed.
     #[error(
         "this is neither a signed JWT nor a token of this cluster; other opaque and encrypted tokens cannot be checked here"
     )]
@@ -24,19 +24,19 @@ pub enum TokenError {
     /// It is signed in a way that is not taken.
     #[error("the token's `alg` must be RS256, PS256, ES256, ES384, EdDSA or Ed25519")]
     Algorithm,
-    /// It asks for something that is not understood here.
+    /// The header has `crit`, and no critical extension is supported.
     #[error("the token's header has `crit`, and nothing that it could ask for is known here")]
     Critical,
     /// Its key is not among those that are trusted.
     #[error("the token's key is not known here; is it of the right issuer?")]
     UnknownKey,
-    /// Its key is not known here, and too many others from there wait until that was looked into.
+    /// The token is not known here, and too many other lookups from the same address are waiting.
     #[error("too many tokens that are not known come from this address")]
     TooManyUnknown,
-    /// No key is known at all, as the provider does not tell any.
+    /// No keys are available from the identity provider.
     #[error("the identity provider does not answer, so no token can be checked: try again later")]
     NoKeys,
-    /// It is a token of the cluster's own, and none that there is.
+    /// The token has the cluster's own format, but matches no credential.
     #[error("no token like this is known here: it has ended, or never was one")]
     Unknown,
     /// Its signature does not fit.
@@ -59,13 +59,13 @@ pub enum TokenError {
     /// It is for another audience.
     #[error("the token is for another audience: {0:?} must be in its `aud`")]
     WrongAudience(String),
-    /// Its time is over.
+    /// The token has expired.
     #[error("{}", refuse::EXPIRED_TEXT)]
     Expired,
-    /// Its time has not come.
+    /// The token is not valid yet.
     #[error("the token is not valid yet; are the clocks right?")]
     TooEarly,
-    /// It says who has signed in or out somewhere, and is no leave to call.
+    /// The token is an ID token or a logout token, not an access token.
     #[error("this token tells of somebody who signs in or out by a browser; calls need an access token")]
     OtherPurpose,
     /// It was revoked.
@@ -77,9 +77,9 @@ pub enum TokenError {
         convert::timestamp_s(*good_from_s)
     )]
     RevokedUntil {
-        /// From when on they are, seconds since 1970.
+        /// Tokens issued from this time on are valid, in seconds since 1970.
         good_from_s: i64,
-        /// When that was said.
+        /// The time of the check, in seconds since 1970.
         now_s: i64,
     },
 }
@@ -139,10 +139,10 @@ impl TokenError {
     }
 }
 
-/// A token's claims. Not printable: they are nobody's business.
+/// A token's claims. They are private data, so the type cannot be printed.
 pub struct Claims(pub(super) Map<String, Value>);
 
-/// Claims that hold.
+/// Claims that have been validated.
 pub struct Checked {
     pub issuer: Arc<str>,
     /// What names the person: `sub`, or the claim that the settings say.
@@ -173,19 +173,20 @@ pub struct Leeway {
 }
 
 impl Leeway {
-    /// For tokens that programs bring: a token of before a revocation must not say that it is of long after it.
+    /// For tokens presented with calls. The leeway is small, so that a token from before a revocation cannot claim to
+    /// be from long after it.
     pub const OF_CALLS: Self = Self { ahead_s: TOKEN_LEEWAY_S, behind_s: 0 };
     /// For tokens that the provider hands over itself while somebody signs in or out.
     pub(crate) const OF_SIGN_IN: Self = Self { ahead_s: SIGN_IN_LEEWAY_S, behind_s: SIGN_IN_LEEWAY_S };
 }
 
 impl Claims {
-    /// What the issuer says itself, over a connection of its own: nobody has signed it. None: it is no object.
+    /// Parses unsigned claims that were fetched directly from the issuer. `None` if they are not a JSON object.
     pub fn plain(json: &[u8]) -> Option<Self> {
         serde_json::from_slice(json).ok().map(Self)
     }
 
-    /// Checks from whom a token is whose signature holds, and for whom.
+    /// Checks the issuer and audience of a token whose signature has been verified.
     pub(crate) fn check_parties(&self, wanted: &TokenRules) -> Result<(), TokenError> {
         let issuer = self.text("iss").ok_or(TokenError::Claim { claim: "iss", wanted: "a text" })?;
         if issuer != wanted.issuer {
@@ -197,7 +198,7 @@ impl Claims {
         }
     }
 
-    /// Checks that a token is good now: when it was issued, and when it ends, if it says that.
+    /// Checks that a token is valid now. Returns its issue time, and its expiry if it has one.
     pub(crate) fn check_times(&self, leeway: Leeway, now_us: i64) -> Result<(i64, Option<i64>), TokenError> {
         let now_s = now_us.div_euclid(1_000_000);
         let expires_s = self.time("exp")?;
@@ -212,14 +213,15 @@ impl Claims {
         }
     }
 
-    /// All of that, and who holds it. What everybody needs must be there and right; the others, of whatever form, bar nobody.
+    /// Checks issuer, audience and times, and extracts the holder. Required claims must be present and valid; a
+    /// malformed optional claim does not reject the token.
     pub fn check(&self, wanted: &TokenRules, now_us: i64) -> Result<Checked, TokenError> {
         self.check_parties(wanted)?;
         let (issued_s, expires_s) = self.check_times(wanted.leeway, now_us)?;
         let expires_s = expires_s.ok_or(TokenError::Claim { claim: "exp", wanted: SECONDS })?;
         let name = |claim| self.text(claim).filter(|name| (1..=MAX_SUBJECT_BYTES).contains(&name.len()));
         let subject = name("sub").ok_or(TokenError::Claim { claim: "sub", wanted: "a text of 1 to 256 bytes" })?;
-        // Whoever was known by `sub` before stays the same person.
+        // Keep `sub` as the former subject, so that a person first known by it keeps their identity.
         let (subject, former_subject) = match wanted.person_claim.as_str() {
             "sub" => (subject, ""),
             other => (name(other).ok_or_else(|| TokenError::NoPerson(other.to_owned()))?, subject),
@@ -228,7 +230,7 @@ impl Claims {
             issuer: wanted.issuer.as_str().into(),
             subject: subject.to_owned(),
             former_subject: former_subject.to_owned(),
-            // One that no revocation can name is none.
+            // An id that a revocation could not name is treated as absent.
             token_id: self.text("jti").filter(|id| (1..=MAX_TOKEN_ID_BYTES).contains(&id.len())).map(Into::into),
             issued_s: issued_at(&wanted.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
             expires_s,
@@ -246,7 +248,7 @@ impl Claims {
         rule.holds(&self.0)
     }
 
-    /// Refuses what the issuer has signed for something else than calls (RFC 8725, 3.12). `kind`: of the token's header.
+    /// Rejects tokens that were issued for another purpose than calls (RFC 8725, 3.12). `kind` is the header's `typ`.
     pub(super) fn check_purpose(&self, kind: &str) -> Result<(), TokenError> {
         let kind = kind.to_ascii_lowercase();
         let kind = kind.strip_prefix("application/").unwrap_or(&kind);
@@ -260,7 +262,7 @@ impl Claims {
         if self.get("nonce").is_some() && !is_access { Err(TokenError::OtherPurpose) } else { Ok(()) }
     }
 
-    /// Whatever it says there.
+    /// The value of a claim, of any type.
     pub fn get(&self, claim: &str) -> Option<&Value> {
         self.0.get(claim)
     }
@@ -270,7 +272,7 @@ impl Claims {
         self.get(claim)?.as_str()
     }
 
-    /// A time, if there is one. One that can't be read is not passed over: it limits the token.
+    /// A time claim, if present. An unreadable one is an error rather than ignored, since it restricts the token.
     fn time(&self, claim: &'static str) -> Result<Option<i64>, TokenError> {
         match self.0.get(claim) {
             None | Some(Value::Null) => Ok(None),
@@ -306,11 +308,11 @@ const DATED_BACK_S: i64 = 300;
 /// Its tokens are good for an hour or more from then on.
 const ENTRA_LIFE_S: i64 = 3_600;
 
-/// When a token was issued in truth, by which it is told whether that was before a revocation.
+/// The token's real issue time, corrected for Entra ID's backdating. Revocations are compared with it.
 fn issued_at(issuer: &str, said_s: i64, expires_s: i64, now_s: i64) -> i64 {
     let is_dated_back = ENTRA_ID.iter().any(|place| issuer.starts_with(place))
         && expires_s.saturating_sub(said_s) >= DATED_BACK_S + ENTRA_LIFE_S
-        // Nobody holds a token that is not issued yet.
+        // The corrected time cannot lie in the future.
         && said_s.saturating_add(DATED_BACK_S) <= now_s.saturating_add(TOKEN_LEEWAY_S);
     if is_dated_back { said_s + DATED_BACK_S } else { said_s }
 }

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use super::fetch::{Fetch, FetchError};
 
-/// Where it says that, below the issuer's URL.
+/// The path of the metadata document, below the issuer's URL.
 const PLACE: &str = "/.well-known/openid-configuration";
 
 /// An issuer that can be asked.
@@ -19,20 +19,20 @@ pub struct Issuer {
     transport: Arc<dyn Transport>,
 }
 
-/// What it says of itself, as far as it is needed.
+/// The parts of the provider's metadata that are used.
 #[derive(Debug, Clone, Deserialize)]
 pub struct Discovered {
     issuer: String,
-    /// Where browsers go.
+    /// The endpoint to which browsers are redirected to sign in.
     pub(crate) authorization_endpoint: String,
     /// Where codes are exchanged.
     pub(crate) token_endpoint: String,
     /// Where its keys are.
     pub(crate) jwks_uri: String,
-    /// Where it says more of somebody.
+    /// The `UserInfo` endpoint, which has further claims about a person.
     #[serde(default)]
     pub(crate) userinfo_endpoint: Option<String>,
-    /// How an application shows that it is the one.
+    /// The client authentication methods that the token endpoint accepts.
     #[serde(default)]
     pub(crate) token_endpoint_auth_methods_supported: Vec<String>,
 }
@@ -42,7 +42,7 @@ impl Issuer {
         Self { url: url.to_owned(), roots, transport }
     }
 
-    /// Asks it.
+    /// Fetches and validates the provider's metadata.
     pub(crate) async fn discover(&self) -> Result<Discovered, FetchError> {
         let fetch = self.fetch(&format!("{}{PLACE}", self.url.trim_end_matches('/')))?;
         let wrong = |why: String| FetchError::Exchange { url: fetch.url().to_owned(), why };
@@ -54,15 +54,15 @@ impl Issuer {
         if let Some(plain) = places.into_iter().find(|url| is_plain(url)) {
             return Err(wrong(format!("it names {plain:?}, which is not encrypted")));
         }
-        // People can sign in without it.
+        // UserInfo is optional, so a plaintext endpoint is dropped instead of failing the sign-in.
         found.userinfo_endpoint.take_if(|url| is_plain(url));
         Ok(found)
     }
 
-    /// Whether it says that it is the issuer that the settings name: tokens have its own name for itself.
+    /// Checks that the provider's name for itself, which its tokens carry, is the configured issuer.
     ///
     /// # Errors
-    /// [`FetchError::OtherIssuer`], or it does not say.
+    /// [`FetchError::OtherIssuer`], or the metadata cannot be read.
     pub(super) async fn check(&self) -> Result<(), FetchError> {
         #[derive(Deserialize)]
         struct Named {

@@ -24,7 +24,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// Where Debian keeps the authorities that the machine trusts.
 const SYSTEM_ROOTS: &str = "/etc/ssl/certs/ca-certificates.crt";
-/// Some firewalls let nobody pass who does not say what they are.
+/// Some firewalls block requests without a `User-Agent`.
 const USER_AGENT: &str = concat!("hansard/", env!("CARGO_PKG_VERSION"));
 
 /// Why a key set cannot be fetched.
@@ -110,12 +110,12 @@ impl Fetch {
         server(url).is_some_and(|there| server(&self.url) == Some(there))
     }
 
-    /// What is there.
+    /// Fetches the URL's body.
     pub(crate) async fn get(&self) -> Result<Vec<u8>, FetchError> {
         self.get_by(None).await
     }
 
-    /// What is there for who has this token.
+    /// Fetches the URL's body, with a bearer token if one is given.
     pub(crate) async fn get_by(&self, token: Option<&str>) -> Result<Vec<u8>, FetchError> {
         let mut request = Request::get(&self.path);
         if let Some(token) = token {
@@ -127,7 +127,7 @@ impl Fetch {
         }
     }
 
-    /// What is answered to a form, and by which code.
+    /// Posts a form, and returns the response's status and body.
     pub(crate) async fn post(
         &self,
         authorization: Option<String>,
@@ -175,7 +175,7 @@ impl Fetch {
         let mut ask = pin!(ask);
         tokio::select! {
             answer = &mut ask => answer,
-            // A server may close right behind its answer; if it did so before, the answer says that.
+            // A server may close right after its response; if it closed earlier, the request reports the error.
             _ = connection => ask.await,
         }
     }

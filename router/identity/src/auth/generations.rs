@@ -11,7 +11,7 @@ pub(super) struct Generations<K, V> {
 }
 
 impl<K: Eq + Hash + Clone, V: Clone> Generations<K, V> {
-    /// At most so many are remembered.
+    /// Creates a cache of at most `most` entries.
     pub(super) fn new(most: usize) -> Self {
         Self { most, young: HashMap::new(), old: HashMap::new() }
     }

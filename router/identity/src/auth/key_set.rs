@@ -14,7 +14,7 @@ use super::token::{Unverified, algorithm};
 /// Bytes of the shortest RSA modulus that is taken: 2,048 bit, below which RFC 7518 forbids it.
 const RSA_BYTES: usize = 256;
 
-/// A key, and the algorithms that it is for. A token has no say in that.
+/// A key, and the algorithms that it may be used with. A token cannot choose another one.
 struct Key {
     id: Option<String>,
     algorithms: Vec<Algorithm>,
@@ -26,8 +26,7 @@ struct Key {
 pub struct KeySet(Vec<Key>);
 
 impl KeySet {
-    /// Reads a key set; `origin` says where it is from. Keys that can't be used are passed over, whatever is the matter
-    /// with them.
+    /// Parses a key set, and skips every key that is unusable. `origin` names its source in errors.
     ///
     /// # Errors
     /// What is no key set, or has no key that can be used.
@@ -52,8 +51,8 @@ impl KeySet {
         self.0.iter().filter_map(|key| key.id.as_deref())
     }
 
-    /// The claims of a token that one of these keys has signed: the one that it names, or the only one that fits if
-    /// either has no id.
+    /// Verifies a token and returns its claims. It uses the key that the token names, or, if the token or key has no
+    /// id, the only key that fits.
     ///
     /// # Errors
     /// [`TokenError::Forged`] if the key that it names has not signed it, and [`TokenError::UnknownKey`] if its key may

@@ -61,22 +61,22 @@ pub(super) fn read_file(path: &Path) -> Result<KeySet, KeysError> {
 pub(super) enum Source {
     File(PathBuf),
     Url(Fetch),
-    /// Where the issuer says.
+    /// The location that the issuer's metadata names.
     Issuer(Issuer),
-    /// There are none: all people are our own.
+    /// There are no keys: all accounts are local.
     Nowhere,
 }
 
 pub(super) struct Keys {
     source: Source,
     known: RwLock<CachedKeys>,
-    /// When they were last asked for, whatever came of it.
+    /// When the last attempt to load the keys ended, successful or not.
     asked: tokio::sync::Mutex<Option<Instant>>,
-    /// By host, those who wait until they were.
+    /// Bounds, for each client host, the requests that wait for a reload.
     askers: Shares<String>,
-    /// Who can say whether the settings name the right issuer, if that is not asked for the keys themselves.
+    /// The issuer to check the `issuer` setting against, where the keys do not come from discovery.
     issuer: Option<Issuer>,
-    /// The nodes were asked for what they know, whatever came of it.
+    /// Whether the nodes have been asked for their copy of the keys, successfully or not.
     nodes_asked: AtomicBool,
     metrics: Arc<Metrics>,
     clock: Arc<dyn Clock>,
@@ -86,16 +86,16 @@ pub(super) struct Keys {
 #[derive(Default)]
 struct CachedKeys {
     set: Arc<KeySet>,
-    /// As they were told.
+    /// The key set as it was received.
     text: Bytes,
-    /// When that was, microseconds since 1970.
+    /// When it was received, in microseconds since 1970.
     told_us: i64,
 }
 
 impl Keys {
-    /// None are known yet. `issuer`: whose tokens are taken.
+    /// Starts without keys. `issuer` is the provider whose tokens are accepted.
     pub(super) fn new(source: Source, issuer: Issuer, metrics: Arc<Metrics>, clock: Arc<dyn Clock>) -> Self {
-        // Nobody is asked beside whom the settings name for keys.
+        // Contact only the server that the settings name for keys.
         let issuer = match &source {
             Source::Url(fetch) if fetch.is_beside(issuer.url()) => Some(issuer),
             _ => None,
@@ -105,9 +105,10 @@ impl Keys {
         Self { source, known, asked, askers, issuer, nodes_asked: AtomicBool::new(false), metrics, clock }
     }
 
-    /// The claims of a token that is signed by one of the keys. One that is not known may be new: the source is asked,
-    /// but not too often. It may take long to answer, and anybody can name a key that does not exist: few from one
-    /// `host` wait for it.
+    /// Verifies a token's signature and returns its claims.
+    ///
+    /// An unknown key may be new, so it triggers a rate-limited reload. Reloading can be slow and anyone can name a
+    /// nonexistent key, so only a few requests from one `host` may wait for it.
     pub(super) async fn verify(&self, token: &Unverified<'_>, host: &str) -> Result<Claims, TokenError> {
         match self.trusted().verify(token) {
             Err(TokenError::UnknownKey) => {}
@@ -146,11 +147,12 @@ impl Keys {
         }
     }
 
-    /// Says when the provider calls itself something else than the settings do: then it is told in no other way than that nobody comes in.
+    /// Reports when the provider's name differs from the `issuer` setting. Otherwise the only symptom would be that
+    /// every sign-in fails.
     async fn check_issuer(&self) {
         let Some(issuer) = &self.issuer else { return };
         match issuer.check().await {
-            // Not every server of keys says who it is.
+            // Not every key server publishes discovery metadata.
             Err(error) if !matches!(error, FetchError::OtherIssuer { .. }) => {
                 tracing::debug!(%error, "the identity provider does not say who it is");
             }
@@ -165,7 +167,7 @@ impl Keys {
         self.metrics.issuer_wrong.set(i64::from(wrong.is_some()));
     }
 
-    /// By what name routers that have the same keys know where they are from; none if nobody need be told.
+    /// The name under which routers share these keys through the nodes; `None` if they are not shared.
     fn origin(&self) -> Option<&str> {
         match &self.source {
             Source::Url(fetch) => Some(fetch.url()),
@@ -174,14 +176,15 @@ impl Keys {
         }
     }
 
-    /// What the nodes should know of the keys, for routers that start while the provider is away; none if nobody need be told.
+    /// The keys to store at the nodes, for routers that start while the provider is down; `None` if they are not
+    /// shared.
     pub(super) fn told(&self) -> Option<ProviderKeys> {
         let origin = self.origin()?.to_owned();
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         Some(ProviderKeys { origin, keys: known.text.clone(), told_us: known.told_us })
     }
 
-    /// Takes over what nodes know from other routers, where it is newer.
+    /// Adopts keys that the nodes got from other routers, if they are newer.
     pub(super) fn learn(&self, answers: impl Iterator<Item = ProviderKeys>) {
         let newest = answers.filter(|told| Some(told.origin.as_str()) == self.origin()).max_by_key(|told| told.told_us);
         if let Some(told) = newest
@@ -198,12 +201,13 @@ impl Keys {
         self.nodes_asked.store(true, Ordering::Relaxed);
     }
 
-    /// Whether people can come in as far as that depends on keys. While the provider is away the nodes may know them.
+    /// Whether readiness need not wait for keys: they are loaded, are not fetched, or the nodes have been asked for
+    /// their copy.
     pub(super) fn are_settled(&self) -> bool {
         self.origin().is_none() || self.nodes_asked.load(Ordering::Relaxed) || !self.trusted().is_empty()
     }
 
-    /// Seconds since the provider last told the keys, if it ever did.
+    /// Seconds since the keys were last fetched from the provider, if they ever were.
     pub(super) fn age_s(&self) -> Option<f64> {
         self.origin()?;
         let told_us = self.known.read().unwrap_or_else(PoisonError::into_inner).told_us;
@@ -229,7 +233,7 @@ impl Keys {
 
     async fn load(&self, asked: &mut Option<Instant>) -> Result<(), KeysError> {
         let done = self.read().await;
-        // From its end on: a source that is slow to fail is not asked all the time.
+        // Measured from the end of the attempt, so that a source that fails slowly is not asked continuously.
         *asked = Some(Instant::now());
         match done {
             Ok((set, text)) => {
@@ -263,7 +267,7 @@ impl Keys {
         Ok((KeySet::read(fetch.url(), &text)?, text))
     }
 
-    /// The keys, or none if nothing was heard of them for so long that they may have been withdrawn.
+    /// The keys; an empty set if they were last loaded so long ago that they may have been withdrawn.
     fn trusted(&self) -> Arc<KeySet> {
         let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
         let age_us = self.clock.now_us().saturating_sub(known.told_us);

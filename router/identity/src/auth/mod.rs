@@ -49,17 +49,17 @@ use keys::{Keys, Source};
 use own_tokens::OwnTokens;
 use person_cache::{CachedPerson, PersonCache};
 
-/// How old a note may be that the company says that somebody is an operator, seconds: half as old as it counts.
+/// The age in seconds at which the note of a provider's operator claim is refreshed: half of its validity.
 const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
-/// How long nodes may take to say which keys they know, and how often it is looked whether there is one to ask.
+/// The timeout for exchanging keys with the nodes, and the interval of the check for new links or keys.
 const SHARE_KEYS: Duration = Duration::from_secs(3);
 const SHARE_ROUND: Duration = Duration::from_millis(250);
-/// How long a router goes without looking at that note, seconds.
+/// How long a router goes without checking the note of an operator claim, in seconds.
 const CLAIM_CHECKED_S: i64 = 24 * 3_600;
-/// An operator whose id nobody can be asked for. Nobody has it.
+/// A placeholder id for an operator whose real id cannot be looked up. No person has it.
 const SOMEBODY: PersonId = PersonId::from_bytes([0xff; 16]);
 
-/// Checks the files that keys come from, or by whose authorities they are fetched; nobody is asked for any.
+/// Checks the key file, or the CA file used to fetch keys, without any network request.
 ///
 /// # Errors
 /// When a router would not start with them.
@@ -84,11 +84,11 @@ fn source(config: &RouterConfig, transport: Arc<dyn Transport>) -> Result<Source
     })
 }
 
-/// A token that was looked at.
+/// A presented token after the first check, before its holder is resolved.
 pub enum Presented {
-    /// Signed by the company's sign-in, and good.
+    /// A valid token signed by the company's identity provider.
     Signed(Box<Checked>),
-    /// One that the cluster knows, or does not.
+    /// A token in the cluster's own format, which has not been looked up yet.
     Own(own_tokens::Token),
 }
 
@@ -101,7 +101,7 @@ pub struct Auth {
     directory: Arc<Directory>,
     clock: Arc<dyn Clock>,
     metrics: Arc<Metrics>,
-    /// Of this router: people from outside sign in at those of the DMZ.
+    /// This router's zone; people from outside may sign in only at routers in the DMZ.
     zone: Zone,
 }
 
@@ -138,7 +138,7 @@ impl Auth {
         Ok(Self { keys, wanted, people, own, directory, clock, metrics, zone: config.zone() })
     }
 
-    /// Whom the company's tokens are of; the cluster itself, where there is no such issuer.
+    /// The issuer of the company's tokens; the cluster itself if none is configured.
     pub fn issuer(&self) -> &str {
         if self.wanted.issuer.is_empty() { OWN_ISSUER } else { &self.wanted.issuer }
     }
@@ -148,7 +148,7 @@ impl Auth {
         tokio::join!(self.keys.keep(), self.share_keys(upstream));
     }
 
-    /// Tells the provider's keys to each node that is linked anew, and whenever they were renewed, and learns what the nodes know.
+    /// Sends the provider's keys to the nodes after each new link and each reload, and adopts newer keys from them.
     async fn share_keys(&self, upstream: &Upstream) {
         let mut shared = None;
         while let Some(told) = self.keys.told() {
@@ -174,7 +174,7 @@ impl Auth {
     /// Whether people can come in, as far as that depends on the identity provider's keys.
     ///
     /// # Errors
-    /// What is waited for.
+    /// A description of what the router is waiting for.
     pub fn check_settled(&self) -> Result<(), String> {
         let waits = "it has no keys of the identity provider, and asks the nodes for those that routers had last";
         if let Some(age_s) = self.keys.age_s() {
@@ -242,10 +242,10 @@ impl Auth {
             person: holder.person,
             epoch: holder.epoch.max(newest(holder.person)),
             operator: scopes.operate && (has_role(account) || (has_role(&held.credential.attributes) && !denied)),
-            // Subjects that the person speaks of are those of the company.
+            // Subjects that this person names in requests are those of the company's issuer.
             issuer: self.issuer().into(),
             token_id: Some(held.id.to_string().into()),
-            // It was made by the clock that revocations go by, so nothing need be forgiven.
+            // The same clock dates credentials and revocations, so the leeway for clock skew is cancelled out.
             issued_s: held.credential.created_us.div_euclid(1_000_000) + TOKEN_LEEWAY_S,
             expires_s,
             scopes,
@@ -260,14 +260,15 @@ impl Auth {
         Ok(principal)
     }
 
-    /// Who may look at the cluster while nobody is admitted, since revocations may be missed: an operator whose token is good and not
-    /// known to be revoked, as one of the people and no more.
+    /// Admits an operator to inspect the cluster while revocations are stale and everyone else is refused.
+    ///
+    /// The token must be valid and not known to be revoked. The principal gets no more rights than an ordinary person.
     ///
     /// # Errors
     /// As [`Auth::check`].
     pub async fn onlooker(&self, token: &str, host: &str) -> Result<Principal, Status> {
         if self.own.present(token, host).await.is_some() {
-            // Only the cluster knows whose it is.
+            // Only the cluster can resolve its own tokens, so they need a fresh directory.
             self.directory.check_fresh()?;
         }
         let checked = self.verify(token, host).await.map_err(|error| self.rejected(error))?;
@@ -300,7 +301,7 @@ impl Auth {
     /// [`TokenError::Revoked`].
     pub fn check_revoked(&self, principal: &Principal, not_before_s: i64) -> Result<(), TokenError> {
         let (of_person_s, epoch) = self.directory.person_revoked(principal.person);
-        // The issuer's clock may be ahead: a token of before the revocation says that it is of a little after it.
+        // The issuer's clock may be ahead, so a token from before the revocation may be dated slightly after it.
         let good_from_s = match of_person_s.max(not_before_s) {
             0 => 0,
             not_before_s => not_before_s.saturating_add(TOKEN_LEEWAY_S),
@@ -314,7 +315,7 @@ impl Auth {
         if by_id || by_person { Err(TokenError::Revoked) } else { Ok(()) }
     }
 
-    /// The claims of a token that its issuer has signed, for whatever it is. It came from `host`.
+    /// Verifies a token's signature and returns its claims, without checking its purpose. `host` is the client's.
     ///
     /// # Errors
     /// When it is no token, or of another key.
@@ -322,7 +323,8 @@ impl Auth {
         self.keys.verify(&Unverified::read(token)?, host).await
     }
 
-    /// The same for a token that may be opaque, or of another issuer: of such a one nothing is known, and no key is asked for.
+    /// Like [`Self::signed`], for a token that may be opaque or from another issuer. Such a token yields `None`, and
+    /// triggers no reload of keys.
     pub(crate) async fn signed_by(&self, issuer: &str, token: &str) -> Option<Claims> {
         let unverified = Unverified::read(token).ok()?;
         if unverified.claims().ok()?.text("iss") != Some(issuer) {
@@ -342,7 +344,7 @@ impl Auth {
     async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<CachedPerson, Status> {
         let newest = |person| self.directory.person_revoked(person).1;
         let known = self.people.get(&checked.issuer, &checked.subject);
-        // Whose tokens were revoked since then may have left, or have another role.
+        // Skip the cache if the person's tokens were revoked since: they may have left, or have another role.
         if let Some(known) = known.filter(|known| known.epoch >= newest(known.person)) {
             let now_s = self.clock.now_us().div_euclid(1_000_000);
             if !checked.operator || known.operator || known.denied || known.told_s > now_s - CLAIM_CHECKED_S {
@@ -382,7 +384,8 @@ impl Auth {
         Ok(CachedPerson { person, epoch, not_before_s: view.not_before_s, operator, denied, notice, told_s })
     }
 
-    /// Notes, once a month, that the company says that somebody is an operator: so no other one alone can lock them out.
+    /// Records, once a month, that the identity provider names this person an operator, so that no other operator can
+    /// lock them out alone.
     async fn note_claim(&self, holder: &Holder, noted_s: i64, upstream: &Upstream) {
         let now_s = self.clock.now_us().div_euclid(1_000_000);
         if noted_s > now_s - CLAIM_NOTED_S {
@@ -400,7 +403,7 @@ impl Auth {
             content: note.content(),
         });
         let who = Principal { operator: true, ..holder.principal() };
-        // A cluster that can't note it yet keeps nobody out for that.
+        // A cluster that cannot record this yet still admits the person.
         if let Err(status) = upstream.call(Some(&who), Target::Meta, call).await {
             tracing::debug!(message = status.message, "it is not noted that the company names an operator");
         }

@@ -17,7 +17,8 @@ use crate::accounts::{HeldCredential, PageToken, Secret, credential};
 /// A token of the cluster's own, on its way to be looked up.
 pub struct Token {
     what: What,
-    /// Anybody can make one up, and nodes are asked for what is not known: few from one address at a time.
+    /// Limits concurrent lookups per address, since anyone can invent a token and each unknown one costs a call to a
+    /// node.
     _place: Option<Share>,
 }
 
@@ -26,14 +27,14 @@ enum What {
     Page(PageToken),
 }
 
-/// A credential, and when a node said so, seconds since 1970.
+/// A credential, and when it was fetched from a node, in seconds since 1970.
 type CachedCredential = (Arc<HeldCredential>, i64);
 
 /// Checks the cluster's own tokens, with a cache of their credentials.
 #[derive(Debug)]
 pub(super) struct OwnTokens {
     known: Mutex<Generations<CredentialId, CachedCredential>>,
-    /// By host, those whose tokens are being looked up.
+    /// Bounds the concurrent lookups of each client host.
     askers: Shares<String>,
 }
 
@@ -45,8 +46,8 @@ impl Default for OwnTokens {
 }
 
 impl OwnTokens {
-    /// Takes a token that has the form of one of these. One that is not known waits for its turn among those of its `host`: many people
-    /// may come back at once through one proxy.
+    /// Parses a token; `None` if it is not in the cluster's own format. An uncached token waits for a lookup slot of
+    /// its `host` instead of failing, since many people may reconnect at once through one proxy.
     pub(super) async fn present(&self, text: &str, host: &str) -> Option<Result<Token, TokenError>> {
         let what = Secret::read(text).map(What::Secret).or_else(|| PageToken::read(text).map(What::Page))?;
         let token = Token { what, _place: None };
@@ -57,7 +58,7 @@ impl OwnTokens {
         Some(place.map(|place| Token { _place: Some(place), ..token }).ok_or(TokenError::TooManyUnknown))
     }
 
-    /// The credential that a token is of, if there is one. `newest`: a person's epoch, as far as it was told here.
+    /// Looks up a token's credential. `newest` gives a person's highest epoch known to this router.
     pub(super) async fn find(
         &self,
         token: &Token,
@@ -68,7 +69,7 @@ impl OwnTokens {
         let is_new =
             |held: &HeldCredential| held.holder.as_ref().is_none_or(|holder| holder.epoch >= newest(holder.person));
         let known = self.lock().get(&token.id()).filter(|(held, told_s)| {
-            // A clock that was put back makes nothing new again.
+            // A negative age means that the clock was set back; the entry then counts as stale.
             (0..CREDENTIAL_TRUST_S).contains(&(now_s - told_s)) && is_new(held)
         });
         if let Some((held, _)) = known {
@@ -89,7 +90,7 @@ impl OwnTokens {
 }
 
 impl Token {
-    /// The credential that it says it is of.
+    /// The id of the credential that the token claims to belong to.
     pub(super) fn id(&self) -> CredentialId {
         match &self.what {
             What::Secret(secret) => secret.id(),
@@ -97,7 +98,7 @@ impl Token {
         }
     }
 
-    /// When it ends, seconds since 1970.
+    /// Verifies the token against its credential, and returns its expiry in seconds since 1970.
     ///
     /// # Errors
     /// It is not of this credential, or has ended.

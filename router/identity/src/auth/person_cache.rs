@@ -13,13 +13,13 @@ pub(super) struct CachedPerson {
     pub(super) person: PersonId,
     pub(super) epoch: u64,
     pub(super) not_before_s: i64,
-    /// The account says so.
+    /// The account has the operator role.
     pub(super) operator: bool,
-    /// Two people have taken the role: the token's word counts for nothing.
+    /// Two people have removed the operator role, so the token's claim to it is ignored.
     pub(super) denied: bool,
     /// The newest notice that the person has accepted.
     pub(super) notice: u64,
-    /// When meta told it, seconds UTC.
+    /// When this was fetched from meta, in seconds UTC.
     pub(super) told_s: i64,
 }
 

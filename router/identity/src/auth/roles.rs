@@ -2,21 +2,21 @@
 
 use serde_json::{Map, Value};
 
-/// Claims that OAuth has as one text with spaces between its values (RFC 6749). Others are taken whole: a person whose
-/// role is `machine operator` is no `operator`.
+/// Claims that OAuth defines as space-separated lists (RFC 6749). Others are compared whole, so that the role `machine
+/// operator` does not match `operator`.
 const SPACED: [&str; 2] = ["scope", "scp"];
 
-/// The claim that tells operators, and what it says of them.
+/// The claim that identifies operators, and the values that mark one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct OperatorRule {
-    /// The claim's name; dots lead into claims that hold others.
+    /// The claim's name; a dotted path selects a nested claim.
     pub claim: String,
     /// The values that mean operator.
     pub values: Vec<String>,
 }
 
 impl OperatorRule {
-    /// Whether these claims say anything of it.
+    /// Whether the claim is present.
     pub(super) fn is_told(&self, claims: &Map<String, Value>) -> bool {
         find(claims, &self.claim).is_some()
     }
@@ -39,8 +39,8 @@ fn value(value: &Value) -> Option<&str> {
     value.as_str().or_else(|| value.get("value")?.as_str())
 }
 
-/// A claim by its name, with the name's last part: the claim as it stands, since names may be URLs, or one within
-/// others, such as Keycloak's `realm_access.roles`.
+/// Finds a claim, and returns it with the last part of its name. The name is tried literally first, since it may be a
+/// URL, and then as a dotted path such as Keycloak's `realm_access.roles`.
 fn find<'a, 'b>(claims: &'a Map<String, Value>, name: &'b str) -> Option<(&'b str, &'a Value)> {
     if let Some(found) = claims.get(name) {
         return Some((name, found));

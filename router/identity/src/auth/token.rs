@@ -6,13 +6,13 @@ use serde_json::{Map, Value};
 
 use super::claims::{Claims, TokenError};
 
-/// A token that nobody has checked yet.
+/// A parsed token whose signature has not been verified.
 pub struct Unverified<'a> {
     /// What is signed: header and claims.
     signed: &'a str,
     claims: &'a str,
     signature: &'a str,
-    /// What it says it was signed by.
+    /// The algorithm that the header names.
     pub(super) algorithm: Algorithm,
     /// The id of the key that should have signed it, if it names one.
     pub(super) key_id: Option<String>,
@@ -31,8 +31,7 @@ impl<'a> Unverified<'a> {
         let (header, claims) =
             signed.split_once('.').filter(|(_, claims)| !claims.contains('.')).ok_or(TokenError::Malformed)?;
         let header = object(header)?;
-        // RFC 7515: whoever does not understand all that it names must refuse the token; nothing that it can name is
-        // known here.
+        // RFC 7515 requires rejecting critical extensions that are not understood, and none is supported here.
         if header.contains_key("crit") {
             return Err(TokenError::Critical);
         }
@@ -47,7 +46,7 @@ impl<'a> Unverified<'a> {
         crypto::verify(self.signature, self.signed.as_bytes(), key, self.algorithm).unwrap_or(false)
     }
 
-    /// What it says; to be believed only if a trusted key has signed it.
+    /// The claims, which must be trusted only after the signature has been verified.
     ///
     /// # Errors
     /// [`TokenError::Malformed`].

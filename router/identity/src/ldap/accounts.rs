@@ -14,15 +14,16 @@ use tonic::Code;
 use crate::accounts::{Holder, truncate};
 use crate::context::Identity;
 
-/// How often a change is tried again that met another one.
+/// How often a change is attempted when it conflicts with a concurrent one.
 const TRIES: usize = 5;
-/// Of [`Attribute::Ldap`]: the directory has the person.
+/// The value of [`Attribute::Ldap`] for a person who is in the directory.
 pub(super) const THERE: &str = "there";
-/// It has locked the person out, and lets them in again; whom an operator has locked out it does not.
+/// The value for a person whom the directory has locked out. The directory may readmit them, but not a person whom an
+/// operator has locked out.
 const OUT: &str = "out";
 
-/// Gives somebody an account, or brings it up to date. Whoever came by the company's sign-in before, or by SCIM, stays the same person.
-/// `readmits`: whom the directory has locked out it lets in again.
+/// Creates or updates the account for an LDAP entry. A person already known through the identity provider or SCIM keeps
+/// their identity. With `readmits`, a lockout by the directory may be lifted.
 pub(super) async fn take_over(
     identity: &Identity,
     keeper: &Principal,
@@ -50,7 +51,8 @@ pub(super) async fn take_over(
         };
         match identity.accounts().change(Some(keeper), request, &action).await {
             Ok(done) => return Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?),
-            // Somebody who was invited has it. Who is in the directory signs in by the directory, whatever they are called here.
+            // An invited person has this user name. Use the id instead: directory users sign in through LDAP, whatever
+            // their user name is here.
             Err(refused) if status::has_reason(&refused, Refusal::NameTaken.reason()) && user_name != person.id => {
                 tracing::warn!(
                     "somebody of the company's directory has a user name that is taken, and gets their id for one"
@@ -64,7 +66,7 @@ pub(super) async fn take_over(
     Err(status::new(Code::ResourceExhausted, reason::OVERLOADED, "the account is being changed by others; try again"))
 }
 
-/// Somebody is not in the directory any more: they are out, and what they said stays, with their name. Their user name is free for others.
+/// Locks out a person who is no longer in the directory. Their messages and name stay; their user name is released.
 pub(super) async fn lock_out(identity: &Identity, keeper: &Principal, id: &str) -> Result<(), Status> {
     for _ in 0..TRIES {
         let Some(holder) = find(identity, id).await? else { return Ok(()) };
@@ -94,14 +96,14 @@ fn met_another(refused: &Status) -> bool {
     [Refusal::RevisionStale, Refusal::AccountExists].iter().any(|it| status::has_reason(refused, it.reason()))
 }
 
-/// Who has this id of the directory's, or of the company's sign-in, which goes by the same.
+/// Finds the person with this directory id, either as external id or as subject at the identity provider.
 async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
     let by_id = wire::FindAccounts { external_id: id.to_owned(), ..wire::FindAccounts::default() };
     if let Some(view) = identity.accounts().look_up(by_id).await? {
         return Holder::read(&view).map(Some);
     }
     let Some(holder) = identity.accounts().known(identity.auth.issuer(), id).await? else { return Ok(None) };
-    // An id that somebody chose could be that of an invited person, of a bot, or of this directory's own keeper.
+    // A freely chosen id could collide with that of an invited person, a bot, or the directory's own account.
     let known = &holder.account.attributes;
     if known.has(Attribute::UserName) || known.has(Attribute::Bot) || known.has(Attribute::ExternalId) {
         let text = "the directory has this id for somebody, and here it is somebody else's: see ldap_id";
@@ -110,7 +112,7 @@ async fn find(identity: &Identity, id: &str) -> Result<Option<Holder>, Status> {
     Ok(Some(holder))
 }
 
-/// What is to change of what is known of somebody.
+/// The changes that bring the stored attributes in line with the LDAP entry.
 fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool, now_s: i64) -> Attributes {
     let mut changes = Attributes::default();
     let told = [
@@ -123,7 +125,7 @@ fn changes(person: &Person, user_name: &str, known: &Attributes, readmits: bool,
         (Attribute::Department, &person.department, 128),
         (Attribute::Email, &person.email, 254),
     ];
-    // What people say of themselves is theirs as soon as it is there.
+    // People may edit these attributes themselves, so the directory only fills them in while they are empty.
     let language = person.language.split([',', ';']).next().unwrap_or_default();
     let first = [(Attribute::Office, person.office.as_str(), 128), (Attribute::Locale, language, 35)];
     let first = first.into_iter().filter(|(attribute, ..)| !known.has(*attribute));

@@ -25,9 +25,9 @@ use crate::accounts::Holder;
 use crate::context::Identity;
 use crate::leavers;
 
-/// Passwords that the directory checks at a time, for one router.
+/// The maximum number of concurrent password checks at the directory, per router.
 const CHECKS: usize = 32;
-/// How long a check may wait for that.
+/// How long a password check may wait for a slot.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// The client for the company's directory, with its settings.
@@ -35,26 +35,29 @@ pub struct Ldap {
     directory: Directory,
     every: Duration,
     most_leavers: usize,
-    /// Wrong passwords for one account that the directory hears of before there is a pause.
+    /// How many wrong passwords for one account are passed to the directory before further attempts must wait.
     wrong_passwords: u32,
     checks: Semaphore,
 }
 
 impl Ldap {
-    /// The one of the settings, if there is one.
+    /// Builds the client, if a directory is configured.
     pub fn new(config: &LdapConfig) -> Option<Self> {
-        // What is wrong with the settings was said before.
+        // Invalid settings were already reported when the configuration was checked.
         let directory = config.is_set().then(|| config.directory().ok()).flatten()?;
         let (every, most_leavers) = (Duration::from_secs(config.look_seconds.max(1)), config.most_leavers);
         let wrong_passwords = config.wrong_passwords.max(1);
         Some(Self { directory, every, most_leavers, wrong_passwords, checks: Semaphore::new(CHECKS) })
     }
 
-    /// Who it is by a name and a password, and whether they are an operator by the directory's word; nobody if the two don't belong together.
-    /// The directory itself checks the password, which is kept nowhere; whoever comes for the first time gets an account. `address`: from where.
+    /// Checks a name and password at the directory; the password is never stored.
+    ///
+    /// Returns the person and whether the directory makes them an operator, or `None` if the credentials are wrong. A
+    /// first sign-in creates the account. `address` is the client's.
     ///
     /// # Errors
-    /// The directory can't be asked, or the cluster; there were so many wrong ones that it would soon lock the account.
+    /// The directory or the cluster is unavailable, or so many attempts failed that the directory would soon lock the
+    /// account.
     pub async fn check(
         &self,
         identity: &Identity,
@@ -75,7 +78,7 @@ impl Ldap {
             )
         };
         let claimant = self.directory.find(name).await.map_err(failed)?;
-        // By the account, whatever it was called. Names that nobody has are counted as well, or the answer would tell which are somebody's.
+        // Count by account, whichever name was used. Unknown names count too, or the response would reveal which exist.
         let id = claimant.as_ref().map_or_else(|| name.to_lowercase(), |claimant| claimant.person().id.clone());
         let (account, most) = (format!("ldap {id}"), self.wrong_passwords);
         if let Some(wait) = identity.accounts().count_guess(&account, address, false, most).await? {
@@ -98,7 +101,8 @@ impl Ldap {
         }
     }
 
-    /// As whom the directory changes people: so the record says that it did, and an operator who locks it out keeps it from going on.
+    /// The principal under which the sync changes accounts. The record thus attributes the changes to the directory,
+    /// and an operator can stop them by locking this account out.
     async fn keeper(&self, identity: &Identity) -> Result<Principal, Status> {
         let (directory, holder) = leavers::directory(identity).await?;
         holder.check_active()?;

@@ -25,15 +25,16 @@ use crate::scim::Scim;
 
 /// How often a router asks for the lease to sync, or renews it.
 pub const LEASE_RENEWAL: Duration = Duration::from_secs(5);
-/// For how long its turn lasts if it does not, seconds.
+/// How long the lease lasts without renewal, in seconds.
 const HOLDS_S: u32 = 20;
-/// After a look that came to nothing, at most.
+/// The longest delay before retrying a failed poll.
 const AGAIN: Duration = Duration::from_secs(10);
 /// Accounts that are changed at a time.
 const AT_ONCE: usize = 16;
 /// People in a page.
 const PAGE: u32 = 1_000;
-/// How long a server may lack what another one has, seconds. Active Directory tells other sites of changes every three hours.
+/// The assumed bound on replication lag between directory servers, in seconds. Active Directory replicates between
+/// sites every three hours.
 const LAG_S: i64 = 4 * 3_600;
 /// Servers whose marks are remembered.
 const SERVERS: usize = 16;
@@ -58,12 +59,12 @@ impl From<Status> for SyncError {
 /// What one round of the sync remembers for the next.
 #[derive(Default)]
 struct SyncState {
-    /// Of each entry that was taken over its mark: whom a server has shown is among those of that server.
+    /// The change mark of each imported entry, kept separately for each server that has returned it.
     marks: Marks,
     /// Those whom the directory has, or had, by id.
     people: HashMap<String, SyncedPerson>,
     groups: KnownGroups,
-    /// Whether the accounts of earlier looks are among `people`.
+    /// Whether `people` includes the accounts that earlier polls imported.
     is_whole: bool,
 }
 
@@ -74,21 +75,21 @@ struct SyncedPerson {
     ends_s: Option<i64>,
     /// The directory has locked the person out.
     is_out: bool,
-    /// When the entry was changed that was taken over last, as [`PersonEntry::changed`]; empty if no look has shown it.
+    /// The change time of the last imported entry, as in [`PersonEntry::changed`]; empty if no poll has returned it.
     changed: String,
 }
 
-/// Who is missing.
+/// The known people whom a poll did not return.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Missing {
-    /// They have left.
+    /// The ids of those who have left.
     left: Vec<String>,
-    /// This server does not know of them yet: others had them a short time ago.
+    /// How many have not replicated to this server yet; other servers had them recently.
     awaited: usize,
 }
 
 impl Ldap {
-    /// Looks for as long as the router runs, when it is its turn.
+    /// Polls the directory whenever this router holds the lease, for as long as the router runs.
     pub async fn keep_in_sync(&self, identity: &Identity) {
         let turn = watch::Sender::new(false);
         let (mut own, mut others) = (turn.subscribe(), turn.subscribe());
@@ -126,7 +127,7 @@ impl Ldap {
         }
     }
 
-    /// Those who have left go first: nothing else is urgent.
+    /// Runs one round of the sync. Leavers are locked out first, since nothing else is urgent.
     async fn look(&self, identity: &Identity, known: &mut SyncState) -> Result<(), SyncError> {
         let keeper = self.keeper(identity).await?;
         if !known.is_whole {
@@ -134,7 +135,7 @@ impl Ldap {
             known.is_whole = true;
         }
         let now_s = identity.clock.now_us().div_euclid(1_000_000);
-        // Whose account has ended there is looked at again, though nothing has changed.
+        // An expired account must be read again, although its entry has not changed.
         for (id, kept) in known.people.iter_mut().filter(|(_, kept)| kept.ends_s.is_some_and(|ends_s| ends_s <= now_s))
         {
             kept.ends_s = None;
@@ -149,16 +150,16 @@ impl Ldap {
         let left = self.lock_out_leavers(identity, &keeper, known, &look, missing.left).await?;
         let came = take_over_changed(identity, &keeper, known, &look, &since).await;
         identity.metrics.ldap_people.set(look.there.len() as i64);
-        // Whoever is new here may have been in a group for long.
+        // A newly imported person may be in groups that have not changed, so read all groups again.
         if left != Some(0) || came > 0 {
             known.groups = KnownGroups::default();
         }
         if left.is_none() || missing.awaited > 0 {
-            // Groups would lose those who are missing, and walls between groups with them.
+            // Syncing groups now would drop the missing people from them, and so from the walls between groups.
             return Ok(());
         }
         let groups = self.directory.groups(&look.there, &mut known.groups).await?;
-        // That there is none any more is a right that was lost, rather.
+        // An empty result more likely means a lost read permission than that all groups were deleted.
         if let Some(groups) = groups.filter(|groups| !groups.is_empty()) {
             let person = |id: &String| known.people.get(id).map(|kept| kept.person);
             let groups = groups.into_iter().map(|group| {
@@ -174,7 +175,7 @@ impl Ldap {
         Ok(())
     }
 
-    /// How many there were; none if it is held to be a mistake.
+    /// Locks out the leavers and returns their number; `None` if the lockout is held back as a likely mistake.
     async fn lock_out_leavers(
         &self,
         identity: &Identity,
@@ -184,7 +185,7 @@ impl Ldap {
         left: Vec<String>,
     ) -> Result<Option<usize>, SyncError> {
         let people: Vec<PersonId> = left.iter().filter_map(|id| known.people.get(id)).map(|kept| kept.person).collect();
-        // A directory that shows nobody has lost its people, or the right to see them, however few they were.
+        // An empty directory means lost data or a lost read permission, so hold back even a small lockout.
         let most = if look.there.is_empty() { 0 } else { self.most_leavers };
         let held = leavers::held(identity, &people, most).await?;
         identity.metrics.ldap_leavers_held.set(if held.is_some() { left.len() as i64 } else { 0 });
@@ -202,7 +203,7 @@ impl Ldap {
 }
 
 impl SyncState {
-    /// Who is not there any more. `since`: what was changed later need not have come to all servers.
+    /// Finds the known people whom the poll did not return. Changes after `since` may not have reached all servers.
     fn missing(&self, look: &DirectorySnapshot, since: &str) -> Missing {
         let there: HashSet<&str> = look.there.iter().map(|there| there.id.as_str()).collect();
         let shown = self.marks.get(&look.server);
@@ -218,19 +219,19 @@ impl SyncState {
         missing
     }
 
-    /// Whether a server would let somebody in whom another one has locked out since.
+    /// Whether a lagging server would readmit a person whom another server has locked out since.
     fn is_behind(&self, person: &Person, there: &PersonEntry, since: &str) -> bool {
         let kept = self.people.get(&person.id).filter(|kept| kept.is_out && !person.inactive);
         kept.is_some_and(|kept| there.changed < kept.changed && kept.changed.as_str() > since)
     }
 }
 
-/// A time as directories write it.
+/// Formats a time as LDAP does, `YYYYMMDDhhmmss`.
 fn digits(at_s: i64) -> String {
     convert::timestamp_s(at_s).to_string().chars().filter(char::is_ascii_digit).take(14).collect()
 }
 
-/// Takes over whoever has changed; how many of them were not known before. Those with whom it does not work are tried again at the next look.
+/// Imports the changed entries, and returns how many people were new. Failed imports are retried at the next poll.
 async fn take_over_changed(
     identity: &Identity,
     keeper: &Principal,
@@ -264,21 +265,21 @@ async fn take_over_changed(
     came
 }
 
-/// Says again and again that this router is there, and hears whether it is its turn.
+/// Keeps requesting or renewing the lease, and publishes to `turn` whether this router holds it.
 async fn hold(identity: &Identity, turn: &watch::Sender<bool>) {
     let router: [u8; 16] = identity.entropy.id();
     loop {
         let take = wire::TakeTurn { what: "ldap".to_owned(), router: router.to_vec().into(), holds_s: HOLDS_S };
         match identity.upstream.call(None, Target::Meta, Call::TakeTurn(take)).await {
             Ok(Outcome::Turn(told)) => drop(turn.send_if_modified(|own| std::mem::replace(own, told.own) != told.own)),
-            // Without a leader of meta nobody can change anything.
+            // Keep the last state: without a leader of meta, no router can change anything.
             other => tracing::debug!(?other, "nobody says whose turn it is"),
         }
         tokio::time::sleep(LEASE_RENEWAL).await;
     }
 }
 
-/// Those whom the directory had when it was last looked at, by whichever router.
+/// Loads the people whom earlier polls imported, by any router.
 async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String, SyncedPerson>, Status> {
     let (mut found, mut after) = (HashMap::new(), bytes::Bytes::new());
     loop {
@@ -289,7 +290,7 @@ async fn kept(identity: &Identity, keeper: &Principal) -> Result<HashMap<String,
         after = page.next;
         for view in &page.people {
             let known = Account::decode(&view.account).unwrap_or_default().attributes;
-            // Whoever had left already has no user name.
+            // People who have already left have no user name.
             if let (true, true, Ok(person)) =
                 (known.has(Attribute::Ldap), known.has(Attribute::UserName), PersonId::from_slice(&view.person))
             {

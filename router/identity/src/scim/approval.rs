@@ -26,7 +26,7 @@ impl Scim<'_> {
         Err(self.ask_if_needed(refused).await)
     }
 
-    /// What the directory is told of a refusal. If it is about the name by which somebody signs in, operators are asked.
+    /// Maps a refusal to the status for the directory. A change of a person's sign-in name is put to the operators.
     pub(super) async fn ask_if_needed(&self, refused: Status) -> Status {
         if !status::has_reason(&refused, Refusal::SecondPerson.reason()) {
             return refused;

@@ -11,9 +11,9 @@ use tonic::Code;
 pub struct Refused {
     /// The HTTP status.
     pub status: u16,
-    /// SCIM's word for it, if it has one.
+    /// The `scimType`, if there is one.
     pub kind: Option<&'static str>,
-    /// For people.
+    /// A human-readable explanation.
     pub detail: String,
 }
 
@@ -28,7 +28,7 @@ impl Refused {
         Self { status: 404, kind: None, detail: format!("there is no {what}") }
     }
 
-    /// Somebody else has it.
+    /// A uniqueness conflict.
     pub(super) fn taken(what: &str) -> Self {
         let detail = format!("{what} is somebody else's already");
         Self { status: 409, kind: Some("uniqueness"), detail }

@@ -12,7 +12,7 @@ use super::error::Refused;
 use super::query::{Query, list};
 
 impl Scim<'_> {
-    /// People by what they are looked up by, or all of them by page.
+    /// Lists the users that match the filter, or a page of all users if there is no filter.
     pub(super) async fn list_users(&self, query: &Query) -> Result<Value, Refused> {
         if query.filter.is_empty() {
             return self.all_users(query).await;
@@ -35,7 +35,7 @@ impl Scim<'_> {
         } else if let Some(external_id) = by(&["externalId"]).filter(|id| !id.is_empty()) {
             self.all_found(wire::FindAccounts { external_id, ..none() }, query).await?
         } else if let Some(address) = by(&["emails"]) {
-            // All of a company have the part behind it in common.
+            // Search by the local part only, since the whole company shares the domain.
             let own = address.rsplit_once('@').map_or(address.as_str(), |(own, _)| own);
             self.all_found(wire::FindAccounts { query: own.to_owned(), ..none() }, query).await?
         } else if let Some(words) = by(&["displayName", "name"]) {
@@ -49,7 +49,7 @@ impl Scim<'_> {
         Ok(list(total, query.start, shown.map(|resource| query.project(resource)).collect()))
     }
 
-    /// All who are found so and fit, page by page: whoever is left out would be made anew.
+    /// Collects the matching users from all pages. The provider would create any user that is left out a second time.
     async fn all_found(&self, wanted: wire::FindAccounts, query: &Query) -> Result<Vec<Map<String, Value>>, Refused> {
         let (mut found, mut after) = (Vec::new(), bytes::Bytes::new());
         loop {
@@ -63,7 +63,7 @@ impl Scim<'_> {
         }
     }
 
-    /// Those of a page who fit, and where the next one begins.
+    /// The users of a page that match the filter, and the cursor of the next page.
     async fn fitting(&self, page: Outcome, query: &Query) -> Result<(Vec<Map<String, Value>>, bytes::Bytes), Refused> {
         let Outcome::People(page) = page else { return Err(super::wrong_answer()) };
         let found = self.users(page.people).await?;
@@ -71,7 +71,8 @@ impl Scim<'_> {
         Ok((all.filter(|resource| query.fits(resource)).collect(), page.next))
     }
 
-    /// A page of all people. It begins where the page before ended, if that was asked for here lately; else people are passed over.
+    /// A page of all users. It resumes from a cached page boundary if there is one, and otherwise skips users from the
+    /// start.
     async fn all_users(&self, query: &Query) -> Result<Value, Refused> {
         let (mut at, mut after) = self.identity.page_starts.before(query.start);
         let mut shown = Vec::new();

@@ -19,7 +19,7 @@ use super::query::{Query, list};
 use super::schema::CORE;
 use crate::accounts::truncate;
 
-/// Members that are shown with each change of a group.
+/// The largest group whose members are listed in the response to a change.
 const FEW_MEMBERS: u64 = 10;
 
 /// A group, without its members.
@@ -46,7 +46,7 @@ impl Group {
         resource
     }
 
-    /// Whether so many are in it that nobody wants them all for each change.
+    /// Whether the group is too large to list its members in the response to every change.
     pub(super) fn is_large(&self) -> bool {
         self.row.members > FEW_MEMBERS
     }
@@ -63,12 +63,12 @@ struct Changes {
     attributes: Attributes,
     add: BTreeSet<PersonId>,
     remove: BTreeSet<PersonId>,
-    /// Nobody else is to be a member.
+    /// All members other than those in `add` are to be removed.
     only: bool,
 }
 
 impl Changes {
-    /// Who is to be a member, and nobody else.
+    /// Replaces the whole membership.
     fn set(&mut self, members: BTreeSet<PersonId>) {
         (self.add, self.remove, self.only) = (members, BTreeSet::new(), true);
     }
@@ -148,7 +148,7 @@ impl Scim<'_> {
         }
     }
 
-    /// Of the people whom a filter wants among the members, each with their groups: so nobody reads all members of any group.
+    /// The groups of each person whom the filter names as a member. This avoids reading any group's full member list.
     async fn wanted_members(&self, query: &Query) -> Result<Vec<(String, BTreeSet<GroupId>)>, Refused> {
         let mut wanted = Vec::new();
         for (path, person) in query.filter.iter().filter(|(path, _)| path.is("members")) {
@@ -166,7 +166,7 @@ impl Scim<'_> {
         Ok(wanted)
     }
 
-    /// Groups by what they are looked up by, or all of them by page.
+    /// Lists the groups that match the filter, or a page of all groups if there is no filter.
     pub(super) async fn list_groups(&self, query: &Query) -> Result<Value, Refused> {
         let by = |name: &str| {
             let asked = query.filter.iter().find(|(path, _)| path.is(name));
@@ -222,7 +222,7 @@ impl Scim<'_> {
         self.group(&id.to_string()).await
     }
 
-    /// Puts another group in its place.
+    /// Replaces a group (`PUT`).
     pub(super) async fn replace_group(
         &self,
         id: &str,
@@ -232,7 +232,7 @@ impl Scim<'_> {
         self.change_group(id, whole(body)?, seen).await
     }
 
-    /// Changes a part of it.
+    /// Modifies a group (`PATCH`).
     pub(super) async fn patch_group(&self, id: &str, body: &Map<String, Value>, seen: &str) -> Result<Group, Refused> {
         let mut changes = Changes::default();
         let operations = operations(body)?;
@@ -271,7 +271,7 @@ impl Scim<'_> {
         Ok(())
     }
 
-    /// Those of them who exist. Ids are the server's, so that nobody comes later who has another one.
+    /// Keeps the ids of people who exist. The server assigns ids, so an unknown one cannot become valid later.
     async fn known(&self, people: &[PersonId]) -> Result<Vec<PersonId>, Refused> {
         let mut known = Vec::with_capacity(people.len());
         for part in people.chunks(super::MAX_COUNT as usize) {
@@ -285,7 +285,7 @@ impl Scim<'_> {
         Ok(known)
     }
 
-    /// Has these groups, and no others that came in this way: each by its id in the directory, with its name and who is in it.
+    /// Makes the directory-managed groups equal to `groups`, each given by its directory id, name and members.
     pub(crate) async fn keep_groups(&self, groups: Vec<(String, String, BTreeSet<PersonId>)>) -> Result<(), Refused> {
         let (mut before, mut after) = (BTreeMap::new(), bytes::Bytes::new());
         loop {
@@ -314,7 +314,7 @@ impl Scim<'_> {
         let name = truncate(name, 200);
         let request = self.draw();
         let group = known.as_ref().map_or_else(|| GroupId::derive(self.who.person, request), |known| known.id);
-        // Two of them may have one name where each is in a folder of its own.
+        // Groups in different folders of the directory may share a name, so fall back to one that includes the id.
         for name in [name.to_owned(), format!("{name} ({})", truncate(external_id, 50))] {
             let mut attributes =
                 Attributes::default().with(Attribute::Name, &name).with(Attribute::ExternalId, external_id);
@@ -335,7 +335,7 @@ impl Scim<'_> {
         if known.is_some() { Ok(group) } else { Err(Refused::taken("this group's name")) }
     }
 
-    /// A group is no more; its members stay.
+    /// Deletes a group; its members' accounts stay.
     pub(super) async fn delete_group(&self, id: &str, seen: &str) -> Result<(), Refused> {
         let group = self.group(id).await?;
         super::check_version(seen, &group.version())?;
@@ -346,7 +346,7 @@ impl Scim<'_> {
     }
 }
 
-/// A group as a whole.
+/// Parses a complete group resource.
 fn whole(body: &Map<String, Value>) -> Result<Changes, Refused> {
     let mut changes = Changes::default();
     for name in ["displayName", "externalId"] {
@@ -386,7 +386,7 @@ fn people(members: &Value) -> Result<BTreeSet<PersonId>, Refused> {
         id.as_str().map(str::to_owned).ok_or_else(|| Refused::bad("invalidValue", wanted))
     };
     let ids = all.iter().map(id).collect::<Result<Vec<_>, _>>()?;
-    // What is no id of ours is nobody's.
+    // A value that is not one of our ids names no person, and is skipped.
     Ok(ids.iter().filter_map(|id| id.parse().ok()).collect())
 }
 

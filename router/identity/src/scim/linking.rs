@@ -10,14 +10,17 @@ use super::users::User;
 use crate::accounts::Holder;
 use crate::leavers;
 
-/// Under this name it is kept, and shown to nobody, which id a person did not get.
+/// The key under which an external id that could not be assigned is stored. It is never returned.
 pub(super) const REFUSED_ID: &str = "urn:hansard:refused-external-id";
 
 impl Scim<'_> {
-    /// Whoever comes by the company's sign-in under the id that the directory has for somebody is that person, also once it has another one: Entra
-    /// ID's change as soon as its mapping is right. `id`: from now on; empty for who has none.
+    /// Links the user to the directory's id for them, so that signing in at the identity provider with that id yields
+    /// the same person.
     ///
-    /// Whether the account takes the id. Who is switched off is out even if it does not.
+    /// This also holds when the id changes, as Entra ID's do once its mapping is corrected. `id` is the new id, or
+    /// empty.
+    ///
+    /// Returns whether the account takes the id. A deactivated user is locked out even if it does not.
     pub(super) async fn tie(&self, user: &User, id: &str, inactive: bool) -> Result<bool, Refused> {
         let before = user.account.attributes.text(Attribute::ExternalId);
         if inactive != user.account.attributes.has(Attribute::Inactive) {
@@ -36,7 +39,7 @@ impl Scim<'_> {
         }
     }
 
-    /// Who comes by the company's sign-in under this id.
+    /// The person who has this subject at the identity provider.
     pub(super) async fn signs_in_by(&self, id: &str) -> Result<Option<Holder>, Refused> {
         match id.is_empty() {
             true => Ok(None),
@@ -44,13 +47,13 @@ impl Scim<'_> {
         }
     }
 
-    /// Has a person come by the company's sign-in under an id that nobody has yet.
+    /// Links a person to a subject at the identity provider that is not in use yet.
     async fn link(&self, person: PersonId, id: &str, is_new: bool, inactive: bool) -> Result<bool, Refused> {
         let (issuer, subject) = (self.identity.auth.issuer().to_owned(), id.to_owned());
         let link = AccountAction::LinkSubject { person, issuer, subject };
         let Err(refused) = self.change(self.draw(), &link).await else { return Ok(true) };
         if !is_new {
-            // It was so before, and something else is to be changed.
+            // The id is unchanged and the request is about something else, so it must not fail.
             tracing::warn!(why = refused.message, "somebody can't come in by the id that the directory has for them");
             return Ok(true);
         }
@@ -61,7 +64,8 @@ impl Scim<'_> {
         Err(self.ask_if_needed(refused).await.into())
     }
 
-    /// Somebody has signed in by an id before the directory had it for a person of its own: it still says whether they are in.
+    /// Applies the user's active state to a separate person who signed in with this id before the directory assigned
+    /// it.
     async fn follow(&self, person: PersonId, id: &str, inactive: bool) -> Result<(), Refused> {
         let Some(other) = self.signs_in_by(id).await? else { return Ok(()) };
         let known = &other.account.attributes;
@@ -73,7 +77,8 @@ impl Scim<'_> {
         Ok(self.change_account(other.person, 0, changes).await?)
     }
 
-    /// Why somebody's id can't be another person's. It is kept which one it was: if that person leaves, so does whoever signs in by it.
+    /// Builds the refusal for an id that belongs to another person. The id is remembered, so that deactivating this
+    /// user also locks out the person who signs in with it.
     async fn refuse_id(&self, user: &User, id: &str, other: &Holder) -> Result<Refused, Refused> {
         if other.account.attributes.has(Attribute::UserName) {
             return Ok(Refused::taken("this externalId"));
@@ -86,7 +91,8 @@ impl Scim<'_> {
         Ok(Refused { status: 409, kind: Some("uniqueness"), detail: detail.to_owned() })
     }
 
-    /// Whether the directory may lock somebody out now. If not, it is asked to try again: it may be right, and an operator says so.
+    /// Checks the guard against mass lockouts. If it holds, the directory is told to retry, since an operator may
+    /// confirm the lockout.
     pub(super) async fn check_leaver(&self, person: PersonId) -> Result<(), Refused> {
         match leavers::held(self.identity, &[person], self.identity.most_leavers).await? {
             Some(detail) => Err(Refused { status: 503, kind: None, detail }),

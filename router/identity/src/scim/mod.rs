@@ -60,7 +60,7 @@ struct ScimResponse {
     location: Option<String>,
 }
 
-/// Answers a request whose path begins with [`PREFIX`], of whoever was admitted to make it, or not.
+/// Answers a request whose path begins with [`PREFIX`]. `who` is the result of authenticating it.
 pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request: Request<Bytes>) -> Response<Bytes> {
     let answer = match who.and_then(|who| Scim::of(identity, who, request.headers())) {
         Ok(scim) => scim.serve(&request).await,
@@ -87,7 +87,7 @@ pub async fn answer(identity: &Identity, who: Result<Principal, Status>, request
 }
 
 impl<'a> Scim<'a> {
-    /// For who keeps people and groups in other words than SCIM's.
+    /// A context for provisioning by another protocol than SCIM, such as LDAP.
     pub fn by(identity: &'a Identity, who: Principal) -> Self {
         Self { identity, who, base: String::new() }
     }
@@ -105,7 +105,7 @@ impl<'a> Scim<'a> {
     }
 }
 
-/// Where a directory finds this router: as the settings say, or else by the name that it has asked for.
+/// The base URL by which a directory reaches this router: the configured one, or else from the request's host.
 fn place(public_url: Option<&str>, advertise_ws: &str, host: &str) -> String {
     let own = advertise_ws.replacen("ws", "http", 1);
     let own = own.strip_suffix("/v1/connect").unwrap_or(&own);
@@ -165,7 +165,7 @@ impl Scim<'_> {
         })
     }
 
-    /// People and then groups, in one list. What is no attribute of the one may be one of the other.
+    /// Searches users and then groups, as one list. A filter that is invalid for one type may be valid for the other.
     async fn search(&self, mut query: Query) -> Result<Value, Refused> {
         let (start, people) = (query.start, self.list_users(&query).await);
         let (mut total, mut resources) = people.as_ref().map(query::parts).unwrap_or_default();
@@ -205,7 +205,7 @@ impl Scim<'_> {
         self.identity.accounts().change(Some(&self.who), request, action).await
     }
 
-    /// Providers name no intents: a request that is repeated finds what the first one did.
+    /// Draws a fresh request id. Providers send none, so a repeated request simply finds the result of the first.
     fn draw(&self) -> RequestId {
         RequestId::from_bytes(self.identity.entropy.id())
     }
@@ -229,14 +229,14 @@ impl ScimResponse {
         Self { status: 204, ..Self::default() }
     }
 
-    /// The same for something new.
+    /// Turns the response into `201 Created`, with a location.
     fn made(self) -> Self {
         let location = self.body.as_ref().and_then(|body| body["meta"]["location"].as_str()).map(str::to_owned);
         Self { status: 201, location, ..self }
     }
 }
 
-/// For fuzzing: all that is read of a request.
+/// Runs all request parsers, for fuzzing.
 pub fn read(filter: &str, change: &str) -> Result<(), Refused> {
     let query = Query::read(&Map::from_iter([("filter".to_owned(), filter.into())]))?;
     let mut resource = object(br#"{"userName": "ann", "emails": [{"type": "work", "value": "a"}]}"#)?;
@@ -269,7 +269,7 @@ fn finish(
     resource.insert("meta".to_owned(), meta);
 }
 
-/// Whether what a provider has seen is still there. `seen`: of `If-Match`; empty if it does not care.
+/// Checks the precondition `If-Match`. `seen` is that header's value, or empty if there is none.
 fn check_version(seen: &str, version: &str) -> Result<(), Refused> {
     if seen.is_empty() || seen.split(',').any(|one| one.trim() == "*" || one.trim() == version) {
         return Ok(());

@@ -48,7 +48,7 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
             (None, Value::Object(values)) if op != Op::Remove => {
                 for (name, value) in values {
                     let path = Path::read(&name)?;
-                    // As in a resource, an object by the name of a schema is all that is said under it.
+                    // As in a resource, an object keyed by a schema holds all attributes of that extension.
                     let is_whole =
                         value.is_object() && path.schema.as_deref().is_some_and(|schema| schema != ENTERPRISE);
                     spread(op, if is_whole { Path::whole(name) } else { path }, value, &mut found)?;
@@ -62,7 +62,7 @@ pub(super) fn operations(body: &Map<String, Value>) -> Result<Vec<Operation>, Re
     Ok(found)
 }
 
-/// What a resource must have is not taken away.
+/// Refuses operations that remove a required attribute.
 pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(), Refused> {
     match operations.iter().any(|one| one.op == Op::Remove && one.path.is(attribute)) {
         true => Err(Refused::bad("mutability", format!("`{attribute}` must stay: replace it"))),
@@ -70,7 +70,7 @@ pub(super) fn check_stays(operations: &[Operation], attribute: &str) -> Result<(
     }
 }
 
-/// An extension as a whole stands for its attributes.
+/// Expands an operation on a whole extension into one operation per attribute.
 fn spread(op: Op, path: Path, value: Value, found: &mut Vec<Operation>) -> Result<(), Refused> {
     match value {
         Value::Object(values) if path.attribute.is_empty() => {
@@ -88,7 +88,7 @@ impl Operation {
     /// Makes the change.
     pub(super) fn apply(&self, resource: &mut Map<String, Value>) -> Result<(), Refused> {
         let Some(schema) = &self.path.schema else { return self.change(resource) };
-        // Schemas of Okta's end with a word more than others, so that they read like an attribute.
+        // Okta's schema names have an extra last segment, which is parsed as if it were an attribute.
         let longer = key(resource, &format!("{schema}:{}", self.path.attribute));
         if let (Value::Object(values), true) = (&self.value, resource.get(&longer).is_some_and(Value::is_object)) {
             let within = |(name, value): (&String, &Value)| {
@@ -114,7 +114,7 @@ impl Operation {
         let name = key(object, &self.path.attribute);
         match (&self.path.filter[..], &self.path.part) {
             ([], None) if self.op == Op::Remove => match (object.get_mut(&name), &self.value) {
-                // Entra ID says so which values go.
+                // Entra ID lists the values to remove in `value`.
                 (Some(Value::Array(there)), Value::Array(gone)) => {
                     there.retain(|one| !gone.iter().any(|it| is(one, it)))
                 }
@@ -180,7 +180,7 @@ impl Operation {
             return Ok(());
         }
         if self.op != Op::Remove && !all.iter().any(fits) {
-            // Providers set what is not there yet by the same words.
+            // Providers also use a filtered path to create a value that does not exist yet.
             all.push(Value::Object(filter.iter().cloned().collect()));
         }
         for one in all.iter_mut().filter(|one| fits(one)) {
@@ -199,7 +199,7 @@ impl Operation {
     }
 }
 
-/// Whether a value is the one that is named, by all that is said of it.
+/// Whether a value matches all fields of `named`.
 fn is(one: &Value, named: &Value) -> bool {
     match (one, named) {
         (Value::Object(one), Value::Object(named)) => {
@@ -210,7 +210,7 @@ fn is(one: &Value, named: &Value) -> bool {
     }
 }
 
-/// Entra ID writes truths as texts.
+/// Normalizes boolean attributes, which Entra ID sends as strings.
 fn tidy(name: &str, value: &Value) -> Result<Value, Refused> {
     if !TRUTHS.iter().any(|truth| truth.eq_ignore_ascii_case(name)) || value.is_null() {
         return Ok(value.clone());

@@ -8,13 +8,13 @@ use super::schema::{CORE, ENTERPRISE};
 /// An attribute of a resource, such as `emails[type eq "work"].value`.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct Path {
-    /// The schema of the extension that it is of, if it is none of the resource itself.
+    /// The extension's schema; `None` for a core attribute.
     pub(super) schema: Option<String>,
     /// The attribute's name; empty for the extension as a whole.
     pub(super) attribute: String,
-    /// Which of its values.
+    /// The filter that selects among the attribute's values.
     pub(super) filter: Vec<(String, Value)>,
-    /// A part of it.
+    /// The sub-attribute.
     pub(super) part: Option<String>,
 }
 
@@ -62,7 +62,7 @@ impl Path {
         self.schema.is_none() && self.attribute.eq_ignore_ascii_case(attribute)
     }
 
-    /// The same within its schema.
+    /// The same path without its schema.
     pub(super) fn inner(&self) -> Self {
         Self { schema: None, ..self.clone() }
     }
@@ -117,7 +117,7 @@ fn end_of_filter(text: &str) -> Option<usize> {
             b'\\' if quoted => escaped = true,
             b'"' => quoted = !quoted,
             b']' if !quoted => return Some(at),
-            // None is within another.
+            // Filters cannot be nested.
             b'[' if !quoted => return None,
             _ => {}
         }
@@ -125,7 +125,8 @@ fn end_of_filter(text: &str) -> Option<usize> {
     None
 }
 
-/// A path without the schema that it may begin with, and that schema, if it is an extension's (RFC 7644, 3.10). Companies have some of their own.
+/// Splits off a path's schema prefix (RFC 7644, 3.10). The schema is returned only for an extension, which may be a
+/// company's own.
 fn without_schema(text: &str) -> (Option<String>, &str) {
     let after = |schema: &str| {
         let (head, rest) = text.split_at_checked(schema.len())?;
@@ -168,7 +169,7 @@ pub(super) fn get<'a>(object: &'a Map<String, Value>, name: &str) -> Option<&'a 
     object.get(name).or_else(|| object.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value))
 }
 
-/// Whether two values are one: texts whatever their case, and truths however they are written.
+/// Compares two values, ignoring the case of strings and whether a boolean is written as a string.
 pub(super) fn same(a: &Value, b: &Value) -> bool {
     match (a, b) {
         (Value::String(a), Value::String(b)) => folded(a).eq(folded(b)),
@@ -179,7 +180,7 @@ pub(super) fn same(a: &Value, b: &Value) -> bool {
     }
 }
 
-/// A text whose case does not count, in whatever script: user names are one whatever their case.
+/// Lowercases a text in any script, since user names are case-insensitive.
 fn folded(text: &str) -> impl Iterator<Item = char> {
     text.chars().flat_map(char::to_lowercase)
 }

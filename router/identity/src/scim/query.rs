@@ -10,11 +10,11 @@ use super::schema::LIST;
 /// The parameters of a request for resources.
 #[derive(Debug, Default)]
 pub(super) struct Query {
-    /// All must fit; none: all resources.
+    /// Comparisons that must all match; if empty, every resource matches.
     pub(super) filter: Vec<(Path, Value)>,
-    /// From 1 on.
+    /// The index of the first result, from 1.
     pub(super) start: usize,
-    /// At most so many.
+    /// The maximum number of results.
     pub(super) count: usize,
     attributes: Vec<Path>,
     excluded: Vec<Path>,
@@ -25,7 +25,7 @@ impl Query {
     pub(super) fn read(parameters: &Map<String, Value>) -> Result<Self, Refused> {
         let number = |name: &str, default: usize| match get(parameters, name) {
             None | Some(Value::Null) => Ok(default),
-            // What is below the least means the least.
+            // Values below the minimum are raised to it.
             Some(value) => {
                 let number = value.as_i64().or_else(|| value.as_str()?.trim().parse().ok());
                 let bad = || Refused::bad("invalidValue", format!("`{name}` must be a number"));
@@ -120,7 +120,7 @@ fn found<'a>(resource: &'a Map<String, Value>, path: &Path) -> Vec<&'a Value> {
             value.as_object().and_then(|value| get(value, name)).is_some_and(|value| same(value, wanted))
         })
     };
-    // Of something that has parts its `value` is meant.
+    // For a complex attribute, the default sub-attribute is `value`.
     let part = path.part.as_deref().unwrap_or("value");
     let of = |value: &'a Value| value.as_object().map_or(Some(value), |parts| get(parts, part));
     values.into_iter().filter(|value| fits(value)).filter_map(of).collect()

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 /// The schemas of people and of groups.
 pub(super) const CORE: [&str; 2] =
     ["urn:ietf:params:scim:schemas:core:2.0:User", "urn:ietf:params:scim:schemas:core:2.0:Group"];
-/// What companies know of people besides.
+/// The schema of the enterprise user extension.
 pub(super) const ENTERPRISE: &str = "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User";
 /// The schema of a list.
 pub(super) const LIST: &str = "urn:ietf:params:scim:api:messages:2.0:ListResponse";

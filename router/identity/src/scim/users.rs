@@ -20,26 +20,26 @@ use super::query::Query;
 use super::schema::{CORE, ENTERPRISE};
 use crate::accounts::{Holder, truncate};
 
-/// What only the server says, or nobody may keep.
+/// Attributes that are not stored: the server generates them, or they must never be kept.
 const NOT_KEPT: [&str; 5] = ["id", "meta", "schemas", "groups", "password"];
 /// People whose notes are asked for at once: with 8 KiB each, they are as much as a page may have.
 const NOTES_AT_ONCE: usize = 128;
-/// How often a change is tried again that met another one.
+/// How often a change is attempted when it conflicts with a concurrent one.
 const TRIES: usize = 4;
-/// For how long somebody is new, microseconds.
+/// How long an account counts as newly created, in microseconds.
 const NEW_US: i64 = 3_600 * 1_000_000;
 
 /// A person with an account.
 pub(super) struct User {
     pub(super) person: PersonId,
     pub(super) account: Account,
-    /// What the directory said last.
+    /// The resource as the directory last sent it.
     pub(super) said: Map<String, Value>,
     said_revision: u64,
 }
 
 impl User {
-    /// As it was given, with what is known today.
+    /// The resource as the directory sent it, updated from the current account.
     pub(super) fn resource(&self, base: &str) -> Map<String, Value> {
         let known = &self.account.attributes;
         let mut resource = self.said.clone();
@@ -49,7 +49,7 @@ impl User {
             resource.insert(name, value);
         };
         set("userName", known.text(Attribute::UserName).into());
-        // Who is in need not be said to be, if the directory does not say it.
+        // Omit `active` for an active user if the directory did not send it.
         let inactive = known.has(Attribute::Inactive);
         if inactive || self.said.is_empty() || get(&self.said, "active").is_some() {
             set("active", (!inactive).into());
@@ -58,7 +58,7 @@ impl User {
             set("externalId", known.text(Attribute::ExternalId).into());
         }
         if self.said.is_empty() {
-            // Somebody who came by an invitation.
+            // The person joined by an invitation, so the directory has sent nothing.
             set("displayName", known.text(Attribute::Name).into());
             if known.has(Attribute::Email) {
                 set("emails", json!([{"value": known.text(Attribute::Email), "type": "work", "primary": true}]));
@@ -71,7 +71,7 @@ impl User {
         resource
     }
 
-    /// The id that the directory would have for the person, if it is somebody's who signs in by it.
+    /// The external id that could not be assigned, because another person signs in with it.
     pub(super) fn refused_id(&self) -> Option<&str> {
         self.said.get(REFUSED_ID)?.as_str()
     }
@@ -126,7 +126,7 @@ impl Scim<'_> {
         user.version()
     }
 
-    /// Somebody joins the company, or comes back to it.
+    /// Creates a user, or reactivates one who returns to the company.
     pub(super) async fn create_user(&self, body: Map<String, Value>) -> Result<User, Refused> {
         let said = kept(body);
         let attributes = attributes(&said)?;
@@ -156,7 +156,7 @@ impl Scim<'_> {
                     return Err(Refused::taken("this externalId or userName"));
                 }
                 if external_id.is_empty() {
-                    // A user name is given to others after its holder has left: it is nobody's identity.
+                    // User names are reused after their holder has left, so they cannot serve as an identity.
                     let make = make(OWN_ISSUER, &format!("directory {person}"));
                     self.change(self.draw(), &make).await?;
                     person
@@ -173,8 +173,8 @@ impl Scim<'_> {
         self.user(&person.to_string()).await
     }
 
-    /// Whom the directory calls so and has switched off. Providers that never delete, such as Okta, make whoever comes back anew, maybe by another
-    /// user name.
+    /// Finds the deactivated person with this external id. Providers that never delete, such as Okta, create a
+    /// returning person again, possibly under another user name.
     async fn gone(&self, external_id: &str) -> Result<Option<PersonId>, Refused> {
         let wanted = wire::FindAccounts { external_id: external_id.to_owned(), ..wire::FindAccounts::default() };
         let found = self.identity.accounts().look_up(wanted).await?;
@@ -182,13 +182,13 @@ impl Scim<'_> {
         Ok(holder.filter(|holder| holder.account.attributes.has(Attribute::Inactive)).map(|holder| holder.person))
     }
 
-    /// Puts another text in the place of what the directory said.
+    /// Replaces a user (`PUT`).
     pub(super) async fn replace_user(&self, id: &str, body: Map<String, Value>, seen: &str) -> Result<User, Refused> {
         let said = kept(body);
         self.change_user(id, seen, |_| Ok(said.clone())).await
     }
 
-    /// Changes a part of it.
+    /// Modifies a user (`PATCH`).
     pub(super) async fn patch_user(&self, id: &str, body: &Map<String, Value>, seen: &str) -> Result<User, Refused> {
         let operations = operations(body)?;
         super::patch::check_stays(&operations, "userName")?;
@@ -211,7 +211,7 @@ impl Scim<'_> {
             super::check_version(seen, &user.version())?;
             let mut said = next(user.resource(&self.base))?;
             let (mut changes, known) = (attributes(&said)?, &user.account.attributes);
-            // It says nothing any more of what it does not have.
+            // Clear the directory's attributes that the new resource no longer has.
             for attribute in FROM_DIRECTORY {
                 if known.has(*attribute) && !changes.speaks_of(*attribute) {
                     changes.set(*attribute, []);
@@ -224,7 +224,8 @@ impl Scim<'_> {
                 }
                 let (mut taken, external_id) = (changes.clone(), changes.text(Attribute::ExternalId));
                 if !self.tie(&user, external_id, inactive).await? {
-                    // LDAP finds people by it: its holder there would come in as this person, once they are let in again.
+                    // Do not store the id: LDAP finds people by it, so its holder there would sign in as this person
+                    // once the account is reactivated.
                     taken.set(Attribute::ExternalId, known.get(Attribute::ExternalId));
                     said.insert(REFUSED_ID.to_owned(), external_id.into());
                 }
@@ -246,12 +247,12 @@ impl Scim<'_> {
         self.user(id).await
     }
 
-    /// Somebody is not in the directory any more: they are out, and what they said stays, with their name.
+    /// Locks out a person whom the directory has deleted. Their messages and name stay.
     pub(super) async fn delete_user(&self, id: &str, seen: &str) -> Result<(), Refused> {
         let user = self.user(id).await?;
         super::check_version(seen, &user.version())?;
         let known = &user.account.attributes;
-        // Whoever was made just now was made by mistake.
+        // Deleting an account that was just created corrects a mistake, and does not count as a leaver.
         let is_new = self.identity.clock.now_us() - user.account.created_us < NEW_US;
         if !known.has(Attribute::Inactive) && !is_new {
             self.check_leaver(user.person).await?;
@@ -271,7 +272,7 @@ impl Scim<'_> {
     }
 }
 
-/// What the directory alone says of people.
+/// The attributes that only the directory sets.
 const FROM_DIRECTORY: &[Attribute] = &[
     Attribute::Name,
     Attribute::ExternalId,
@@ -287,7 +288,7 @@ fn kept(mut resource: Map<String, Value>) -> Map<String, Value> {
     resource
 }
 
-/// What everybody sees of a person.
+/// Derives the visible profile from a SCIM resource.
 fn attributes(said: &Map<String, Value>) -> Result<Attributes, Refused> {
     let text = |object: &Map<String, Value>, name: &str| {
         get(object, name).and_then(Value::as_str).map(str::trim).unwrap_or_default().to_owned()
@@ -333,7 +334,7 @@ fn attributes(said: &Map<String, Value>) -> Result<Attributes, Refused> {
     Ok(found)
 }
 
-/// The address that people are written to: the first one, or that of the office.
+/// The person's e-mail address: the primary one, else the work one, else the first.
 fn email(said: &Map<String, Value>) -> String {
     let all = get(said, "emails").and_then(Value::as_array);
     let all: Vec<_> = all.into_iter().flatten().filter_map(Value::as_object).collect();

@@ -21,8 +21,8 @@ const PATIENCE: Duration = Duration::from_secs(10);
 /// The cookie that holds a browser's session.
 pub(super) const COOKIE: &str = "hansard";
 
-/// Signs somebody in: always by a new session, whatever the browser had before. That one is good for nothing any more. With whom goes whether the
-/// company's sign-in says that it is an operator.
+/// Signs a person in with a new session, and invalidates any that the browser had. `operator` says whether the identity
+/// provider makes them an operator.
 pub(super) async fn begin(
     sign_in: &SignIn,
     site: &Site,
@@ -33,7 +33,7 @@ pub(super) async fn begin(
     begin_named(sign_in, site, headers, peer, (holder, operator, "")).await
 }
 
-/// The same with what the company's sign-in calls the session.
+/// Like [`begin`], with the identity provider's session id.
 pub(super) async fn begin_named(
     sign_in: &SignIn,
     site: &Site,
@@ -44,7 +44,7 @@ pub(super) async fn begin_named(
     begin_by(sign_in, site, headers, peer, who, RequestId::from_bytes(sign_in.identity.entropy.id())).await
 }
 
-/// The same by a request that is good for one session: the cluster refuses it for another one.
+/// Like [`begin_named`], with a given request id. The cluster refuses to create a second session with the same id.
 pub(super) async fn begin_by(
     sign_in: &SignIn,
     site: &Site,
@@ -65,12 +65,15 @@ pub(super) async fn begin_by(
     Ok(site.set_cookie(COOKIE, &secret.text(), life_s, false))
 }
 
-/// The same for whoever has another password now. Whoever knew the one before may have come in by it, so all that was begun until now ends: within the
-/// same second, too, so the new session waits for the next.
+/// Like [`begin`], after a change of password.
+///
+/// The old password may have been used by others, so all existing sessions are revoked. That covers the whole current
+/// second, so the new session waits for the next.
 pub(super) async fn begin_anew(sign_in: &SignIn, own: &OwnPageRequest, holder: &Holder) -> Result<HeaderValue, Status> {
     sign_in.identity.accounts().end_all(holder, RequestId::from_bytes(sign_in.identity.entropy.id())).await?;
     sleep(Duration::from_millis(1_100)).await;
-    // Nobody acts by the epoch of before. Routers hear of the new one within a second, if they are not too busy.
+    // Calls with the old epoch are refused, so wait for the new one. Routers learn it within a second unless they are
+    // overloaded.
     let newest = || sign_in.identity.directory.person_revoked(holder.person).1;
     let heard = async {
         while newest() <= holder.epoch {
@@ -89,7 +92,7 @@ pub(super) async fn forget(sign_in: &SignIn, secret: &Secret) -> Result<(), Stat
     sign_in.identity.accounts().end(&holder, RequestId::from_bytes(sign_in.identity.entropy.id()), held.id).await
 }
 
-/// Nothing but a cookie.
+/// An empty response that sets a cookie.
 pub(super) fn done(cookie: HeaderValue) -> Response {
     (StatusCode::NO_CONTENT, [(SET_COOKIE, cookie)]).into_response()
 }
@@ -99,7 +102,7 @@ fn label(headers: &HeaderMap) -> String {
     let agent = headers.get(USER_AGENT).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let first =
         |names: &[(&str, &'static str)]| names.iter().find(|(mark, _)| agent.contains(mark)).map(|(_, name)| *name);
-    // Each names those before it, too.
+    // Order matters: a browser's user agent may also contain the marks listed after its own.
     let browser = first(&[
         ("Edg/", "Edge"),
         ("OPR/", "Opera"),

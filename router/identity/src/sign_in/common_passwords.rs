@@ -3,14 +3,14 @@
 use std::collections::HashSet;
 use std::sync::LazyLock;
 
-/// In small letters: those of 10 characters and more, and words that others are made of. From Django's list, which was made of passwords that were
-/// found in breaches, with days, months and seasons.
+/// Common passwords of 10 or more characters, and common base words, in lower case. They come from Django's list of
+/// breached passwords, plus days, months and seasons.
 static COMMON: LazyLock<HashSet<&str>> =
     LazyLock::new(|| include_str!("common_passwords.txt").split_ascii_whitespace().collect());
-/// What stands in the place of a letter.
+/// Digits and symbols that commonly replace a letter.
 const SIGNS: [(char, char); 9] =
     [('0', 'o'), ('1', 'i'), ('3', 'e'), ('4', 'a'), ('5', 's'), ('7', 't'), ('@', 'a'), ('$', 's'), ('!', 'i')];
-/// So many digits and signs around a word make it no better: a year, and a mark behind it.
+/// Up to this many digits and symbols around a common word do not make it safe: enough for a year and punctuation.
 const AROUND: usize = 6;
 
 /// Whether a password is one of these, or no more than a common word with digits and signs.

@@ -14,8 +14,8 @@ use super::begin::COOKIE;
 use super::request::peer;
 use crate::accounts::Secret;
 
-/// Whoever is signed in by this browser, if anybody is. What only reads is asked for from this site, or by the person; all else by the own
-/// page.
+/// The person whom the browser's cookie signs in, if any. A read must come from this site or directly from the person;
+/// any other request must come from the web client's own page.
 ///
 /// # Errors
 /// Another site's page has made the request, or the session has ended.
@@ -27,7 +27,7 @@ pub async fn visitor(sign_in: &SignIn, head: &Parts) -> Result<Option<Principal>
         true => site.check_visit(headers)?,
         false => site.check_own(headers)?,
     }
-    // Whether it is anybody's, the cluster is asked.
+    // Checking the cookie takes a call to the cluster, so it needs one of the address's slots.
     let place = sign_in.place(&peer).await?;
     let held = sign_in.identity.accounts().by_secret(&secret).await?;
     drop(place);

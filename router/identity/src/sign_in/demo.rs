@@ -27,7 +27,7 @@ pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request
         "demo": demo,
         "oidc": config.oidc_client_id.as_ref().map(|_| json!({ "name": name() })),
         "password": config.has_passwords() && (demo.is_empty() || config.passwords == Some(true)),
-        // Browsers know no passkeys of bare addresses.
+        // Browsers do not support passkeys for IP addresses.
         "passkey": config.has_passwords() && site.has_name(),
         "ldap": sign_in.ldap.is_some(),
     });
@@ -46,7 +46,7 @@ pub(super) async fn demo(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest
         let text = "the demonstration has nobody of this name";
         return Err(hansard_proto::status::new(Code::Unauthenticated, reason::SIGN_IN_REFUSED, text).into());
     }
-    // Somebody must be able to show what operators do.
+    // The first demo user is an operator, so that operators' features can be shown.
     let operator = sign_in.config.demo_people.first() == Some(&name);
     let holder = sign_in.identity.accounts().person(sign_in.identity.auth.issuer(), &name, "").await?;
     Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))

@@ -23,13 +23,13 @@ const MAX_BYTES: usize = 1_024;
 /// Memory for one hash, KiB, and passes over it: what OWASP asks for, 20 to 40 ms of one core.
 const MEMORY: u32 = 19 * 1_024;
 const PASSES: u32 = 2;
-/// Hashes at a time.
+/// The maximum number of concurrent hashes.
 const THREADS: usize = 2;
-/// Hashes that may wait for that.
+/// The maximum number of hashes that wait for a thread.
 const WAITING: usize = 256;
-/// How long they may.
+/// How long a hash may wait for a thread.
 const PATIENCE: Duration = Duration::from_secs(10);
-/// The hash of a password that nobody knows: who has none takes as long as who has one.
+/// A dummy hash, verified for accounts without a password so that timing does not reveal them.
 const NOBODYS: &str = "$argon2id$v=19$m=19456,t=2,p=1$aGFuc2FyZC1ub2JvZHk$AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
 /// Hashes and verifies passwords, a bounded number at a time.
@@ -46,7 +46,7 @@ impl Default for Passwords {
 }
 
 impl Passwords {
-    /// The text to keep of a new password.
+    /// Hashes a new password for storage.
     pub(crate) async fn hash(&self, password: String, entropy: &dyn Entropy) -> Result<String, Status> {
         let mut salt = [0; 16];
         entropy.fill(&mut salt);
@@ -57,7 +57,7 @@ impl Passwords {
         hashed.await?.ok_or_else(broken)
     }
 
-    /// Whether it is the password that was kept. Takes as long where there is none.
+    /// Verifies a password against the stored hash. Takes equally long if there is none.
     pub(crate) async fn fits(&self, password: String, kept: Option<String>) -> Result<bool, Status> {
         let fits = self.run(move || {
             let hash = PasswordHash::new(kept.as_deref().unwrap_or(NOBODYS)).ok()?;
@@ -71,7 +71,7 @@ impl Passwords {
         let _waits = self.waiting.try_acquire().map_err(|_| full())?;
         let thread = timeout(PATIENCE, self.threads.clone().acquire_owned()).await.map_err(|_| full())?;
         let done = tokio::task::spawn_blocking(move || {
-            // Held by the work, which goes on when its client has gone.
+            // The permit moves into the task, which keeps running if the client disconnects.
             let _thread = thread;
             work()
         });

@@ -30,7 +30,7 @@ struct Guest {
     user_name: String,
     #[serde(default)]
     name: String,
-    /// Empty for who makes a passkey instead.
+    /// Empty if the person creates a passkey instead.
     #[serde(default)]
     password: String,
 }
@@ -50,7 +50,7 @@ pub(super) async fn invited(State(sign_in): State<Arc<SignIn>>, request: Request
     Ok(response::json(StatusCode::OK, told.to_string()))
 }
 
-/// `POST /v1/invitation`: comes, and is signed in.
+/// `POST /v1/invitation`: accepts the invitation and signs the person in.
 pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequest) -> Result<Response, Refused> {
     check_offered(&sign_in)?;
     let guest: Guest = own.read()?;
@@ -70,7 +70,7 @@ pub(super) async fn accept(State(sign_in): State<Arc<SignIn>>, own: OwnPageReque
     if held.credential.attributes.id(Attribute::Guest).is_none() {
         return Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, false)).await?));
     }
-    // Who takes a passkey instead has lost the password all the same, and others may have found it.
+    // A person who chooses a passkey has still lost the old password, which others may know, so remove it.
     if hash.is_empty() && sign_in.identity.accounts().password(holder.person).await?.is_some() {
         sign_in
             .identity

@@ -37,7 +37,7 @@ use crate::ldap::Ldap;
 use hashing::Passwords;
 use oidc::Provider;
 
-/// Requests of people who are not signed in, from one address, that are looked at together; further ones wait.
+/// The maximum number of concurrent unauthenticated requests from one address; further ones wait.
 const GUESTS: usize = 64;
 
 /// The state of the sign-in handlers.

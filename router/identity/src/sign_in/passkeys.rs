@@ -25,7 +25,7 @@ use crate::accounts::sha256;
 
 /// The cookie that holds a challenge.
 const COOKIE: &str = "hansard-passkey";
-/// How long somebody may look for their key.
+/// How long a challenge stays valid.
 const SECONDS: i64 = 300;
 
 impl From<PasskeyError> for Refused {
@@ -51,7 +51,8 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     let (holder, kept) = held.holder.zip(Passkey::read(&held.credential.data)).ok_or_else(unknown)?;
     let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let known = &held.credential.attributes;
-    // Not for its name alone, which those of earlier releases lack: it would be dated anew.
+    // Write only if the state changed. Writing just to add the id, which passkeys of earlier releases lack, would reset
+    // the passkey's date.
     if now != kept {
         let (request, label) = (RequestId::from_bytes(sign_in.identity.entropy.id()), known.text(Attribute::Label));
         sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &now.to_bytes()).await?;
@@ -79,7 +80,7 @@ pub(super) async fn begin_adding(State(sign_in): State<Arc<SignIn>>, own: OwnPag
             "rp": { "id": own.site.host(), "name": company },
             "user": { "id": BASE64URL_NOPAD.encode(who.person.as_bytes()), "name": who.name(), "displayName": who.name() },
             "pubKeyCredParams": keys,
-            // Or a second one would take the place of the first, which stays in the list and lets nobody in.
+            // Otherwise an authenticator would overwrite its passkey, and the old one would stay listed but unusable.
             "excludeCredentials": there,
             "timeout": SECONDS * 1_000,
             "attestation": "none",
@@ -127,7 +128,7 @@ fn challenged<'a>(sign_in: &SignIn, own: &'a OwnPageRequest) -> Result<&'a str, 
     challenge.filter(|_| fresh).ok_or_else(late)
 }
 
-/// The request that an answer makes: the same for whoever sends it again.
+/// Derives the request id from the challenge, so that a replayed answer has the same id.
 fn answer_to(challenge: &str) -> RequestId {
     let hash = sha256(&[b"hansard passkey answer", challenge.as_bytes()]);
     RequestId::from_bytes(*hash.first_chunk().expect("32 bytes begin with 16"))

@@ -41,7 +41,7 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
     count(&sign_in, &own, &account).await?;
     let (holder, operator) = match by_directory(&sign_in, (&name, &password), &own.peer.host()).await {
         Ok(Some(found)) => found,
-        // Somebody may have been invited who is not there, or it does not answer.
+        // Fall back to local passwords: an invited person is not in the directory, and the directory may be down.
         asked => {
             let found = match sign_in.config.has_passwords() {
                 true => sign_in.identity.accounts().by_user_name(&name).await?,
@@ -55,13 +55,14 @@ pub(super) async fn sign_in(State(sign_in): State<Arc<SignIn>>, own: OwnPageRequ
     Ok(done(begin(&sign_in, &own.site, &own.headers, &own.peer, (&holder, operator)).await?))
 }
 
-/// Who it is by the company's directory, and whether they are an operator by its word; nobody if it does not take name and password.
+/// Checks the credentials at the company's directory. Returns the person and whether it makes them an operator; `None`
+/// if it rejects them or there is no directory.
 async fn by_directory(sign_in: &SignIn, given: (&str, &str), address: &str) -> Result<Option<(Holder, bool)>, Status> {
     let Some(ldap) = &sign_in.ldap else { return Ok(None) };
     ldap.check(&sign_in.identity, given, address).await
 }
 
-/// `POST /v1/account/password`: another one, or the first.
+/// `POST /v1/account/password`: changes the password, or sets the first one.
 pub(super) async fn change_password(
     State(sign_in): State<Arc<SignIn>>,
     own: OwnPageRequest,
@@ -94,7 +95,7 @@ pub(super) fn check_offered(sign_in: &SignIn) -> Result<(), Status> {
     Err(status::new(Code::Unimplemented, reason::SIGN_IN_UNAVAILABLE, text))
 }
 
-/// Counts a try before it is looked at; `account` is what it is counted by.
+/// Counts an attempt against `account` before the password is verified.
 async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<(), Status> {
     let Some(wait) = sign_in.identity.accounts().count_guess(account, &own.peer.host(), false, 0).await? else {
         return Ok(());
@@ -103,7 +104,7 @@ async fn count(sign_in: &SignIn, own: &OwnPageRequest, account: &str) -> Result<
     Err(status::retryable(Code::ResourceExhausted, reason::RATE_LIMITED, text, wait))
 }
 
-/// Whose password it is. Nobody hears whether the name or the password is wrong.
+/// Verifies a local password. The error does not reveal whether the name or the password was wrong.
 async fn check(sign_in: &SignIn, found: Option<Holder>, password: String) -> Result<Holder, Status> {
     let kept = match &found {
         Some(holder) => sign_in.identity.accounts().password(holder.person).await?,

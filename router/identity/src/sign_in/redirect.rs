@@ -2,10 +2,11 @@
 
 use percent_encoding::percent_decode_str;
 
-/// Longest place that is kept, bytes.
+/// The longest return path that is accepted, in bytes.
 const MAX_BYTES: usize = 512;
 
-/// The place, or the root if it is none of ours. Browsers read `//host`, `/\host` and `/<tab>/host` as other sites.
+/// The requested path if it is on this site, else `/`. Browsers read `//host`, `/\host` and `/<tab>/host` as other
+/// sites.
 pub(crate) fn place(asked: Option<&str>) -> &str {
     let asked = asked.unwrap_or_default();
     let plain = asked.len() <= MAX_BYTES && asked.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');

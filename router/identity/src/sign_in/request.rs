@@ -83,7 +83,7 @@ impl SignIn {
         Site::of(self.config.public_url.as_deref(), headers, peer)
     }
 
-    /// A place among those of an address.
+    /// Waits for one of the address's slots for unauthenticated requests.
     pub(super) async fn place(&self, peer: &PeerInfo) -> Result<Share, Status> {
         let place = self.guests.wait(peer.host(), Instant::now() + UNARY_TIMEOUT).await;
         place.ok_or_else(|| refuse::overloaded("requests of people from this address who are not signed in", GUESTS))

@@ -33,7 +33,7 @@ impl OwnPageRequest {
         let secret = self.site.cookie(&self.headers, COOKIE).and_then(Secret::read).ok_or_else(signed_out)?;
         let held = sign_in.identity.accounts().by_secret(&secret).await?.ok_or_else(signed_out)?;
         let holder = held.holder.clone().ok_or_else(signed_out)?;
-        // What holds for the page's tokens holds for it: the person may have left, or have signed out everywhere.
+        // Apply the same checks as for page tokens: the person may have left, or have signed out everywhere.
         let (token, _) = sign_in.identity.accounts().page_token(&secret, &held.credential);
         sign_in
             .identity

@@ -12,12 +12,12 @@ use tonic::Code;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Site {
     secure: bool,
-    /// With its port, unless that is the scheme's own.
+    /// The host, with its port unless that is the scheme's default.
     authority: String,
 }
 
 impl Site {
-    /// What the settings say, or else what the browser asked for.
+    /// The configured public origin, or else the one from the request's `Host` header.
     pub(crate) fn of(public_url: Option<&str>, headers: &HeaderMap, peer: &PeerInfo) -> Result<Self, Status> {
         if let Some((scheme, authority)) = public_url.and_then(|url| url.split_once("://")) {
             return Ok(Self::new(scheme == "https", authority));
@@ -55,7 +55,7 @@ impl Site {
         }
     }
 
-    /// Refuses what another site's page has made: it would come with this site's cookies all the same.
+    /// Refuses cross-site requests, which could carry this site's cookies (CSRF).
     pub(crate) fn check_own(&self, headers: &HeaderMap) -> Result<(), Status> {
         let from = one(headers, &ORIGIN);
         let fetched = one(headers, &HeaderName::from_static("sec-fetch-site"));
@@ -69,7 +69,7 @@ impl Site {
         Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
     }
 
-    /// Refuses what another site's page has made to be loaded into it. Browsers say so, where they trust the way.
+    /// Refuses a resource that another site's page embeds. Browsers send `Sec-Fetch-Site` only to secure origins.
     pub(crate) fn check_visit(&self, headers: &HeaderMap) -> Result<(), Status> {
         let from = one(headers, &HeaderName::from_static("sec-fetch-site"));
         if from.is_none_or(|site| site == "same-origin" || site == "none") {
@@ -79,8 +79,8 @@ impl Site {
         Err(status::new(Code::PermissionDenied, reason::FOREIGN_ORIGIN, text))
     }
 
-    /// A cookie's name here. Browsers keep cookies of all ports of a host together, so the port is part of it. Over TLS its name binds it to
-    /// this very host.
+    /// A cookie's full name. It includes the port, since browsers share cookies among a host's ports. Over TLS the
+    /// prefix `__Host-` binds it to this exact host.
     fn cookie_name(&self, name: &str) -> String {
         let port = self.split().1.map(|port| format!("-{port}")).unwrap_or_default();
         format!("{}{name}{port}", self.prefix())
@@ -106,7 +106,8 @@ impl Site {
         names.filter(|name| name.starts_with(&beginning)).filter_map(|name| self.header(name, "", 0, true)).collect()
     }
 
-    /// A header that sets a cookie for so long; none to forget it. `from_elsewhere`: it is sent also when another site leads here.
+    /// A header that sets a cookie for `seconds`; 0 deletes it. With `from_elsewhere` the cookie is also sent on
+    /// navigations from other sites.
     pub(crate) fn set_cookie(&self, name: &str, value: &str, seconds: i64, from_elsewhere: bool) -> HeaderValue {
         let header = self.header(&self.cookie_name(name), value, seconds, from_elsewhere);
         header.expect("names and values of ours are base64url")

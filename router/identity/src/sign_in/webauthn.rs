@@ -17,7 +17,7 @@ const P256: [u8; 26] = [
     0x30, 0x59, 0x30, 0x13, 0x06, 0x07, 0x2a, 0x86, 0x48, 0xce, 0x3d, 0x02, 0x01, 0x06, 0x08, 0x2a, 0x86, 0x48, 0xce,
     0x3d, 0x03, 0x01, 0x07, 0x03, 0x42, 0x00,
 ];
-/// Flags of an authenticator: somebody was there, and was recognised.
+/// The authenticator flags "user present" and "user verified".
 const PRESENT_AND_VERIFIED: u8 = 0b101;
 /// Where the parts of an authenticator's data begin.
 const FLAGS: usize = 32;
@@ -30,10 +30,10 @@ pub(crate) enum PasskeyError {
     /// It is no answer of an authenticator.
     #[error("the browser's answer cannot be read")]
     Malformed,
-    /// It was asked for something else, at another time, or by another site.
+    /// The answer is for another operation, challenge or origin.
     #[error("the passkey was used for something else: begin again")]
     OtherPurpose,
-    /// The authenticator does not know who used it.
+    /// The authenticator did not verify the user.
     #[error("the passkey must ask for a PIN, a finger or a face")]
     Unverified,
     /// A kind of key that is not taken.
@@ -42,7 +42,7 @@ pub(crate) enum PasskeyError {
     /// The signature does not fit.
     #[error("the signature does not fit the passkey")]
     Forged,
-    /// Somebody has copied the authenticator.
+    /// The signature counter did not increase, which suggests a cloned authenticator.
     #[error("this passkey was used elsewhere since: it may have been copied, remove it")]
     Copied,
 }
@@ -64,7 +64,7 @@ pub(crate) struct ExpectedClientData<'a> {
     pub host: &'a str,
 }
 
-/// The browser's word on what it asked the authenticator for.
+/// The browser's `clientDataJSON`: what it asked the authenticator for.
 #[derive(Deserialize)]
 struct ClientData {
     #[serde(rename = "type")]
@@ -90,7 +90,7 @@ struct MadeResponse {
     public_key_algorithm: i32,
 }
 
-/// What it says of one that was used.
+/// What the browser sends after signing with an existing passkey.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Used {
     id: String,
@@ -144,7 +144,7 @@ impl Used {
         decode(&self.id)
     }
 
-    /// The passkey as it is to be kept from now on.
+    /// Verifies the assertion, and returns the passkey with its updated counter.
     pub(crate) fn check(&self, kept: &Passkey, wanted: &ExpectedClientData<'_>) -> Result<Passkey, PasskeyError> {
         let (client_data, authenticator) =
             (decode(&self.response.client_data)?, decode(&self.response.authenticator_data)?);
@@ -154,7 +154,7 @@ impl Used {
         let signature = decode(&self.response.signature)?;
         UnparsedPublicKey::new(algorithm, key).verify(&signed, &signature).map_err(|_| PasskeyError::Forged)?;
         let counter = counter(&authenticator)?;
-        // Those that don't count say 0 for ever.
+        // Authenticators without a counter always report 0.
         if counter <= kept.counter && (counter, kept.counter) != (0, 0) {
             return Err(PasskeyError::Copied);
         }

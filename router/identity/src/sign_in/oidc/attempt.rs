@@ -4,7 +4,8 @@ use aws_lc_rs::digest::{Context, SHA256, digest};
 use data_encoding::BASE64URL_NOPAD;
 use hansard_runtime::Entropy;
 
-/// What is drawn for a try, and where its person wants to go. All that the provider sees of it is derived.
+/// The random secret of one sign-in attempt, and the path to return to. The provider sees only values derived from the
+/// secret.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Attempt {
     secret: [u8; 32],
@@ -30,22 +31,22 @@ impl Attempt {
         Some(Self { secret: *secret, back: String::from_utf8(back.to_vec()).ok()? })
     }
 
-    /// Comes back with the browser: the answer is to this try.
+    /// The `state` parameter, which ties the callback to this attempt.
     pub(super) fn state(&self) -> String {
         self.derived(b"state")
     }
 
-    /// Comes back in the ID token: it was issued for this try.
+    /// The `nonce`, which ties the ID token to this attempt.
     pub(super) fn nonce(&self) -> String {
         self.derived(b"nonce")
     }
 
-    /// Shown when the code is exchanged: who does that has begun this try (PKCE).
+    /// The PKCE verifier, which proves at the code exchange that this client began the attempt.
     pub(super) fn verifier(&self) -> String {
         self.derived(b"verifier")
     }
 
-    /// What the provider is told of the verifier before.
+    /// The PKCE challenge: the verifier's hash, sent with the authorization request.
     pub(super) fn challenge(&self) -> String {
         BASE64URL_NOPAD.encode(digest(&SHA256, self.verifier().as_bytes()).as_ref())
     }

@@ -28,12 +28,12 @@ impl SignedOut {
         if claims.get("events").and_then(|events| events.get(EVENT)).is_none() {
             return Err(OidcError::Logout("its `events` tell of no logout"));
         }
-        // Or an ID token could be used as one.
+        // Otherwise an ID token could pass as a logout token.
         if claims.get("nonce").is_some() {
             return Err(OidcError::Logout("it has a `nonce`"));
         }
         claims.check_parties(wanted)?;
-        // Many providers give it no end, which the standard did not ask for until December 2023.
+        // Many providers omit `exp`, which the standard did not require until December 2023.
         let (issued_s, _) = claims.check_times(wanted.leeway, now_us)?;
         if issued_s + AGE_S < now_us.div_euclid(1_000_000) {
             return Err(OidcError::Logout("it is old"));
@@ -47,7 +47,7 @@ impl SignedOut {
         }
     }
 
-    /// Ends the browsers' sessions that are meant. Tokens that the person has made for programs are none of them.
+    /// Ends the browser sessions that the token names. The person's tokens for programs are not affected.
     pub(super) async fn end(&self, sign_in: &SignIn) -> Result<(), Status> {
         let accounts = sign_in.identity.accounts();
         let mut holder = accounts.by_session(&self.session).await?;
@@ -61,7 +61,8 @@ impl SignedOut {
         Ok(())
     }
 
-    /// Which of a person's sessions end. Where no one has the name, it may be one of those that the provider gave none when they began.
+    /// Selects the sessions to end. If none has the token's session id, those that began without an id are selected,
+    /// since it may be one of them.
     fn meant(&self, browsers: &[(CredentialId, Credential)]) -> Vec<CredentialId> {
         let named = |name: &str| -> Vec<CredentialId> {
             let fitting = browsers.iter().filter(|(_, row)| row.attributes.text(Attribute::ExternalId) == name);

@@ -25,11 +25,12 @@ use crate::sign_in::request::{Refused, peer};
 
 /// Where the provider sends people back to.
 pub(crate) const CALLBACK: &str = "/v1/sign-in/oidc/callback";
-/// The cookies that hold tries begin so, each with a name of its own: a browser that opens again has several pages that lead to the provider.
+/// The prefix of the cookies that hold sign-in attempts. Each attempt has its own, since a restarted browser may send
+/// several tabs to the provider at once.
 const COOKIES: &str = "hansard-oidc-";
-/// Tries that a browser keeps; the next one makes it forget them, as heads of requests have bounds.
+/// The most attempts that a browser keeps; the next one clears them, because request headers are limited in size.
 const MOST_TRIES: usize = 8;
-/// How long somebody may take at the provider.
+/// How long a person may take to sign in at the provider.
 const SECONDS: i64 = 900;
 /// Largest logout request, bytes: a token, in a form.
 const LOGOUT_BYTES: usize = 32 << 10;
@@ -56,7 +57,7 @@ pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> 
         Ok(url) => {
             let before = site.forget_cookies(request.headers(), COOKIES);
             let mut cookies = if before.len() < MOST_TRIES { vec![] } else { before };
-            // Another site leads back here, so the cookie must come along with that.
+            // The callback is a cross-site navigation, so the cookie must be `SameSite=Lax`.
             cookies.push(site.set_cookie(&cookie_of(&attempt.state()), &attempt.to_cookie(), SECONDS, true));
             Ok(lead(&url, cookies))
         }
@@ -71,7 +72,7 @@ pub(crate) async fn go(State(sign_in): State<Arc<SignIn>>, request: Request) -> 
     }
 }
 
-/// `GET /v1/sign-in/oidc/callback`: somebody comes back from the provider.
+/// `GET /v1/sign-in/oidc/callback`: completes a sign-in when the browser returns from the provider.
 pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Request) -> Result<Response, Refused> {
     let (provider, peer) = (provider(&sign_in)?, peer(request.extensions())?);
     let _place = sign_in.place(&peer).await?;
@@ -79,7 +80,7 @@ pub(crate) async fn come_back(State(sign_in): State<Arc<SignIn>>, request: Reque
     let site = sign_in.site(headers, &peer)?;
     let state = field(query, "state").unwrap_or_default();
     let attempt = site.cookie(headers, &cookie_of(&state)).and_then(Attempt::read);
-    // Only who began here comes back here: nobody is signed in as somebody else by a link.
+    // The attempt must have begun in this browser, or a link could sign a victim in as another person (login CSRF).
     let Some(attempt) = attempt.filter(|attempt| state == attempt.state()) else {
         return Ok(failed(StatusCode::BAD_REQUEST, "This sign-in was begun elsewhere, or too long ago."));
     };
@@ -138,7 +139,7 @@ fn cookie_of(state: &str) -> String {
     format!("{COOKIES}{name}")
 }
 
-/// Refuses whom the company's directory has locked out under the id by which they sign in, as a person of its own.
+/// Refuses the sign-in if the directory has locked out a separate account whose external id is this subject.
 async fn check_directory(sign_in: &SignIn, holder: &Holder, subject: &str) -> Result<(), Status> {
     let wanted = wire::FindAccounts { external_id: subject.to_owned(), ..wire::FindAccounts::default() };
     match sign_in.identity.accounts().look_up(wanted).await?.as_ref().map(Holder::read).transpose()? {
@@ -147,7 +148,7 @@ async fn check_directory(sign_in: &SignIn, holder: &Holder, subject: &str) -> Re
     }
 }
 
-/// What the provider calls somebody is what others see, unless the company's directory says it.
+/// Copies the provider's name and e-mail address into the profile, unless the company's directory manages it.
 async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) -> Result<(), Status> {
     let known = &holder.account.attributes;
     // An address that is cut short would be another one.
@@ -167,7 +168,7 @@ async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) 
     sign_in.identity.accounts().change(Some(&holder.principal()), request, &action).await.map(drop)
 }
 
-/// Leads a browser on.
+/// Redirects the browser, and sets cookies.
 fn lead(place: &str, cookies: Vec<HeaderValue>) -> Response {
     let mut answer = (StatusCode::SEE_OTHER, [(CACHE_CONTROL, "no-store")]).into_response();
     let target = HeaderValue::try_from(place).unwrap_or(HeaderValue::from_static("/"));
@@ -178,7 +179,7 @@ fn lead(place: &str, cookies: Vec<HeaderValue>) -> Response {
     answer
 }
 
-/// A page for whoever is not signed in.
+/// The error page for a failed sign-in.
 fn failed(code: StatusCode, text: &str) -> Response {
     let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
     let page = format!(

@@ -11,12 +11,12 @@ use crate::auth::{Checked, Claims, OperatorRule};
 pub(super) struct ProfileClaims(Vec<Claims>);
 
 impl ProfileClaims {
-    /// By a token that was checked.
+    /// Starts with the claims of a verified ID token.
     pub(super) fn by(id_token: Claims) -> Self {
         Self(vec![id_token])
     }
 
-    /// Takes in what is said elsewhere, if it is of the same person.
+    /// Adds claims from another source, if they have the same subject.
     pub(super) fn add(&mut self, more: Option<Claims>) {
         let is_same = |more: &Claims| more.text("sub").is_some() && more.text("sub") == self.0[0].text("sub");
         let same = more.filter(is_same);
@@ -30,7 +30,7 @@ impl ProfileClaims {
             || !self.0.iter().any(|claims| claims.tells_operators(operators))
     }
 
-    /// All that is needed of it.
+    /// Checks the required claims, and assembles the result of the sign-in.
     pub(super) fn tell(
         &self,
         who: Checked,
@@ -76,7 +76,8 @@ impl ProfileClaims {
         }
     }
 
-    /// Entra ID names no groups of who is in more than 200, and says so (OpenID Connect Core, 5.6.2).
+    /// Whether the provider says that it omitted this claim (OpenID Connect Core, 5.6.2), as Entra ID does for people
+    /// in more than 200 groups.
     fn leaves_out(&self, claim: &str) -> bool {
         self.get("_claim_names").is_some_and(|names| names.get(claim).is_some())
     }

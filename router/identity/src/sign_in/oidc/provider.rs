@@ -18,15 +18,16 @@ use crate::auth::{
     Auth, Checked, Claims, Discovered, FetchError, Issuer, Leeway, OperatorRule, TokenError, TokenRules,
 };
 
-/// How long it is believed what the provider said of itself.
+/// How long the provider's metadata is cached.
 const KNOWN: Duration = Duration::from_secs(3_600);
-/// How long UserInfo may take: somebody waits, who can do without.
+/// The timeout for `UserInfo`. It is short because a person is waiting, and the sign-in works without it.
 const PATIENCE: Duration = Duration::from_secs(5);
-/// What is escaped of credentials in a header: all that is something else once a provider has decoded it (RFC 6749, 2.3.1). The rest goes as it
-/// is, since some decode nothing, among them Google, whose ids and secrets have `-`, `.` and `_`.
+/// The characters escaped in Basic credentials: only those that decoding would change (RFC 6749, 2.3.1).
+///
+/// Some providers do not decode at all, among them Google, whose ids and secrets contain `-`, `.` and `_`.
 const IN_CREDENTIALS: &AsciiSet = &CONTROLS.add(b' ').add(b'%').add(b'+').add(b':');
 
-/// Why somebody was not signed in.
+/// Why a sign-in or a logout failed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum OidcError {
     /// The provider does not answer as it should.
@@ -37,9 +38,9 @@ pub(super) enum OidcError {
         "the provider exchanges no code ({code}, {error}): are client id, secret and redirect URL as they are there?"
     )]
     Exchange {
-        /// Its answer's.
+        /// The HTTP status of the provider's response.
         code: StatusCode,
-        /// What it calls the matter.
+        /// The provider's error code.
         error: String,
     },
     /// Its token is not good.
@@ -48,7 +49,7 @@ pub(super) enum OidcError {
     /// Its token is for another try.
     #[error("the provider's token is for another try")]
     Nonce,
-    /// It is not one of those who are let in.
+    /// The person lacks a claim value that `oidc_require` demands.
     #[error("the claim {0:?} is not as `oidc_require` wants it")]
     Required(String),
     /// It is no logout token.
@@ -84,7 +85,7 @@ struct Exchanged {
     error: String,
 }
 
-/// How a router shows that it is the application.
+/// How the router authenticates to the provider as a client.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Proof {
     /// Not at all: it has no secret.
@@ -95,10 +96,10 @@ enum Proof {
     Form,
 }
 
-/// In which ways, one after the other, by what the provider says that it takes.
+/// The client authentication methods to try, in order, given those that the provider supports.
 fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
     let takes = |wanted: &str| methods.iter().any(|method| method == wanted);
-    // A header is what holds if a provider says nothing, and what many ask for of each application that did not choose.
+    // Basic is the default if a provider lists no methods, and many require it of clients that have not chosen one.
     let (header, form) = (methods.is_empty() || takes("client_secret_basic"), takes("client_secret_post"));
     match (has_secret, header, form) {
         (false, ..) => &[Proof::Nothing],
@@ -109,7 +110,7 @@ fn proofs(has_secret: bool, methods: &[String]) -> &'static [Proof] {
 }
 
 impl Provider {
-    /// The one of the settings, if people sign in there.
+    /// Builds the client, if OIDC sign-in is configured.
     pub(crate) fn new(config: &RouterConfig, operators: OperatorRule, transport: Arc<dyn Transport>) -> Option<Self> {
         let sign_in = &config.sign_in;
         let client_id = sign_in.oidc_client_id.clone()?;
@@ -131,7 +132,7 @@ impl Provider {
         })
     }
 
-    /// Where the browser goes.
+    /// The authorization URL to which the browser is redirected.
     pub(super) async fn authorize(&self, attempt: &Attempt, redirect: &str) -> Result<String, OidcError> {
         let place = self.discovered().await?.authorization_endpoint.clone();
         let query = form(&[
@@ -148,7 +149,7 @@ impl Provider {
         Ok(format!("{place}{joint}{query}"))
     }
 
-    /// Who has come back with a code.
+    /// Exchanges an authorization code, and returns the person who signed in.
     pub(super) async fn exchange(
         &self,
         auth: &Auth,
@@ -178,7 +179,7 @@ impl Provider {
         said.tell(who, &self.required, &self.wanted.operators)
     }
 
-    /// Exchanges a code. Whoever refuses the application by one way of showing its secret may take it by the other.
+    /// Redeems a code. If the provider rejects one client authentication method, the other is tried.
     async fn redeem(&self, found: &Discovered, fields: &[(&str, &str)]) -> Result<Exchanged, OidcError> {
         let place = self.issuer.fetch(&found.token_endpoint)?;
         let proofs = proofs(!self.secret.0.is_empty(), &found.token_endpoint_auth_methods_supported);
@@ -213,7 +214,7 @@ impl Provider {
         }
     }
 
-    /// What the provider says of somebody besides, if it says anything.
+    /// Fetches further claims from `UserInfo`, if available.
     async fn userinfo(&self, auth: &Auth, found: &Discovered, access_token: &str) -> Option<Claims> {
         let place = found.userinfo_endpoint.as_ref().filter(|_| !access_token.is_empty())?;
         let fetch = async { self.issuer.fetch(place)?.get_by(Some(access_token)).await };
@@ -228,7 +229,7 @@ impl Provider {
                 return None;
             }
         };
-        // Some applications are told it as a signed token.
+        // Depending on the client's registration, the response may be a signed JWT.
         match Claims::plain(&answer) {
             Some(claims) => Some(claims),
             None => auth.signed_by(&self.wanted.issuer, std::str::from_utf8(&answer).ok()?.trim()).await,
