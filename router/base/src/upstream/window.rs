@@ -47,7 +47,7 @@ impl Window {
         // A lane holds calls only while it or the window is full, because `next` runs whenever a call completes.
         let may = self.lanes[lane].held.is_empty() && self.has_room(lane);
         if may {
-            self.page_permit(lane);
+            self.count_in_flight(lane);
         }
         may
     }
@@ -77,7 +77,7 @@ impl Window {
         let held = self.lanes[lane].held.pop()?;
         self.turn = lane + 1;
         self.held -= 1;
-        self.page_permit(lane);
+        self.count_in_flight(lane);
         Some((lane, held))
     }
 
@@ -85,7 +85,7 @@ impl Window {
         self.under_way < WINDOW_CALLS && self.lanes[lane].under_way < WINDOW_CALLS_PER_SHARD
     }
 
-    fn page_permit(&mut self, lane: usize) {
+    fn count_in_flight(&mut self, lane: usize) {
         self.lanes[lane].under_way += 1;
         self.under_way += 1;
     }
