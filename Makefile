@@ -84,9 +84,10 @@ packages: $(if $(HANSARD),,dist) ## Make the Debian package and the container im
 lint: deps ## Formatting and clippy, over what was compiled already
 	@$(ENV) && scripts/lint.sh
 
-gen: deps ## Generate the code of the .proto files anew, the tables of docs/protocol-reference.md, and docs/settings.md
+gen: deps ## Generate anew the code of the .proto files, the tables of docs/protocol-reference.md, docs/settings.md, and the Helm chart
 	@$(ENV) && HANSARD_GEN=1 cargo test --release --locked --workspace --test generated --test protocol_doc
 	@$(ENV) && HANSARD_GEN=1 cargo test --release --locked --workspace --bin hansard up_to_date
+	@deploy/helm/render.sh
 
 web: ## Build the web client anew into web/dist
 	@web/run.sh build
