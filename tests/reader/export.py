@@ -17,10 +17,9 @@ from typing import Any
 
 import beside
 import ed25519
+import record
 from known import Known
 from wrong import Wrong
-
-import record
 
 META = "0" * 32
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
