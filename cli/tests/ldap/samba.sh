@@ -3,6 +3,8 @@
 # so it gets a /usr of its own; and a network, in which everybody may serve LDAP's port, and nobody else hears it. What others reach is a socket in its folder.
 set -eu
 
+# An ordinary user of Debian does not have the server's folder in the path.
+PATH=$PATH:/usr/sbin
 apart='--mount --net'
 [ "$(id -u)" = 0 ] || apart="--user --map-root-user $apart"
 # shellcheck disable=SC2016,SC2086
