@@ -88,13 +88,13 @@ class Dev:
             self._processes.append(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=out, stderr=out))
         return log
 
-    def _until(self, what: str, done: Callable[[], Any]) -> Any:
+    def _until(self, what: str, done: Callable[[], Any], pause: float = 0.05) -> Any:
         until = time.monotonic() + PATIENCE
         while not (answer := done()):
             if self._processes and self._processes[-1].poll() is not None or time.monotonic() > until:
                 logs = "\n".join(path.read_text()[-2000:] for path in (self.data / "company").glob("*.log"))
                 raise SystemExit(f"it never comes to this: {what}\n{logs}")
-            time.sleep(0.05)
+            time.sleep(pause)
         return answer
 
     def _door(self) -> str:
@@ -132,9 +132,23 @@ class Dev:
     def keep(self, who: str, token: str) -> None:
         self._tokens[who] = token
 
-    def forget(self, who: str) -> None:
-        """Their next call needs a new token."""
-        self._tokens.pop(who, None)
+    def come_back(self, who: str) -> None:
+        """Waits until a new token of theirs is taken.
+
+        Routers allow for an issuer whose clock is ahead, so they refuse what is issued just after a revocation, too.
+        """
+
+        def admitted() -> bool:
+            self._tokens.pop(who, None)
+            try:
+                self.call(who, "ListRooms")
+            except Refused as refused:
+                if refused.reason not in ("TOKEN_REVOKED", "PERSON_INACTIVE"):
+                    raise
+                return False
+            return True
+
+        self._until(f"{who} is let in again", admitted, pause=0.5)
 
     def request_id(self) -> str:
         return f"{self._drawn}{next(self._count):012x}"

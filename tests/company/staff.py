@@ -99,9 +99,10 @@ class Staff:
         for person in self.people.values():
             if {"left", "came back"} & set(person.roles):
                 self.change(person.subject, active=False)
-        for person in self.people.values():
-            if "came back" in person.roles:
-                self.change(person.subject, active=True)
-                self.dev.forget(person.subject)
+        returning = [person.subject for person in self.people.values() if "came back" in person.roles]
+        for who in returning:
+            self.change(who, active=True)
+        for who in returning:
+            self.dev.come_back(who)
         who, name = RENAMED
         self.change(who, displayName=name, **{"name.familyName": name.split()[-1]})
