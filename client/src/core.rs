@@ -380,7 +380,7 @@ impl Core {
             Frame::Reconnect(reconnect) => return Some(Control::Reconnect(reconnect)),
             Frame::Welcome(_) => return Some(Control::Broken("a second welcome")),
             Frame::Pong(_) => {}
-            signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_)) => {
+            signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_) | Frame::OwnChange(_)) => {
                 drop(state);
                 // Nobody listening is fine.
                 let _ = self.signals.send(signal);

@@ -8,12 +8,15 @@ mod generated;
 
 pub mod any;
 pub mod convert;
+pub mod fields;
 pub mod hot;
 pub mod json;
+pub mod methods;
 pub mod pool;
 pub mod reason;
 mod sources;
 pub mod status;
+pub mod visible;
 pub mod weight;
 
 pub use frame_ids::FrameIds;

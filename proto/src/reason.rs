@@ -4,6 +4,32 @@
 
 /// A frame or request is not what its type says, or a field breaks a bound.
 pub const INVALID_ARGUMENT: &str = "INVALID_ARGUMENT";
+/// A room's, person's or node's id is not one.
+pub const BAD_ID: &str = "BAD_ID";
+/// A request id is missing or is not 128 bits.
+pub const BAD_REQUEST_ID: &str = "BAD_REQUEST_ID";
+/// A reaction is missing, too long, or has control characters.
+pub const BAD_REACTION: &str = "BAD_REACTION";
+/// A text is empty.
+pub const TEXT_EMPTY: &str = "TEXT_EMPTY";
+/// A text is too long.
+pub const TEXT_TOO_LONG: &str = "TEXT_TOO_LONG";
+/// A name is empty, too long, or has control characters.
+pub const BAD_NAME: &str = "BAD_NAME";
+/// A topic is too long.
+pub const TOPIC_TOO_LONG: &str = "TOPIC_TOO_LONG";
+/// A reason is too long.
+pub const REASON_TOO_LONG: &str = "REASON_TOO_LONG";
+/// A subject is empty or too long.
+pub const BAD_SUBJECT: &str = "BAD_SUBJECT";
+/// A role is none that can be given.
+pub const BAD_ROLE: &str = "BAD_ROLE";
+/// A page size, maximum staleness or page token is invalid, or a page is requested in both directions.
+pub const BAD_PAGE: &str = "BAD_PAGE";
+/// A seq is 0 where there must be one.
+pub const BAD_SEQ: &str = "BAD_SEQ";
+/// A list has too many items.
+pub const TOO_MANY_ITEMS: &str = "TOO_MANY_ITEMS";
 /// A frame is larger than `domain::limits::MAX_FRAME_BYTES`.
 pub const FRAME_TOO_LARGE: &str = "FRAME_TOO_LARGE";
 /// A frame came at the wrong time, such as a second hello.

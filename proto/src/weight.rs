@@ -4,6 +4,7 @@
 use hansard_domain::limits::{MAX_FOUND_BYTES, MAX_NOTES_BYTES, MAX_PAGE_BYTES};
 
 use crate::cluster::v1::node_call::Call;
+use crate::methods::Method;
 
 /// KiB that any answer is reckoned with at most: a page of the largest size.
 pub const MAX_ANSWER_KIB: u32 = 2_112;
@@ -14,9 +15,38 @@ const LISTING_KIB: u32 = 256;
 /// KiB that a listing of people may have: 1,000 accounts, most of which say little.
 const PEOPLE_KIB: u32 = 1_024;
 
+/// How large the answer of a public method may be.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Weight {
+    /// A few rows at most.
+    Small,
+    /// A thousand items with a name each.
+    List,
+    /// A thousand items with some lines of text each.
+    LongList,
+    /// A page of messages.
+    Page,
+    /// The hits of a search.
+    Search,
+}
+
+impl Weight {
+    /// KiB that a node's answer is reckoned with.
+    pub fn kib(self) -> u32 {
+        match self {
+            Self::Small => 0,
+            Self::List => LISTING_KIB,
+            Self::LongList => PEOPLE_KIB,
+            Self::Page => page_kib(MAX_PAGE_BYTES),
+            Self::Search => page_kib(MAX_FOUND_BYTES),
+        }
+    }
+}
+
 /// KiB that the answer to a call may have; 0 where it is a few rows at most, and no page. Each call stands here, so that a new one can't be forgotten.
 pub fn answer_kib(call: &Call) -> u32 {
     match call {
+        Call::Read(read) => Method::find(&read.method).map_or(0, |method| method.weight.kib()),
         Call::ReadHistory(wanted) => match wanted.limit_bytes {
             0 => page_kib(MAX_PAGE_BYTES),
             asked => page_kib(MAX_PAGE_BYTES.min(asked as usize)),

@@ -23,6 +23,19 @@ const FILES: &[&str] = &[
     "google/rpc/error_details.proto",
 ];
 
+/// Ties each request of the public unary methods to its response and its path.
+fn unary_methods(set: &prost_types::FileDescriptorSet) -> String {
+    let mut code = "// This file is @generated from the .proto files.\n".to_owned();
+    for service in set.file.iter().filter(|file| file.package() == "hansard.v1").flat_map(|file| &file.service) {
+        for method in service.method.iter().filter(|method| !method.client_streaming()) {
+            let (service, name) = (service.name(), method.name());
+            code += &format!("impl Unary for v1::{name}Request {{\n    type Response = v1::{name}Response;\n");
+            code += &format!("    const PATH: &'static str = \"hansard.v1.{service}/{name}\";\n}}\n");
+        }
+    }
+    code
+}
+
 // Promise rolling-upgrades.
 #[test]
 fn generated_code_is_up_to_date() {
@@ -43,6 +56,7 @@ fn generated_code_is_up_to_date() {
         .build_transport(false)
         .compile_fds_with_config(set.clone(), config)
         .unwrap();
+    fs::write(fresh.path().join("unary.rs"), unary_methods(&set)).unwrap();
     let mut bare = set;
     for file in &mut bare.file {
         file.source_code_info = None;

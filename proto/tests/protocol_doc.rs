@@ -1,8 +1,13 @@
 //! The protocol's pages say what is true: the manual's conversation can be typed, and the reference names every reason.
 
-use std::{collections::BTreeSet, fs, path::Path};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fs,
+    path::Path,
+};
 
 use hansard_domain::Refusal;
+use hansard_proto::methods::{METHODS, Scope};
 use hansard_proto::{json, pool, status, v1};
 
 const MANUAL: &str = "docs/protocol.md";
@@ -71,14 +76,23 @@ fn for_operators() -> BTreeSet<String> {
 fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
     let page = read(REFERENCE);
     let operators = for_operators();
-    let services = hansard_proto::pool::pool().services().filter(|service| service.package_name() == "hansard.v1");
-    let methods = services.filter(|service| service.name() != "SessionService").map(|service| {
-        let names = service.methods().map(|method| method.name().to_owned());
-        let (theirs, all): (Vec<_>, Vec<_>) = names.partition(|name| operators.contains(name));
-        let list = |names: Vec<String>| names.iter().map(|name| format!("`{name}`")).collect::<Vec<_>>().join(" ");
-        let also = if theirs.is_empty() { String::new() } else { format!("; for operators {}", list(theirs)) };
-        let said = format!("{}{also}", list(all));
-        format!("| `{}` | {} |", service.full_name(), said.trim_start_matches("; "))
+    let mut groups: BTreeMap<(&str, Scope), [Vec<String>; 2]> = BTreeMap::new();
+    for method in METHODS {
+        let (service, name) = method.path.split_once('/').unwrap();
+        let listed = format!("`{name}`{}", if method.flags.before_notice { "†" } else { "" });
+        groups.entry((service, method.scope)).or_default()[usize::from(operators.contains(name))].push(listed);
+    }
+    let methods = groups.into_iter().map(|((service, scope), [all, theirs])| {
+        let scope = match scope {
+            Scope::Any => "any",
+            Scope::Chat => "`chat`",
+            Scope::ChatOrOperate => "`chat` or `operate`",
+            Scope::Operate => "`operate`",
+            Scope::Unrestricted => "unrestricted",
+        };
+        let also = if theirs.is_empty() { String::new() } else { format!("; for operators {}", theirs.join(" ")) };
+        let said = format!("{}{also}", all.join(" "));
+        format!("| `{service}` | {scope} | {} |", said.trim_start_matches("; "))
     });
     let refusals = Refusal::ALL.iter().map(|refusal| {
         let status = status::from_refusal(*refusal);
@@ -88,7 +102,7 @@ fn the_tables_of_methods_and_refusals_are_what_the_code_says() {
         let code = words.collect::<String>().to_uppercase();
         format!("| `{}` | {code} ({}) | {refusal} |", refusal.reason(), status.code)
     });
-    let written = with_rows(&page, "| service | methods |\n|---|---|\n", &methods.collect::<Vec<_>>());
+    let written = with_rows(&page, "| service | token | methods |\n|---|---|---|\n", &methods.collect::<Vec<_>>());
     let head = "### Of requests, by the room's rules\n| reason | code | meaning |\n|---|---|---|\n";
     let written = with_rows(&written, head, &refusals.collect::<Vec<_>>());
     if std::env::var_os("HANSARD_GEN").is_some() {

@@ -9,6 +9,7 @@ use hansard_proto::convert::bytes;
 use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::inbox::{CloseOrder, SoftEvent};
 use hansard_router_base::metrics::Metrics;
+use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::{self, Pace};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
@@ -86,26 +87,11 @@ impl Edge {
         }
     }
 
-    /// Tells a new read mark to the person's sessions on all routers, but for the session that set it.
-    pub(crate) fn read(&self, session: u64, person: PersonId, room: RoomId, seq: u64) {
-        self.sessions.tell(person, Some(session), &SoftEvent::ReadMark { room, seq });
-        let signal = Signal { person: bytes(person), room: bytes(room), read_seq: seq, ..Signal::default() };
-        self.upstream.signal(Target::Room(room), signal);
-    }
-
-    /// Notifies a person's sessions on all routers that they were added to a room, or written to for the first time.
-    /// The notification is a read mark at the room's creation.
-    pub(crate) fn added(&self, person: PersonId, room: RoomId) {
-        self.read(0, person, room, 1);
-    }
-
-    /// Stops a person's sessions from following a room that they left but still have access to. `seq` is its newest
-    /// seq.
-    pub(crate) fn left(&self, person: PersonId, room: RoomId, seq: u64) {
-        self.sessions.tell(person, None, &SoftEvent::Left { room });
-        let signal =
-            Signal { person: bytes(person), room: bytes(room), read_seq: seq, left: true, ..Signal::default() };
-        self.upstream.signal(Target::Room(room), signal);
+    /// Tells a person's sessions on all routers of a change of their own, but for the session that made it.
+    pub(crate) fn tell_own(&self, person: PersonId, but: Option<u64>, news: OwnNews) {
+        self.sessions.tell(person, but, &SoftEvent::Own(news));
+        // One node passes on all news of a person, so that they stay in order.
+        self.upstream.signal(Target::Home(person), news.to_signal(person));
     }
 
     /// Tells a room's local followers that a person types. Returns whether it was passed on.

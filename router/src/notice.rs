@@ -15,15 +15,6 @@ use hansard_router_base::upstream::Upstream;
 use hansard_router_base::{reason, refuse};
 use tonic::Code;
 
-/// The methods allowed before the notice is accepted: reading it, accepting it, and getting one's own account and the
-/// cluster's status.
-pub(crate) const OPEN: [&str; 4] = [
-    "hansard.v1.AuditService/GetNotice",
-    "hansard.v1.AuditService/AcceptNotice",
-    "hansard.v1.AccountService/GetAccount",
-    "hansard.v1.ClusterService/GetClusterStatus",
-];
-
 /// Checks that the person has accepted the notice, if there is one. Before refusing, it reads their acceptance from
 /// `meta`, because the cached state may be stale.
 ///

@@ -102,7 +102,7 @@ pub(crate) async fn mentions(args: &MentionsArgs) -> anyhow::Result<()> {
     let mut names = NameCache::default();
     names.learn(&client, all.iter().filter_map(|mention| Some(mention.event.as_ref()?.sender.as_str()))).await;
     let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
-    let rows = all.into_iter().map(|Mention { room, event, unread }| {
+    let rows = all.into_iter().map(|Mention { room, event, unread, .. }| {
         let event = event.unwrap_or_default();
         let time = event.time.as_ref().map_or_else(String::new, |time| render::local_time(time.seconds));
         let title = titles.get(&room).cloned().unwrap_or(room);

@@ -80,16 +80,19 @@ impl Links {
         }
     }
 
-    /// Relays typing to the links that follow the room, presence and read marks to all: the person's sessions may be
+    /// Relays typing to the links that follow the room, presence and own news to all: the person's sessions may be
     /// anywhere. Never back to where it came from.
     pub(crate) fn signal(&self, from: &Link, signal: Signal) {
-        let Some(room) = super::presence::check(&signal) else { return };
+        // Routers up to 0.2 say their own news as read marks.
+        let is_own = signal.own.is_some() || signal.read_seq > 0;
+        let room = if signal.own.is_some() { Some(None) } else { super::presence::check(&signal) };
+        let Some(room) = room else { return };
         let mut state = self.state.lock();
-        if room.is_none() && !state.presences.note(from.id, &signal, Instant::now()) {
+        if !is_own && room.is_none() && !state.presences.note(from.id, &signal, Instant::now()) {
             return;
         }
         for other in state.links.values().filter(|other| other.id != from.id) {
-            if signal.read_seq > 0 || room.is_none_or(|room| other.feed.follows(&room)) {
+            if is_own || room.is_none_or(|room| other.feed.follows(&room)) {
                 other.outbox.signal(signal.clone());
             }
         }

@@ -7,11 +7,11 @@ use hansard_domain::{
     Action, PersonId, Refusal, RequestId, RoomId, ShardId,
     limits::{DEFAULT_PAGE, MAX_PAGE, MAX_PAGE_BYTES, MAX_STALENESS_MS},
     meta::MetaView,
-    read::{self, HistoryRequest, Listing, RoomFilter},
+    read::{self, HistoryRequest},
 };
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
-    convert::{self, action_of, bytes, id_of_bytes, optional_id_of_bytes},
+    convert::{self, action_of, id_of_bytes, optional_id_of_bytes},
     hot::ProposeCall,
     reason,
     rpc::Status,
@@ -21,9 +21,10 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads,
-    name_history, operate, ownerless_bots, people, policy, quarantine, refusals, rehearsal, reply, reviews,
-    status_view, threads, views,
+    abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads, legacy,
+    name_history, operate, ownerless_bots, people, policy, quarantine,
+    reads::{self, ReadContext},
+    refusals, rehearsal, reply, reviews, status_view, views,
 };
 use crate::{
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
@@ -160,9 +161,15 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         _ => {}
     }
     let principal = principal.ok_or_else(nobody)?;
-    if let Some(who) = &call.principal
-        && let Some(answer) = ownerless_bots::answer(node, who, asked).await?
-    {
+    let is_ownerless = ownerless_bots::is_ownerless(node, call.principal.as_ref()).await?;
+    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless };
+    if let Call::Read(read) = asked {
+        return reads::answer(&cx, read).await.map(Outcome::Response);
+    }
+    if is_ownerless && let Some(answer) = ownerless_bots::answer(asked) {
+        return answer;
+    }
+    if let Some(answer) = Box::pin(legacy::answer(&cx, asked)).await? {
         return Ok(answer);
     }
     match asked {
@@ -203,16 +210,11 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     if let Call::Operate(command) = asked {
         return operate::operate(node, principal, command).await.map(Outcome::Done);
     }
-    let shard = addressed(node, &view, &call)?;
-    let mut told = in_shard(node, &shard, principal, asked).await?;
-    if let Some(who) = &call.principal {
-        ownerless_bots::hide_topics(node, who, &mut told).await?;
-    }
-    Ok(told)
+    in_shard(node, &addressed(node, &view, &call)?, principal, asked).await
 }
 
 /// The shard that a call is for, if it is here.
-fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
+pub(super) fn addressed(node: &Node, view: &MetaView, call: &wire::NodeCall) -> Result<ShardHandle, Status> {
     let shard: ShardId = id_of_bytes("shard", &call.shard)?;
     check_epoch(view, shard, call.epoch)?;
     node.member.host.get(shard).ok_or_else(|| reply::not_leader(None))
@@ -259,21 +261,6 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         }
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
         Call::ReadHistory(wanted) => history(node, shard, principal, wanted).await.map(Outcome::History),
-        Call::ReadRoom(wanted) => {
-            let room: RoomId = id_of_bytes("room", &wanted.room)?;
-            let rules = shard.clone();
-            let look = move |rows: &ShardRows| match read::room_view(rows, principal.person, room)? {
-                Ok(view) => Ok(Ok((view, rules.has_outsiders(rows, room)?))),
-                Err(refusal) => Ok(Err(refusal)),
-            };
-            read(shard, look).await.map(|(view, outside)| Outcome::Room(views::room(view, outside)))
-        }
-        Call::ScanRooms(wanted) => rooms(shard, principal, wanted).await.map(Outcome::Rooms),
-        Call::ScanMembers(wanted) => members(shard, principal, wanted).await.map(Outcome::Members),
-        Call::ReadUnread(wanted) => unread(shard, principal, wanted).await.map(Outcome::Unread),
-        Call::ReadThread(_) | Call::ReadPins(_) | Call::ReadMentions(_) => {
-            threads::answer(shard, principal, call).await
-        }
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),
         Call::CheckRooms(wanted) => policy::check_rooms(node, shard, principal, wanted).await.map(Outcome::SplitRooms),
         Call::AskReview(wanted) => reviews::answer(node, shard, principal, wanted).await.map(Outcome::Reviews),
@@ -298,17 +285,12 @@ async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, cal
     let room = match call {
         _ if node.member.host.rules().version() == 0 => return Ok(()),
         Call::ReadHistory(wanted) => &wanted.room,
-        Call::ReadRoom(wanted) => &wanted.room,
-        Call::ScanMembers(wanted) => &wanted.room,
-        Call::ReadThread(wanted) => &wanted.room,
-        Call::ReadPins(wanted) => &wanted.room,
         Call::ReadFile(wanted) => &wanted.room,
         _ => return Ok(()),
     };
-    let (room, rules, now): (RoomId, _, _) =
-        (id_of_bytes("room", room)?, shard.clone(), matches!(call, Call::ReadRoom(_)));
+    let (room, rules): (RoomId, _) = (id_of_bytes("room", room)?, shard.clone());
     let look = move |rows: &ShardRows| {
-        Ok(if rules.shows(rows, principal.person, room, now)? { Ok(()) } else { Err(Refusal::RoomUnknown) })
+        Ok(if rules.shows(rows, principal.person, room, false)? { Ok(()) } else { Err(Refusal::RoomUnknown) })
     };
     read(shard, look).await
 }
@@ -381,73 +363,4 @@ async fn history(
         reactions: page.reactions.into_iter().map(views::reactions).collect(),
         threads: page.threads.into_iter().map(views::thread).collect(),
     })
-}
-
-async fn rooms(shard: &ShardHandle, principal: Principal, wanted: &wire::ScanRooms) -> Result<wire::RoomPage, Status> {
-    let after = optional_id_of_bytes("after", &wanted.after)?;
-    let filter = match (wanted.invited, wanted.public) {
-        (true, _) => RoomFilter::Invited,
-        (false, true) => RoomFilter::Public,
-        (false, false) => RoomFilter::Joined,
-    };
-    let limit = limit(wanted.limit);
-    let rules = shard.clone();
-    let look = move |rows: &ShardRows| {
-        let listing = read::list_rooms(rows, principal.person, filter, after, limit)?;
-        let last = listing.items.last().map(|view| view.room);
-        let mut items = Vec::with_capacity(listing.items.len());
-        for view in listing.items {
-            if filter == RoomFilter::Joined || rules.shows(rows, principal.person, view.room, true)? {
-                let outside = rules.has_outsiders(rows, view.room)?;
-                items.push((view, outside));
-            }
-        }
-        Ok(Ok((items, last.filter(|_| listing.more))))
-    };
-    let (items, last) = read(shard, look).await?;
-    let rooms = items.into_iter().map(|(view, outside)| views::room(view, outside)).collect();
-    Ok(wire::RoomPage { rooms, more: last.is_some(), last: last.map(bytes).unwrap_or_default() })
-}
-
-async fn members(
-    shard: &ShardHandle,
-    principal: Principal,
-    wanted: &wire::ScanMembers,
-) -> Result<wire::MemberPage, Status> {
-    let room: RoomId = id_of_bytes("room", &wanted.room)?;
-    let mut after = optional_id_of_bytes("after", &wanted.after)?;
-    let (limit, mut members) = (limit(wanted.limit), Vec::new());
-    // One read skips only a bounded number of former members; the next read queues again and resumes after them.
-    loop {
-        let left = limit - members.len();
-        let page = read(shard, move |rows| read::members(rows, principal.person, room, after, left)).await?;
-        members.extend(page.items.into_iter().map(views::member));
-        let more = page.next.is_some();
-        if !more || members.len() == limit {
-            return Ok(wire::MemberPage { members, more });
-        }
-        after = page.next;
-    }
-}
-
-async fn unread(
-    shard: &ShardHandle,
-    principal: Principal,
-    wanted: &wire::ReadUnread,
-) -> Result<wire::UnreadPage, Status> {
-    let rooms: Vec<RoomId> = wanted.rooms.iter().map(|room| id_of_bytes("rooms", room)).collect::<Result<_, _>>()?;
-    if rooms.len() > MAX_PAGE {
-        return Err(crate::error::invalid(format!("at most {MAX_PAGE} rooms can be asked for at once")));
-    }
-    let after = optional_id_of_bytes("after", &wanted.after)?;
-    let limit = limit(wanted.limit);
-    let listing = read(shard, move |rows| {
-        if rooms.is_empty() {
-            return read::unread_all(rows, principal.person, after, limit).map(Ok);
-        }
-        let items = read::unread(rows, principal.person, &rooms)?;
-        Ok(Ok(Listing { items, more: false }))
-    })
-    .await?;
-    Ok(wire::UnreadPage { unread: listing.items.into_iter().map(views::unread).collect(), more: listing.more })
 }

@@ -8,7 +8,7 @@ use hansard_domain::{PersonId, RoomId, ShardId, meta::MetaView};
 use hansard_failpoint::{self as failpoint, Point};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
-    convert, hot, reason,
+    hot, reason,
     rpc::Status,
     status,
 };
@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// The newest version of the link's messages that this node speaks.
-const PROTOCOL: u32 = convert::ENCODED_ACTIONS;
+const PROTOCOL: u32 = hansard_proto::methods::PUBLIC_READS;
 
 /// The deadline of a call for which the router gives none.
 const DEFAULT_DEADLINE: Duration = Duration::from_secs(10);

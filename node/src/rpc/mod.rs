@@ -18,6 +18,7 @@ mod exports;
 mod files;
 mod follower_reads;
 mod handshake;
+mod legacy;
 mod link;
 mod name_history;
 mod operate;
@@ -25,8 +26,8 @@ mod ownerless_bots;
 mod peer;
 mod people;
 mod policy;
-
 mod quarantine;
+mod reads;
 mod record;
 mod refusals;
 mod rehearsal;
@@ -36,7 +37,6 @@ mod search;
 pub(crate) mod server;
 mod shard_size;
 mod status_view;
-mod threads;
 mod views;
 mod visibility;
 

@@ -24,26 +24,9 @@ pub(super) fn room(view: read::RoomView, outside: bool) -> wire::RoomView {
     }
 }
 
-/// A member.
-pub(super) fn member(view: read::MemberView) -> wire::MemberView {
-    wire::MemberView { person: bytes(view.person), role: view.role.number().into(), since_seq: view.since }
-}
-
 /// Converts a range of seqs that a person may see.
 pub(super) fn range(interval: &Interval) -> wire::SeqRange {
     wire::SeqRange { from_seq: interval.from, to_seq: interval.to.unwrap_or(0) }
-}
-
-/// Converts an unread count.
-pub(super) fn unread(view: read::Unread) -> wire::UnreadView {
-    wire::UnreadView {
-        room: bytes(view.room),
-        read_seq: view.read,
-        head_seq: view.head,
-        messages: view.messages,
-        mention_seqs: view.mentions,
-        thread_messages: view.thread_messages,
-    }
 }
 
 /// A thread.
@@ -56,24 +39,6 @@ pub(super) fn thread(of: read::ThreadView) -> wire::ThreadView {
         people: of.people.into_iter().map(bytes).collect(),
         unread: of.unread,
     }
-}
-
-/// A page of a thread.
-pub(super) fn thread_page(page: read::ThreadPage) -> wire::ThreadPage {
-    wire::ThreadPage {
-        entries: page.entries.iter().map(Into::into).collect(),
-        from_seq: page.from,
-        to_seq: page.to,
-        head_seq: page.head,
-        reactions: page.reactions.into_iter().map(reactions).collect(),
-        thread: page.thread.map(thread),
-    }
-}
-
-/// A message that mentions somebody.
-pub(super) fn mention(view: read::MentionView) -> wire::MentionView {
-    let read::MentionView { room, entry, told_us, unread } = view;
-    wire::MentionView { room: bytes(room), entry: Some(entry.into()), told_us, unread }
 }
 
 /// The reactions to a message.

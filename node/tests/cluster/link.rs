@@ -12,7 +12,7 @@ use hansard_proto::{
         self as wire, Directory, LinkHello, LinkRequest, NodeCall, RoomFeed, Signal, Subscribe,
         edge_service_client::EdgeServiceClient, node_call::Call, node_reply::Outcome,
     },
-    convert::{self, bytes},
+    convert::bytes,
     rpc::Status,
     status,
 };
@@ -76,7 +76,7 @@ impl Link {
         if welcome.cluster.is_empty() {
             return Ok(None);
         }
-        assert_eq!((welcome.protocol, welcome.cluster.len()), (convert::ENCODED_ACTIONS, 16));
+        assert_eq!((welcome.protocol, welcome.cluster.len()), (hansard_proto::methods::PUBLIC_READS, 16));
         let (waiting, directory) = (Waiting::default(), Arc::<Mutex<Directory>>::default());
         let fresh = Arc::<std::sync::atomic::AtomicU64>::default();
         let (feed, feeds) = mpsc::channel(1_024);

@@ -2827,7 +2827,7 @@ pub struct NodeCall {
     /// What is asked.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 70, 71, 72, 73, 75, 76, 77, 78, 85, 86, 87, 88"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 70, 71, 72, 73, 75, 76, 77, 78, 85, 86, 87, 88, 90"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -2983,6 +2983,9 @@ pub mod node_call {
         /// What a rule book would have stopped in the shard.
         #[prost(message, tag = "88")]
         RehearseRooms(super::RehearseRooms),
+        /// A public request that is answered where the rows are.
+        #[prost(message, tag = "90")]
+        Read(super::Read),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -3004,7 +3007,7 @@ pub struct NodeReply {
     /// How it went.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 71, 72, 78, 75, 76, 77, 85, 86, 87, 88"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 71, 72, 78, 75, 76, 77, 85, 86, 87, 88, 90"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -3142,6 +3145,9 @@ pub mod node_reply {
         /// Of RehearseRooms.
         #[prost(message, tag = "88")]
         Rehearsal(super::Rehearsal),
+        /// To `read`: the public response.
+        #[prost(bytes, tag = "90")]
+        Response(::prost::bytes::Bytes),
     }
 }
 impl ::prost::Name for NodeReply {
@@ -5839,6 +5845,68 @@ impl ::prost::Name for SubscribedAt {
         "/hansard.cluster.v1.SubscribedAt".into()
     }
 }
+/// A request of a method of hansard.v1 that the table of methods places on nodes. From version 4 of these messages on.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Read {
+    /// The method's path, such as "hansard.v1.RoomService/GetRoom".
+    #[prost(string, tag = "1")]
+    pub method: ::prost::alloc::string::String,
+    /// The request.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub request: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for Read {
+    const NAME: &'static str = "Read";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.Read".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.Read".into()
+    }
+}
+/// Something of a person's own has changed; for all their sessions.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OwnNews {
+    /// Whose it is.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// The room that it is about, if any.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// What has happened.
+    #[prost(oneof = "own_news::What", tags = "3, 4, 5, 6")]
+    pub what: ::core::option::Option<own_news::What>,
+}
+/// Nested message and enum types in `OwnNews`.
+pub mod own_news {
+    /// What has happened.
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum What {
+        /// The person has read the room up to this seq.
+        #[prost(uint64, tag = "3")]
+        ReadSeq(u64),
+        /// The person was put into the room, or written to there for the first time.
+        #[prost(bool, tag = "4")]
+        Added(bool),
+        /// The person has left the room, which stays theirs, when this was its newest seq.
+        #[prost(uint64, tag = "5")]
+        LeftSeq(u64),
+        /// As hansard.v1.OwnState: what clients should read anew.
+        #[prost(int32, tag = "6")]
+        Changed(i32),
+    }
+}
+impl ::prost::Name for OwnNews {
+    const NAME: &'static str = "OwnNews";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.OwnNews".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.OwnNews".into()
+    }
+}
 /// Soft state, never in the record. Presence is said again and again, and ends when nobody does.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Signal {
@@ -5872,6 +5940,9 @@ pub struct Signal {
     /// With `read_seq`, up to which nothing is to be read any more: the person has left the room, which stays theirs.
     #[prost(bool, tag = "25")]
     pub left: bool,
+    /// If set, this is all that the signal says; the other fields then repeat it for releases up to 0.2, as far as they know it.
+    #[prost(message, optional, tag = "26")]
+    pub own: ::core::option::Option<OwnNews>,
 }
 impl ::prost::Name for Signal {
     const NAME: &'static str = "Signal";

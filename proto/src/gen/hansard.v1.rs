@@ -392,7 +392,7 @@ pub struct ConnectResponse {
     /// What the frame is.
     #[prost(
         oneof = "connect_response::Frame",
-        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13"
+        tags = "1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14"
     )]
     pub frame: ::core::option::Option<connect_response::Frame>,
 }
@@ -440,6 +440,9 @@ pub mod connect_response {
         /// The answer to a call.
         #[prost(message, tag = "13")]
         Reply(super::Reply),
+        /// Something of the person's own was changed on another device.
+        #[prost(message, tag = "14")]
+        OwnChange(super::OwnChange),
     }
 }
 impl ::prost::Name for ConnectResponse {
@@ -829,6 +832,26 @@ impl ::prost::Name for ReadMark {
         "/hansard.v1.ReadMark".into()
     }
 }
+/// Something of the person's own was changed, by another session or by a call without one: read it anew.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OwnChange {
+    /// What was changed. Ignore what you do not know.
+    #[prost(enumeration = "OwnState", tag = "1")]
+    pub state: i32,
+    /// The room's id, if it is of a room.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+}
+impl ::prost::Name for OwnChange {
+    const NAME: &'static str = "OwnChange";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OwnChange".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OwnChange".into()
+    }
+}
 /// Asks for a pong.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Ping {
@@ -979,6 +1002,39 @@ impl Availability {
             "AVAILABILITY_BUSY" => Some(Self::Busy),
             "AVAILABILITY_AWAY" => Some(Self::Away),
             "AVAILABILITY_OFFLINE" => Some(Self::Offline),
+            _ => None,
+        }
+    }
+}
+/// What a person keeps for themselves, on all their devices.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum OwnState {
+    /// Not said.
+    Unspecified = 0,
+    /// The settings of the account: see GetAccount.
+    Settings = 1,
+    /// Of what in a room the person wants to be notified: see GetRoom.
+    RoomNotify = 2,
+}
+impl OwnState {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "OWN_STATE_UNSPECIFIED",
+            Self::Settings => "OWN_STATE_SETTINGS",
+            Self::RoomNotify => "OWN_STATE_ROOM_NOTIFY",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "OWN_STATE_UNSPECIFIED" => Some(Self::Unspecified),
+            "OWN_STATE_SETTINGS" => Some(Self::Settings),
+            "OWN_STATE_ROOM_NOTIFY" => Some(Self::RoomNotify),
             _ => None,
         }
     }
@@ -3878,6 +3934,9 @@ pub struct Mention {
     /// It is above the caller's read mark.
     #[prost(bool, tag = "3")]
     pub unread: bool,
+    /// When it came to mention the caller, which may have been by an edit.
+    #[prost(message, optional, tag = "4")]
+    pub time: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Mention {
     const NAME: &'static str = "Mention";

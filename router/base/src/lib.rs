@@ -8,6 +8,7 @@ pub mod http_util;
 pub mod inbox;
 pub mod limits;
 pub mod metrics;
+pub mod own_news;
 pub mod pace;
 pub mod principal;
 pub mod reason;

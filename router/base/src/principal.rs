@@ -5,6 +5,7 @@ use std::sync::Arc;
 use hansard_domain::PersonId;
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::convert::bytes;
+use hansard_proto::methods::Scope;
 
 /// An authenticated person. Holds no token.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -60,6 +61,17 @@ impl Scopes {
         match words.trim().is_empty() {
             true => Self::ALL,
             false => Self { chat: has("chat"), provision: has("provision"), operate: has("operate"), account: false },
+        }
+    }
+
+    /// Whether a token with these scopes may call a method that needs `scope`.
+    pub fn allow(self, scope: Scope) -> bool {
+        match scope {
+            Scope::Any => true,
+            Scope::Chat => self.chat,
+            Scope::ChatOrOperate => self.chat || self.operate,
+            Scope::Operate => self.operate,
+            Scope::Unrestricted => self.account,
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use hansard_proto::fields::{self, InvalidField};
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use tonic::Code;
@@ -37,17 +38,20 @@ impl Fault {
     }
 }
 
+impl From<InvalidField> for Fault {
+    fn from(invalid: InvalidField) -> Self {
+        Self::Here(invalid.into())
+    }
+}
+
 /// A field breaks a rule.
 pub fn field(reason: &str, field: &str, message: impl Into<String>) -> Fault {
-    let metadata = [("field", field.to_owned())];
-    Fault::Here(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
+    fields::field(reason, field, message).into()
 }
 
 /// A field is longer than `limit` (of `unit`).
 pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> Fault {
-    let metadata = [("field", name.to_owned()), ("limit", limit.to_string()), ("found", found.to_string())];
-    let message = format!("`{name}` has {found} {unit}; at most {limit} are taken");
-    Fault::Here(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
+    fields::too_long(reason, name, found, limit, unit).into()
 }
 
 /// Too much at once; nothing was done.

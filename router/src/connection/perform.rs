@@ -16,6 +16,7 @@ use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{PAGE_BYTES, PAGE_ENTRIES};
 use hansard_router_base::metrics::Carrier;
+use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
@@ -170,7 +171,8 @@ impl Performer {
 
     fn committed(&self, tag: Tag, (mark, answer): Commit, session: &mut Session, effects: &mut Vec<Effect>) {
         if let (true, Ok(committed), Some(who)) = (mark, &answer, &self.principal) {
-            self.edge.read(self.inbox.session, who.person, tag.room, committed.seq);
+            let mark = OwnNews::ReadMark { room: tag.room, seq: committed.seq };
+            self.edge.tell_own(who.person, Some(self.inbox.session), mark);
         }
         session.on_committed(tag, answer, effects);
     }

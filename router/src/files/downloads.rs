@@ -18,13 +18,13 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{LookAtShard, ReadFile};
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_identity::sign_in::field;
 use hansard_runtime::shares::Share;
 use http::header::{

@@ -15,6 +15,7 @@ use hansard_export::collection::{self, Cluster, Options, Written};
 use hansard_export::formats::Format;
 use hansard_export::production::{self, Numbers};
 use hansard_export::{ExportError, Folder, Memory, Writer, attached};
+use hansard_proto::fields;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::Look;
@@ -23,7 +24,6 @@ use hansard_router_base::limits::{ARCHIVE_BYTES, ARCHIVE_TIMEOUT, UNARY_TIMEOUT}
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{self, Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_runtime::net::PeerInfo;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use prost::{Message, Name};
@@ -205,7 +205,7 @@ impl Cluster for Within<'_> {
         place: usize,
         into: &mut Writer<'_>,
     ) -> Result<Option<String>, ArchiveFault> {
-        let place = (fields::room(&message.room)?, message.seq, place as u32);
+        let place = (fields::room(&message.room).map_err(Fault::from)?, message.seq, place as u32);
         let Err(fault) = files::copy_in_scope(self.edge, self.who, look, place, into).await else { return Ok(None) };
         let refused = fault.into_status();
         // The file may not be opened, either because of a scanner's verdict or because it has none yet.

@@ -4,6 +4,7 @@ use hansard_proto::cluster::v1::{Directory as DirectoryMessage, RoomFeed, Signal
 use hansard_router_base::conn_id::ConnId;
 use hansard_router_base::convert;
 use hansard_router_base::inbox::SoftEvent;
+use hansard_router_base::own_news::OwnNews;
 
 use crate::edge::Edge;
 use crate::notice;
@@ -51,16 +52,16 @@ pub(super) fn feed(edge: &Edge, conn: ConnId, feed: RoomFeed) {
     edge.presence.joined(room, fed.members);
 }
 
-/// Dispatches a typing, presence, read mark or leave signal. The kind is inferred from which fields are zero.
+/// Dispatches a signal: news of a person's own, typing in a room, or else presence.
 pub(super) fn signal(edge: &Edge, signal: Signal) {
-    let Some(person) = convert::person(&signal.person) else { return };
-    match (convert::room(&signal.room), signal.read_seq) {
-        (Some(room), 0) => {
+    if let Some((person, news)) = OwnNews::from_signal(&signal) {
+        return edge.sessions.tell(person, None, &SoftEvent::Own(news));
+    }
+    let Some(person) = convert::person(&signal.person).filter(|_| signal.read_seq == 0) else { return };
+    match convert::room(&signal.room) {
+        Some(room) => {
             edge.heard_typing(room, person);
         }
-        (Some(room), _) if signal.left => edge.sessions.tell(person, None, &SoftEvent::Left { room }),
-        (Some(room), seq) => edge.sessions.tell(person, None, &SoftEvent::ReadMark { room, seq }),
-        (None, 0) => edge.presence.on_signal(person, &signal),
-        (None, _) => {}
+        None => edge.presence.on_signal(person, &signal),
     }
 }

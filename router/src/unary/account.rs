@@ -11,12 +11,12 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::principal::Scopes;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::audit::time_us;
@@ -75,6 +75,7 @@ pub(super) async fn set_settings(cx: &Cx<'_>, asked: v1::SetSettingsRequest) -> 
     let text = fields::settings(&asked.settings)?.to_owned();
     let keep = AccountAction::KeepNotes { person, kind, revision: asked.revision, text };
     cx.change(request, &keep).await?;
+    cx.changed(v1::OwnState::Settings, None);
     Ok(v1::SetSettingsResponse { revision: asked.revision + 1 })
 }
 
@@ -412,5 +413,5 @@ pub(super) fn number(name: &str, text: &str) -> Result<u64, Fault> {
 }
 
 fn own_or(cx: &Cx<'_>, person: &str) -> Result<PersonId, Fault> {
-    if person.is_empty() { Ok(cx.who.person) } else { fields::person("person", person) }
+    if person.is_empty() { Ok(cx.who.person) } else { Ok(fields::person("person", person)?) }
 }

@@ -15,10 +15,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, id_of_bytes};
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 
 use super::Cx;
@@ -48,8 +48,7 @@ pub(super) async fn scan(
     token: &str,
 ) -> Result<(Vec<wire::KeepingRow>, String), Fault> {
     let after = HEXLOWER.decode(token.as_bytes());
-    let after =
-        after.map_err(|_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave"))?;
+    let after = after.map_err(|_| Fault::from(fields::bad_page_token()))?;
     let call = Call::ScanKeeping(wire::ScanKeeping { what: listed as u32, after: after.into(), ..wanted });
     let Outcome::Keeping(page) = cx.ask(Target::Meta, call).await? else { return Err(wrong_answer()) };
     Ok((page.rows, HEXLOWER.encode(&page.next)))

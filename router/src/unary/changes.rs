@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use hansard_domain::{Action, Content, RoomId};
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::Fault;
-use hansard_router_base::requests::fields;
 use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals::{self, because};
 

@@ -10,6 +10,7 @@ use hansard_proto::cluster::v1::{
     MoveShard, NodeStatus, Operate, ReadStatus, ReplicaProgress, RevokeTokenId, ShardStatus, Status,
 };
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_proto::v1::revoke_token_request::Target as Revoke;
 use hansard_proto::{convert as wire, status as errors};
@@ -17,7 +18,6 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::limits::{MEASURE, STATUS_CONFIRM, STATUS_KNOWN};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, unavailable, wrong_answer};
-use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::Cx;

@@ -14,11 +14,11 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
-use hansard_router_base::requests::fields;
 
 use super::Cx;
 use super::audit::{one, scan, time};

@@ -5,10 +5,10 @@ use hansard_proto::cluster::v1::FindNextRoom;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 
 use super::page::PageCursor;
@@ -21,7 +21,7 @@ pub(super) async fn step(cx: &Cx<'_>, asked: v1::ErasePersonRequest) -> Result<v
         return Err(field(reason::INVALID_ARGUMENT, "ground", "`ground` is missing: an erasure has a legal ground"));
     }
     let (place, after_seq) = asked.page_token.split_once('/').unwrap_or((&asked.page_token, "0"));
-    let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let wrong = |_| Fault::from(fields::bad_page_token());
     let (place, after_seq) = (PageCursor::read(place)?, after_seq.parse().map_err(wrong)?);
     let Some((place, room)) = next_room(cx, person, place).await? else {
         return Ok(v1::ErasePersonResponse::default());

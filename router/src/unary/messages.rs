@@ -1,25 +1,23 @@
 //! `MessageService`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_domain::{Refusal, RoomId, limits::MAX_PAGE_BYTES};
+use hansard_proto::cluster::v1::ReadHistory;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::cluster::v1::{ReadHistory, ReadUnread, UnreadView};
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
+use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::refuse::{Fault, wrong_answer};
-use hansard_router_base::requests::{fields, proposals};
+use hansard_router_base::requests::proposals;
 
-use super::Cx;
-use super::page::{self, PageCursor};
+use super::{Cx, lists};
 use crate::files;
-
-/// Shards that are asked at once.
-const AT_ONCE: usize = 16;
 
 pub(super) async fn send(cx: &Cx<'_>, asked: v1::SendMessageRequest) -> Result<v1::SendMessageResponse, Fault> {
     let v1::SendMessageRequest {
@@ -96,61 +94,40 @@ pub(super) async fn mark_read(cx: &Cx<'_>, asked: v1::MarkReadRequest) -> Result
     let proposal = proposals::mark_read(&asked.request_id, &asked.room, asked.seq)?;
     let room = proposal.room;
     let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::There)?;
-    cx.edge.read(cx.session, cx.who.person, room, committed.seq);
+    cx.edge.tell_own(cx.who.person, Some(cx.session), OwnNews::ReadMark { room, seq: committed.seq });
     Ok(v1::MarkReadResponse { seq: committed.seq })
 }
 
 pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
+    let size = fields::page_size(asked.page_size)? as usize;
     if !asked.rooms.is_empty() {
         let unread = unread_of(cx, fields::rooms(&asked.rooms)?).await?;
         return Ok(v1::ListUnreadResponse { unread, next_page_token: String::new() });
     }
-    let start = PageCursor::read(&asked.page_token)?;
-    let ask = |place: PageCursor| async move {
-        let call = ReadUnread { after: place.after_bytes(), limit, rooms: vec![] };
-        read_unread(cx, Target::Ordinal(place.shard), call).await
+    let read = |shard, page_token| async move {
+        let request = v1::ListUnreadRequest { rooms: Vec::new(), page_size: asked.page_size, page_token };
+        let page = cx.read(Target::Ordinal(shard), &request).await?;
+        Ok((page.unread, page.next_page_token))
     };
-    let id = |unread: &UnreadView| convert::room(&unread.room).unwrap_or_default();
-    let (unread, next_page_token) = page::collect(start, cx.edge.directory.shards(), limit as usize, ask, id).await?;
-    Ok(v1::ListUnreadResponse { unread: unread.iter().map(shown).collect(), next_page_token })
+    let (shards, room) = (cx.edge.directory.shards(), |unread: &v1::Unread| unread.room.clone());
+    let (unread, next_page_token) = lists::shard_by_shard(shards, size, &asked.page_token, read, room).await?;
+    Ok(v1::ListUnreadResponse { unread, next_page_token })
 }
 
 /// Counts of these rooms, in this order; each shard is asked once.
 async fn unread_of(cx: &Cx<'_>, rooms: Vec<RoomId>) -> Result<Vec<v1::Unread>, Fault> {
-    let mut by_shard: HashMap<_, Vec<RoomId>> = HashMap::new();
+    let mut by_shard: BTreeMap<_, Vec<RoomId>> = BTreeMap::new();
     for room in &rooms {
         let shard = cx.edge.directory.route(Target::Room(*room)).map(|route| route.shard);
         by_shard.entry(shard).or_default().push(*room);
     }
-    let calls = by_shard.into_values().map(|rooms| async move {
-        let call = ReadUnread { rooms: rooms.iter().map(|room| bytes(*room)).collect(), ..ReadUnread::default() };
-        read_unread(cx, Target::Room(rooms[0]), call).await
+    let reads = by_shard.into_values().map(|rooms| async move {
+        let request =
+            v1::ListUnreadRequest { rooms: rooms.iter().map(RoomId::to_string).collect(), ..Default::default() };
+        cx.read(Target::Room(rooms[0]), &request).await
     });
-    let answers: Vec<_> = stream::iter(calls).buffered(AT_ONCE).try_collect().await?;
-    let counts: HashMap<RoomId, UnreadView> = answers
-        .into_iter()
-        .flat_map(|(unread, _)| unread)
-        .filter_map(|unread| Some((convert::room(&unread.room)?, unread)))
-        .collect();
-    Ok(rooms.iter().filter_map(|room| counts.get(room)).map(shown).collect())
-}
-
-async fn read_unread(cx: &Cx<'_>, target: Target, call: ReadUnread) -> Result<(Vec<UnreadView>, bool), Fault> {
-    match cx.ask(target, Call::ReadUnread(call)).await? {
-        Outcome::Unread(page) => Ok((page.unread, page.more)),
-        _ => Err(wrong_answer()),
-    }
-}
-
-fn shown(unread: &UnreadView) -> v1::Unread {
-    v1::Unread {
-        room: convert::room_text(&unread.room),
-        read_seq: unread.read_seq,
-        head_seq: unread.head_seq,
-        messages: unread.messages,
-        mentions: unread.mention_seqs.len() as u64,
-        thread_messages: unread.thread_messages,
-        mention_seqs: unread.mention_seqs.clone(),
-    }
+    let pages: Vec<_> = stream::iter(reads).buffered(lists::AT_ONCE).try_collect().await?;
+    let counts = pages.into_iter().flat_map(|page| page.unread);
+    let counts: HashMap<String, v1::Unread> = counts.map(|unread| (unread.room.clone(), unread)).collect();
+    Ok(rooms.iter().filter_map(|room| counts.get(&room.to_string()).cloned()).collect())
 }

@@ -1,16 +1,9 @@
-//! Pages over several shards: shard by shard, each ascending by id. A page token is the shard's ordinal and the last
-//! id.
-
-use std::future::Future;
+//! The page token of a call that walks the rooms of one shard after the other: the shard's ordinal and the last room.
 
 use bytes::Bytes;
-use futures_util::{StreamExt, stream};
 use hansard_domain::RoomId;
-use hansard_router_base::reason;
-use hansard_router_base::refuse::{Fault, field};
-
-/// Shards that are asked at once.
-const AT_ONCE: usize = 16;
+use hansard_proto::fields;
+use hansard_router_base::refuse::Fault;
 
 /// Where a page starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -30,7 +23,7 @@ impl PageCursor {
             let after = if after.is_empty() { None } else { Some(after.parse().ok()?) };
             Some(Self { shard: shard.parse().ok()?, after })
         };
-        parsed().ok_or_else(|| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave"))
+        parsed().ok_or_else(|| Fault::from(fields::bad_page_token()))
     }
 
     /// The page token.
@@ -44,69 +37,12 @@ impl PageCursor {
     }
 }
 
-/// Collects a page of at most `size` items. `ask` reads one shard from a place on; `id` names an item. Returns the items
-/// and the next page's token.
-pub(super) async fn collect<T, F>(
-    start: PageCursor,
-    shards: usize,
-    size: usize,
-    ask: impl Fn(PageCursor) -> F,
-    id: impl Fn(&T) -> RoomId,
-) -> Result<(Vec<T>, String), Fault>
-where
-    F: Future<Output = Result<(Vec<T>, bool), Fault>>,
-{
-    let places =
-        (start.shard..shards).map(|shard| PageCursor { shard, after: start.after.filter(|_| shard == start.shard) });
-    let mut answers = stream::iter(places.map(|place| {
-        let answer = ask(place);
-        async move { (place, answer.await) }
-    }))
-    .buffered(AT_ONCE);
-    let mut page: Vec<T> = Vec::new();
-    while let Some((place, answer)) = answers.next().await {
-        let (items, more) = answer?;
-        let left = size - page.len();
-        let cut = more || items.len() > left;
-        page.extend(items.into_iter().take(left));
-        if cut {
-            let after = page.last().map(&id).filter(|_| left > 0).or(place.after);
-            return Ok((page, PageCursor { shard: place.shard, after }.write()));
-        }
-    }
-    Ok((page, String::new()))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn room(number: u8) -> RoomId {
         RoomId::from_bytes([number; 16])
-    }
-
-    #[tokio::test]
-    async fn every_room_is_on_one_page() {
-        let shards: [&[u8]; 4] = [&[1, 3, 5], &[], &[2, 4], &[9]];
-        for size in 1..=8 {
-            let (mut all, mut token) = (Vec::new(), String::new());
-            loop {
-                let ask = |place: PageCursor| async move {
-                    let rest = shards[place.shard].iter().map(|number| room(*number));
-                    let rest: Vec<_> = rest.filter(|room| place.after.is_none_or(|after| *room > after)).collect();
-                    Ok((rest.iter().take(size).copied().collect(), rest.len() > size))
-                };
-                let start = PageCursor::read(&token).unwrap();
-                let (page, next) = collect(start, shards.len(), size, ask, |room| *room).await.unwrap();
-                assert!(page.len() <= size);
-                all.extend(page);
-                token = next;
-                if token.is_empty() {
-                    break;
-                }
-            }
-            assert_eq!(all, [1, 3, 5, 2, 4, 9].map(room), "pages of {size}");
-        }
     }
 
     #[test]

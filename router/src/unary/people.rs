@@ -12,10 +12,10 @@ use hansard_proto::cluster::v1::{
     FindAccounts, PersonView, ReadGroups, ReadPeople, ResolvePerson, ScanMemberships, ScanPeople,
 };
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 use hansard_router_identity::leavers::is_directory;
 use tonic::Code;
@@ -55,7 +55,7 @@ pub(super) async fn resolve(cx: &Cx<'_>, asked: v1::ResolvePersonRequest) -> Res
         answer = named.people.into_iter().next().map(Outcome::Person).map_or(answer, Ok);
     }
     let Outcome::Person(person) = answer.map_err(|fault| match new {
-        Some(Err(bad)) if fault.has_reason(reason::PERSON_UNKNOWN) => bad,
+        Some(Err(bad)) if fault.has_reason(reason::PERSON_UNKNOWN) => bad.into(),
         _ => fault,
     })?
     else {
@@ -108,7 +108,7 @@ pub(super) fn after(token: &str) -> Result<Bytes, Fault> {
         return Ok(Bytes::new());
     }
     let person: Result<PersonId, _> = token.parse();
-    let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let wrong = |_| Fault::from(fields::bad_page_token());
     person.map(bytes).map_err(wrong)
 }
 
@@ -124,7 +124,7 @@ fn behind(last: &Bytes, shown: &[PersonView]) -> String {
 
 /// A page token of a search.
 fn place(token: &str) -> Result<Bytes, Fault> {
-    let bad = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let bad = |_| Fault::from(fields::bad_page_token());
     HEXLOWER.decode(token.as_bytes()).map(Into::into).map_err(bad)
 }
 

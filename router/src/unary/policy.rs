@@ -13,10 +13,10 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::read_policy::About;
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
-use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
+use hansard_router_base::refuse::{Fault, wrong_answer};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
@@ -243,7 +243,7 @@ pub(super) async fn list_contacts(
     let after = match asked.page_token.split_once('.') {
         None if asked.page_token.is_empty() => Vec::new(),
         Some((one, other)) => [people::after(one)?, people::after(other)?].to_vec(),
-        None => return Err(field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave")),
+        None => return Err(Fault::from(fields::bad_page_token())),
     };
     let first = after.is_empty();
     let page = ask_policy(cx, About::Contacts(wire::ScanContacts { all, after, limit })).await?;

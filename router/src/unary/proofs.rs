@@ -6,10 +6,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::{bytes, timestamp};
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 
 use super::Cx;
@@ -38,7 +38,7 @@ pub(super) async fn hashes(
 
 /// The entry of the cluster's own record at which a page begins.
 fn index_of(token: &str) -> Result<u64, Fault> {
-    let wrong = |_| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let wrong = |_| Fault::from(fields::bad_page_token());
     if token.is_empty() { Ok(0) } else { token.parse().map_err(wrong) }
 }
 

@@ -4,10 +4,10 @@ use hansard_domain::GroupId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, Listed, RetentionTarget, read_least};
 use hansard_proto::cluster::v1 as wire;
+use hansard_proto::fields;
 use hansard_proto::{status as errors, v1};
 use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use tonic::Code;
 
 use super::Cx;

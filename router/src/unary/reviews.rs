@@ -7,10 +7,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 
 use super::{Cx, audit_reads};
@@ -54,7 +54,7 @@ fn place(token: &str) -> Result<(usize, u64), Fault> {
         return Ok((0, 0));
     }
     let parsed = token.split_once('.').and_then(|(shard, after)| Some((shard.parse().ok()?, after.parse().ok()?)));
-    parsed.ok_or_else(|| field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave"))
+    parsed.ok_or_else(|| Fault::from(fields::bad_page_token()))
 }
 
 fn shown(view: &wire::ReviewView) -> Result<v1::ReviewItem, Fault> {

@@ -1,22 +1,21 @@
 //! `RoomService`.
 
 use bytes::Bytes;
-use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::{Action, ClusterId, Content, Kind, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::cluster::v1::{Claim, ReadPeople, ReadRoom, ScanMembers, ScanRooms};
+use hansard_proto::cluster::v1::{Claim, ReadPeople};
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
+use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::requests::proposal::Proposal;
-use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::page::{self, PageCursor};
-use super::{Cx, people};
+use super::Cx;
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
 const CLAIM_DIRECT: u32 = 1_001;
@@ -59,44 +58,8 @@ pub(super) async fn open_direct(
     let room = place(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer)).await?;
     let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
     cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
-    cx.edge.added(peer, room);
+    cx.edge.tell_own(peer, None, OwnNews::Added { room });
     Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
-}
-
-pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetRoomRequest) -> Result<v1::GetRoomResponse, Fault> {
-    let room = fields::room(&asked.room)?;
-    Ok(v1::GetRoomResponse { room: view(cx, room).await? })
-}
-
-pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListRoomsRequest) -> Result<v1::ListRoomsResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
-    let start = PageCursor::read(&asked.page_token)?;
-    let (public, invited) = match v1::RoomFilter::try_from(asked.filter) {
-        Ok(filter) => (filter == v1::RoomFilter::Public, filter == v1::RoomFilter::Invited),
-        Err(_) => return Err(field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones")),
-    };
-    let ask = |place: PageCursor| async move {
-        let (mut after, mut limit) = (place.after_bytes(), limit);
-        loop {
-            let call = Call::ScanRooms(ScanRooms { public, invited, after, limit });
-            match cx.ask(Target::Ordinal(place.shard), call).await? {
-                // A node of the first feature level, where nobody is invited, does not know this filter.
-                Outcome::Rooms(page) if invited && page.rooms.iter().any(|room| room.invited == 0) => {
-                    return Ok((Vec::new(), false));
-                }
-                // Every room on a page may be hidden from the caller.
-                Outcome::Rooms(page) if page.rooms.is_empty() && page.more => {
-                    // Use the largest page size, so that skipping hidden rooms takes few calls.
-                    (after, limit) = (page.last, MAX_PAGE as u32);
-                }
-                Outcome::Rooms(page) => return Ok((page.rooms, page.more)),
-                _ => return Err(wrong_answer()),
-            }
-        }
-    };
-    let id = |room: &hansard_proto::cluster::v1::RoomView| convert::room(&room.room).unwrap_or_default();
-    let (rooms, next_page_token) = page::collect(start, cx.edge.directory.shards(), limit as usize, ask, id).await?;
-    Ok(v1::ListRoomsResponse { rooms: rooms.iter().map(convert::room_view).collect(), next_page_token })
 }
 
 pub(super) async fn leave(cx: &Cx<'_>, asked: v1::LeaveRoomRequest) -> Result<v1::LeaveRoomResponse, Fault> {
@@ -105,7 +68,7 @@ pub(super) async fn leave(cx: &Cx<'_>, asked: v1::LeaveRoomRequest) -> Result<v1
     if let (Some(commit), Ok(Some(view))) = (&commit, view(cx, fields::room(&asked.room)?).await)
         && view.hidden
     {
-        cx.edge.left(cx.who.person, fields::room(&asked.room)?, commit.seq);
+        cx.edge.tell_own(cx.who.person, None, OwnNews::Left { room: fields::room(&asked.room)?, seq: commit.seq });
     }
     Ok(v1::LeaveRoomResponse { commit })
 }
@@ -116,7 +79,7 @@ pub(super) async fn invite(cx: &Cx<'_>, asked: v1::InviteMemberRequest) -> Resul
     exists(cx, person).await?;
     let action = |room| Action::Invite { room, person, role };
     let commit = change(cx, &asked.request_id, &asked.room, action, Bytes::new()).await?;
-    cx.edge.added(person, fields::room(&asked.room)?);
+    cx.edge.tell_own(person, None, OwnNews::Added { room: fields::room(&asked.room)? });
     Ok(v1::InviteMemberResponse { commit })
 }
 
@@ -125,23 +88,8 @@ pub(super) async fn set_notify(
     asked: v1::SetRoomNotifyRequest,
 ) -> Result<v1::SetRoomNotifyResponse, Fault> {
     cx.commit(super::changes::set_notify(&asked)?).await?;
+    cx.changed(v1::OwnState::RoomNotify, Some(fields::room(&asked.room)?));
     Ok(v1::SetRoomNotifyResponse {})
-}
-
-pub(super) async fn list_members(cx: &Cx<'_>, asked: v1::ListMembersRequest) -> Result<v1::ListMembersResponse, Fault> {
-    let room = fields::room(&asked.room)?;
-    let limit = fields::page_size(asked.page_size)?;
-    let after = people::after(&asked.page_token)?;
-    let call = Call::ScanMembers(ScanMembers { room: bytes(room), after, limit });
-    let Outcome::Members(page) = cx.ask(Target::Room(room), call).await? else { return Err(wrong_answer()) };
-    let members = page.members.iter().map(|member| v1::Member {
-        person: convert::person_text(&member.person),
-        role: i32::try_from(member.role).unwrap_or(0),
-        since_seq: member.since_seq,
-    });
-    let members: Vec<v1::Member> = members.collect();
-    let last = members.last().filter(|_| page.more).map(|member| member.person.clone());
-    Ok(v1::ListMembersResponse { next_page_token: last.unwrap_or_default(), members })
 }
 
 async fn change(
@@ -191,8 +139,5 @@ async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {
 }
 
 async fn view(cx: &Cx<'_>, room: RoomId) -> Result<Option<v1::Room>, Fault> {
-    match cx.ask(Target::Room(room), Call::ReadRoom(ReadRoom { room: bytes(room) })).await? {
-        Outcome::Room(view) => Ok(Some(convert::room_view(&view))),
-        _ => Err(wrong_answer()),
-    }
+    Ok(cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?.room)
 }

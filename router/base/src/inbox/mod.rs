@@ -13,6 +13,7 @@ use tokio::sync::Notify;
 pub use outcome::{CallResult, Lost, ProposalOutcome};
 
 use crate::limits::INBOX_SIGNALS;
+use crate::own_news::OwnNews;
 
 /// An event that is not stored, and may be dropped when the client is slow.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -33,38 +34,29 @@ pub enum SoftEvent {
         /// When an answer can be had, seconds since 1970; 0 if not said.
         answer_at_s: i64,
     },
-    /// The person's own read mark.
-    ReadMark {
-        /// Where.
-        room: RoomId,
-        /// All up to here is read.
-        seq: u64,
-    },
-    /// The person has left a room that stays theirs.
-    Left {
-        /// Which.
-        room: RoomId,
-    },
+    /// Something of the person's own has changed.
+    Own(OwnNews),
 }
 
 impl SoftEvent {
     /// Whether this event supersedes the earlier event `before`.
     fn replaces(&self, before: &Self) -> bool {
         match (self, before) {
-            (Self::Typing { .. } | Self::Left { .. }, before) => self == before,
             (Self::Presence { person, .. }, Self::Presence { person: before, .. }) => person == before,
-            (Self::ReadMark { room, .. }, Self::ReadMark { room: before, .. }) => room == before,
-            _ => false,
+            (Self::Own(OwnNews::ReadMark { room, .. }), Self::Own(OwnNews::ReadMark { room: before, .. })) => {
+                room == before
+            }
+            _ => self == before,
         }
     }
 
     /// Priority when the inbox overflows; the lowest is dropped first. Typing is short-lived and presence changes
-    /// again, but read marks and room departures are never resent.
+    /// again, but own news are never resent.
     fn rank(&self) -> u8 {
         match self {
             Self::Typing { .. } => 0,
             Self::Presence { .. } => 1,
-            Self::ReadMark { .. } | Self::Left { .. } => 2,
+            Self::Own(_) => 2,
         }
     }
 }
@@ -191,12 +183,13 @@ mod tests {
             inbox.soft(presence(1, n));
             inbox.soft(presence(2, n));
             inbox.soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
-            inbox.soft(SoftEvent::ReadMark { room: ROOM, seq: n as u64 });
+            inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: n as u64 }));
             inbox.news(ROOM);
             let left = inbox.take_but_soft();
             assert!(left.soft.is_empty() && left.news == [ROOM], "only soft state waits");
         }
-        let last = [presence(1, 1_000), presence(2, 1_000), SoftEvent::ReadMark { room: ROOM, seq: 1_000 }];
+        let last =
+            [presence(1, 1_000), presence(2, 1_000), SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: 1_000 })];
         assert_eq!(inbox.take().soft, last);
         assert!(inbox.take().soft.is_empty());
     }
@@ -214,7 +207,7 @@ mod tests {
     #[test]
     fn typing_and_presence_displace_no_read_marks() {
         let inbox = Inbox::new(1);
-        let mark = |room: u8| SoftEvent::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 };
+        let mark = |room: u8| SoftEvent::Own(OwnNews::ReadMark { room: RoomId::from_bytes([room; 16]), seq: 1 });
         let bound = u8::try_from(INBOX_SIGNALS).unwrap();
         (0..bound - 1).for_each(|room| inbox.soft(mark(room)));
         (0..=u8::MAX).for_each(|person| inbox.soft(presence(person, 0)));

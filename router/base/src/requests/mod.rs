@@ -1,6 +1,4 @@
-//! Validates the fields of client requests, and turns requests for changes into proposals.
+//! Turns client requests for changes into proposals.
 
-pub mod fields;
 pub mod proposal;
 pub mod proposals;
-pub mod visible;

@@ -3,11 +3,11 @@
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_MENTION_GROUPS, MAX_MENTIONS};
 use hansard_domain::{Action, Content};
+use hansard_proto::fields;
 use hansard_proto::hot::SendFrame;
 use hansard_proto::v1::Send;
 
 use crate::refuse::Fault;
-use crate::requests::fields;
 use crate::requests::proposal::Proposal;
 
 /// Builds the proposal for a plain send frame; `None` if its text is invalid.

@@ -11,10 +11,12 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{self as wire, LinkHello, LinkRequest, NodeCall, NodeReply};
 use hansard_proto::hot::ProposeCall;
+use hansard_proto::methods::PUBLIC_READS;
 use hansard_proto::{convert, status};
 use prost::Message;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+use tonic::Code;
 
 use super::batch::{Batches, Item};
 use super::caller::{Answers, Caller};
@@ -22,6 +24,7 @@ use super::waiting::{Waiting, WaitingCalls};
 use super::window::{QueuedCall, Window};
 use crate::conn_id::ConnId;
 use crate::inbox::{CallResult, Lost};
+use crate::reason;
 use crate::requests::proposal::Committed;
 
 /// An open link to one node.
@@ -62,6 +65,10 @@ impl Conn {
                 // The node is of the first feature level, and so is the cluster.
                 None => return Ok(Outcome::Status(status::from_refusal(Refusal::LevelTooLow))),
             }
+        }
+        if self.protocol < PUBLIC_READS && matches!(call.call, Some(Call::Read(_))) {
+            let text = "the node is of a release that answers no public requests";
+            return Ok(Outcome::Status(status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, text)));
         }
         let (caller, answered) = oneshot::channel();
         let waiting = Waiting { shard, deadline, caller: Caller::Call(caller), lane: None };

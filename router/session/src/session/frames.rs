@@ -1,20 +1,23 @@
 //! Handles each kind of frame that an open session receives.
 
+use hansard_domain::RoomId;
 use hansard_domain::limits::{MAX_FOLLOWS, MAX_HELLO_CURSORS};
 use hansard_proto::FrameIds;
+use hansard_proto::fields;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{
-    Availability, Call, Follow, Hello, Pong, Presence, ReadMark, Refusal, Reply, Send, SetPresence, SetReadMark,
-    Typing, reply,
+    Availability, Call, Follow, Hello, OwnChange, Pong, Presence, ReadMark, Refusal, Reply, Send, SetPresence,
+    SetReadMark, Typing, reply,
 };
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{MAX_AGENT_BYTES, MAX_CALLS, MAX_SENDS, MAX_TOKEN_BYTES};
+use hansard_router_base::own_news::{OwnNews, ROOM_CREATED_SEQ};
 use hansard_router_base::refuse::{Fault, field, overloaded, too_long, unauthenticated};
 use hansard_router_base::requests::proposal::Proposal;
-use hansard_router_base::requests::{fields, proposals};
+use hansard_router_base::requests::proposals;
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
@@ -47,13 +50,13 @@ impl Open {
             RequestFrame::Follow(follow) => self.follow(follow, out),
             RequestFrame::Unfollow(unfollow) => match fields::room(&unfollow.room) {
                 Ok(room) => self.follows.stop(room, out),
-                Err(fault) => refused("", &unfollow.room, fault, out),
+                Err(fault) => refused("", &unfollow.room, fault.into(), out),
             },
             RequestFrame::Typing(typing) => match fields::room(&typing.room) {
                 // Only those who may read a room may type there; a follow that is live shows it.
                 Ok(room) if self.follows.is_live(room) => out.push(Effect::Typing(room)),
                 Ok(_) => {}
-                Err(fault) => refused("", &typing.room, fault, out),
+                Err(fault) => refused("", &typing.room, fault.into(), out),
             },
             RequestFrame::Presence(presence) => set_presence(&presence, out),
             RequestFrame::Ping(ping) => out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce })))),
@@ -65,7 +68,7 @@ impl Open {
     pub(super) fn follow(&mut self, follow: Follow, out: &mut Vec<Effect>) {
         let room = match fields::room(&follow.room) {
             Ok(room) => room,
-            Err(fault) => return refused("", &follow.room, fault, out),
+            Err(fault) => return refused("", &follow.room, fault.into(), out),
         };
         if !self.follows.start(room, follow.after_seq, follow.from_now, out) {
             let text = format!("a session follows at most {MAX_FOLLOWS} rooms; unfollow some, or open another session");
@@ -78,6 +81,7 @@ impl Open {
     /// The frame for soft state, if this session is to see it.
     pub(super) fn soft(&self, soft: SoftEvent) -> Option<Frame> {
         let own = self.admission.principal.person;
+        let mark = |room: RoomId, seq| Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq }));
         match soft {
             SoftEvent::Typing { room, person } => (person != own && self.follows.is_live(room))
                 .then(|| Frame::Typing(Typing { room: room.to_string(), person: person.to_string() })),
@@ -86,8 +90,13 @@ impl Open {
                 availability,
                 answer_at: (answer_at_s != 0).then(|| convert::timestamp_s(answer_at_s)),
             })),
-            SoftEvent::ReadMark { room, seq } => Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq })),
-            SoftEvent::Left { .. } => None,
+            SoftEvent::Own(OwnNews::ReadMark { room, seq }) => mark(room, seq),
+            SoftEvent::Own(OwnNews::Added { room }) => mark(room, ROOM_CREATED_SEQ),
+            SoftEvent::Own(OwnNews::Left { .. }) => None,
+            SoftEvent::Own(OwnNews::Changed { state, room }) => Some(Frame::OwnChange(OwnChange {
+                state: state.into(),
+                room: room.map(|room| room.to_string()).unwrap_or_default(),
+            })),
         }
     }
 

@@ -24,14 +24,15 @@ use std::time::Duration;
 
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::FrameIds;
+use hansard_proto::fields;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{self, ConnectRequest, Refusal, Reply, Welcome, connect_request, reply};
 use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
+use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::Pace;
-use hansard_router_base::requests::fields;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::{convert, reason, refuse};
 use hansard_runtime::bucket::Bucket;
@@ -229,7 +230,7 @@ impl Session {
     /// Soft state came.
     pub fn on_soft(&mut self, soft: SoftEvent, out: &mut Vec<Effect>) {
         let State::Open(open) = &mut self.state else { return };
-        if let SoftEvent::Left { room } = soft {
+        if let SoftEvent::Own(OwnNews::Left { room, .. }) = soft {
             open.follows.left(room, out);
         } else if let Some(frame) = open.soft(soft) {
             out.push(Effect::Send(Box::new(frame)));

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::time::Duration;
 
 use hansard_domain::RoomId;
+use hansard_proto::fields;
 use hansard_proto::v1::connect_request::Frame;
-use hansard_router_base::requests::fields;
 use tokio::time::Instant;
 
 /// Minimum time between attempts to take from the rate limit, so that wakeups cost less than the follows they start.

@@ -9,15 +9,15 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::{FindAccounts, ScanMemberships, Search};
 use hansard_proto::convert::bytes;
+use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
-use hansard_router_base::requests::fields;
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
 use self::text::{Now, Typed};
-use super::{Cx, people, rooms};
+use super::{Cx, Serve, people};
 
 /// Maximum number of people that one name may match.
 const NAMESAKES: u32 = 20;
@@ -88,7 +88,7 @@ async fn search(cx: &Cx<'_>, asked: v1::SearchMessagesRequest, own: bool) -> Res
         Err(_) => return Err(field(reason::INVALID_ARGUMENT, "order", "`order` is none of the known ones")),
     };
     let token = HEXLOWER.decode(asked.page_token.as_bytes()).ok().filter(|token| token.len() <= TOKEN);
-    let bad_token = || field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave");
+    let bad_token = || Fault::from(fields::bad_page_token());
     let after = token.ok_or_else(bad_token)?.into();
     let typed = text::read(&asked.text, Now { now_us: cx.edge.clock.now_us(), offset_minutes })?;
 
@@ -213,7 +213,7 @@ async fn own_rooms(cx: &Cx<'_>) -> Result<Vec<(String, RoomId)>, Fault> {
     let (mut own, mut page_token) = (Vec::new(), String::new());
     loop {
         let asked = v1::ListRoomsRequest { page_size: MAX_PAGE as i32, page_token, ..v1::ListRoomsRequest::default() };
-        let page = rooms::list(cx, asked).await?;
+        let page = asked.serve(cx).await?;
         own.extend(page.rooms.iter().filter_map(|room| Some((room.name.to_lowercase(), room.id.parse().ok()?))));
         page_token = page.next_page_token;
         if page_token.is_empty() {

@@ -1,18 +1,83 @@
 //! Validates the fields of requests. Each error names the field and says what is expected.
 
+use std::fmt;
+use std::str::FromStr;
+
 use hansard_domain::limits::{
     DEFAULT_PAGE, MAX_NAME_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_REACTION_BYTES, MAX_REASON_BYTES, MAX_STALENESS_MS,
     MAX_SUBJECT_BYTES, MAX_TEXT_BYTES, MAX_TOPIC_BYTES,
 };
 use hansard_domain::{PersonId, RequestId, Role, RoomId};
-use hansard_proto::v1;
 use prost_types::Duration;
+use tonic::Code;
 
-use crate::reason;
-use crate::refuse::{Fault, field, too_long};
-use crate::requests::visible::is_visible;
+use crate::rpc::Status;
+use crate::visible::is_visible;
+use crate::{reason, status, v1};
 
-type Checked<T> = Result<T, Fault>;
+/// A field of a request breaks a rule.
+#[derive(Debug, Clone, PartialEq)]
+pub struct InvalidField(Status);
+
+impl From<InvalidField> for Status {
+    fn from(invalid: InvalidField) -> Self {
+        invalid.0
+    }
+}
+
+type Checked<T> = Result<T, InvalidField>;
+
+/// Builds the error for the field `name`.
+pub fn field(reason: &str, name: &str, message: impl Into<String>) -> InvalidField {
+    InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, [("field", name.to_owned())]))
+}
+
+/// Builds the error for a field that is longer than `limit` (of `unit`).
+pub fn too_long(reason: &str, name: &str, found: usize, limit: usize, unit: &str) -> InvalidField {
+    let metadata = [("field", name.to_owned()), ("limit", limit.to_string()), ("found", found.to_string())];
+    let message = format!("`{name}` has {found} {unit}; at most {limit} are taken");
+    InvalidField(status::with_metadata(Code::InvalidArgument, reason, message, metadata))
+}
+
+/// Whether a status was an [`InvalidField`].
+pub fn is_invalid_field(status: &Status) -> bool {
+    status::code_of(status) == Code::InvalidArgument
+        && status::info_of(status).is_some_and(|info| info.metadata.contains_key("field"))
+}
+
+/// The error for a page token that cannot be read.
+pub fn bad_page_token() -> InvalidField {
+    field(reason::BAD_PAGE, "page_token", "`page_token` is none that a page before gave")
+}
+
+/// Parses a page token; `None` for the empty one, which asks for the first page.
+pub fn page_token<T: FromStr>(token: &str) -> Checked<Option<T>> {
+    (!token.is_empty()).then(|| token.parse().map_err(|_| bad_page_token())).transpose()
+}
+
+/// A position in a list that runs from the newest item to the oldest over all rooms; as text it is a page token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct TimePosition {
+    /// The item's time, microseconds UTC, which no other item of its room has.
+    pub time_us: i64,
+    /// The item's room.
+    pub room: RoomId,
+}
+
+impl fmt::Display for TimePosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.time_us, self.room)
+    }
+}
+
+impl FromStr for TimePosition {
+    type Err = InvalidField;
+
+    fn from_str(token: &str) -> Checked<Self> {
+        let parsed = |(time, room): (&str, &str)| Some(Self { time_us: time.parse().ok()?, room: room.parse().ok()? });
+        token.split_once('.').and_then(parsed).ok_or_else(bad_page_token)
+    }
+}
 
 /// A room's id.
 pub fn room(text: &str) -> Checked<RoomId> {
@@ -211,13 +276,11 @@ fn bounded<'a>(reason: &str, name: &str, text: &'a str, limit: usize) -> Checked
 
 #[cfg(test)]
 mod tests {
-    use hansard_proto::status;
-
     use super::*;
 
     #[track_caller]
     fn refused<T: std::fmt::Debug>(result: Checked<T>, reason: &str, name: &str) {
-        let status = result.unwrap_err().into_status();
+        let status = Status::from(result.unwrap_err());
         let info = status::info_of(&status).unwrap();
         assert_eq!((info.reason.as_str(), info.metadata["field"].as_str()), (reason, name));
         assert_eq!(status::code_of(&status), tonic::Code::InvalidArgument);
@@ -251,6 +314,16 @@ mod tests {
         refused(ids("mentions", &twice, 2), "TOO_MANY_ITEMS", "mentions");
         refused(ids("mentions", &["bob".to_owned()], 2), "BAD_ID", "mentions");
         refused(people("ids", &vec!["00".repeat(16); 1_001]), "TOO_MANY_ITEMS", "ids");
+    }
+
+    #[test]
+    fn page_tokens_are_read_or_refused() {
+        let position = TimePosition { time_us: 7, room: RoomId::from_bytes([1; 16]) };
+        assert_eq!(page_token(&position.to_string()), Ok(Some(position)));
+        assert_eq!(page_token::<TimePosition>(""), Ok(None));
+        for bad in ["x", "1", "1.x", ".", "-"] {
+            refused(page_token::<TimePosition>(bad), "BAD_PAGE", "page_token");
+        }
     }
 
     #[test]

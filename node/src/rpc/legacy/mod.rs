@@ -1,0 +1,25 @@
+//! Answers the calls by which routers of the releases up to 0.2 read what is now read by public requests. This folder
+//! goes with the release after 0.3.
+
+mod rooms;
+
+use hansard_proto::{
+    cluster::v1::{node_call::Call, node_reply::Outcome},
+    rpc::Status,
+};
+
+use super::reads::ReadContext;
+
+/// `None` if the call is none of these.
+pub(super) async fn answer(cx: &ReadContext<'_>, call: &Call) -> Result<Option<Outcome>, Status> {
+    Ok(Some(match call {
+        Call::ReadRoom(wanted) => Outcome::Room(rooms::get(cx, wanted).await?),
+        Call::ScanRooms(wanted) => Outcome::Rooms(rooms::list(cx, wanted).await?),
+        Call::ScanMembers(wanted) => Outcome::Members(rooms::members(cx, wanted).await?),
+        Call::ReadUnread(wanted) => Outcome::Unread(rooms::unread(cx, wanted).await?),
+        Call::ReadThread(wanted) => Outcome::Thread(rooms::thread(cx, wanted).await?),
+        Call::ReadPins(wanted) => Outcome::Pins(rooms::pins(cx, wanted).await?),
+        Call::ReadMentions(wanted) => Outcome::Mentions(rooms::mentions(cx, wanted).await?),
+        _ => return Ok(None),
+    }))
+}

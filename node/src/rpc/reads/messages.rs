@@ -1,0 +1,98 @@
+//! The reads of `MessageService`. History is not among them: sessions catch up by the same call, which is hot.
+
+use hansard_domain::{
+    limits::MAX_PAGE_BYTES,
+    read::{self, HistoryRequest, Listing},
+};
+use hansard_proto::{
+    convert::timestamp,
+    fields::{self, TimePosition},
+    rpc::Status,
+    v1,
+};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, event, next_token};
+
+impl Read for v1::ListUnreadRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListUnreadResponse, Status> {
+        let (rooms, size) = (fields::rooms(&self.rooms)?, fields::page_size(self.page_size)? as usize);
+        let (person, after) = (cx.who.person, fields::page_token(&self.page_token)?);
+        if cx.is_ownerless {
+            return Ok(v1::ListUnreadResponse::default());
+        }
+        let look = move |rows: &ShardRows| {
+            if rooms.is_empty() {
+                return read::unread_all(rows, person, after, size);
+            }
+            Ok(Listing { items: read::unread(rows, person, &rooms)?, more: false })
+        };
+        let Listing { items, more } = cx.rows(look).await?;
+        let next_page_token = next_token(&items, more, |unread| unread.room.to_string());
+        let unread = items.into_iter().map(|unread| v1::Unread {
+            room: unread.room.to_string(),
+            read_seq: unread.read,
+            head_seq: unread.head,
+            messages: unread.messages,
+            mentions: unread.mentions.len() as u64,
+            thread_messages: unread.thread_messages,
+            mention_seqs: unread.mentions,
+        });
+        Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token })
+    }
+}
+
+impl Read for v1::ListThreadRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListThreadResponse, Status> {
+        let (person, room, root) = (cx.who.person, fields::room(&self.room)?, fields::seq("root_seq", self.root_seq)?);
+        let (limit, after, before) = (fields::page_size(self.page_size)? as usize, self.after_seq, self.before_seq);
+        fields::one_way(after, before)?;
+        let request = HistoryRequest { after, before, limit, limit_bytes: MAX_PAGE_BYTES, from_now: false };
+        let page = cx.room(room, move |rows| read::thread(rows, person, room, root, &request)).await?;
+        let count = |read::Reaction { reaction, count, own }| v1::ReactionCount { reaction, people: count, own };
+        let reactions = |of: read::Reactions| v1::MessageReactions {
+            seq: of.seq,
+            counts: of.kinds.into_iter().map(count).collect(),
+        };
+        Ok(v1::ListThreadResponse {
+            events: page.entries.iter().map(|entry| event(room, entry)).collect(),
+            from_seq: page.from,
+            to_seq: page.to,
+            head_seq: page.head,
+            reactions: page.reactions.into_iter().map(reactions).collect(),
+            thread: page.thread.map(|of| v1::Thread {
+                seq: of.seq,
+                replies: of.replies,
+                last_seq: of.last,
+                last_time: (of.last > 0).then(|| timestamp(of.last_us)),
+                people: of.people.iter().map(ToString::to_string).collect(),
+                unread: of.unread,
+            }),
+        })
+    }
+}
+
+impl Read for v1::ListPinsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPinsResponse, Status> {
+        let (person, room) = (cx.who.person, fields::room(&self.room)?);
+        let pins = cx.room(room, move |rows| read::pins(rows, person, room)).await?;
+        Ok(v1::ListPinsResponse { events: pins.iter().map(|entry| event(room, entry)).collect() })
+    }
+}
+
+impl Read for v1::ListMentionsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListMentionsResponse, Status> {
+        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let before = fields::page_token(&self.page_token)?.map(|TimePosition { time_us, room }| (time_us, room));
+        let Listing { items, more } = cx.rows(move |rows| read::mentions(rows, person, before, size)).await?;
+        let next_page_token =
+            next_token(&items, more, |last| TimePosition { time_us: last.told_us, room: last.room }.to_string());
+        let mentions = items.iter().map(|mention| v1::Mention {
+            room: mention.room.to_string(),
+            event: Some(event(mention.room, &mention.entry)),
+            unread: mention.unread,
+            time: Some(timestamp(mention.told_us)),
+        });
+        Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token })
+    }
+}

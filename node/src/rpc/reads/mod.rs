@@ -1,0 +1,119 @@
+//! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
+
+mod messages;
+mod rooms;
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hansard_domain::{Entry, Refusal, RoomId, meta::MetaView};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert,
+    methods::{Method, Unary},
+    reason,
+    rpc::Status,
+    status, v1, with_methods,
+};
+use hansard_storage::{ShardRows, StoreError};
+use prost::Message;
+use tonic::Code;
+
+use super::calls::{self, Principal};
+use crate::{error::invalid, shard::ShardHandle, state::Node};
+
+/// A public request that nodes answer.
+pub(super) trait Read: Unary {
+    /// Validates the request, and answers it for the shard that the call is addressed to. A list's page tokens are that
+    /// shard's own: the router joins the shards.
+    fn read(self, cx: &ReadContext<'_>) -> impl Future<Output = Result<Self::Response, Status>> + Send;
+}
+
+/// The caller of a read, and the shard that it is for.
+pub(super) struct ReadContext<'a> {
+    pub(super) node: &'a Arc<Node>,
+    pub(super) view: &'a MetaView,
+    pub(super) call: &'a wire::NodeCall,
+    pub(super) who: Principal,
+    /// The caller is a bot whose owner has left.
+    pub(super) is_ownerless: bool,
+}
+
+impl ReadContext<'_> {
+    /// The shard of rooms that the call is addressed to.
+    pub(super) fn shard(&self) -> Result<ShardHandle, Status> {
+        calls::addressed(self.node, self.view, self.call)
+    }
+
+    /// Reads the shard's rows as a quorum has confirmed them.
+    pub(super) async fn rows<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        calls::read(&self.shard()?, move |rows| read(rows).map(Ok)).await
+    }
+
+    /// Reads the rows of one room. A public room of people whom the rule book keeps apart from the caller does not exist
+    /// for that caller.
+    pub(super) async fn room<T: Send + 'static>(
+        &self,
+        room: RoomId,
+        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        let (shard, person) = (self.shard()?, self.who.person);
+        let rules = shard.clone();
+        let shown = move |rows: &ShardRows| {
+            if rules.shows(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
+        };
+        calls::read(&shard, shown).await
+    }
+}
+
+macro_rules! placed {
+    (Router, $request:ident, $cx:ident, $read:ident) => {
+        Err(unknown(&$read.method))
+    };
+    ($place:ident, $request:ident, $cx:ident, $read:ident) => {
+        Box::pin(decode_and_read::<v1::$request>($cx, $read.request.clone())).await
+    };
+}
+
+macro_rules! dispatch {
+    ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
+        /// Returns the public response, encoded.
+        pub(super) async fn answer(cx: &ReadContext<'_>, read: &wire::Read) -> Result<Bytes, Status> {
+            if cx.is_ownerless && Method::find(&read.method).is_some_and(|method| method.flags.texts) {
+                return Err(status::from_refusal(Refusal::OwnerGone));
+            }
+            match read.method.as_str() {
+                $(v1::$request::PATH => placed!($place, $request, cx, read),)*
+                later => Err(unknown(later)),
+            }
+        }
+    };
+}
+
+with_methods!(dispatch);
+
+async fn decode_and_read<M: Read>(cx: &ReadContext<'_>, request: Bytes) -> Result<Bytes, Status> {
+    let request = M::decode(request).map_err(|error| invalid(format!("this is no request of {}: {error}", M::PATH)))?;
+    Ok(request.read(cx).await?.encode_to_vec().into())
+}
+
+fn unknown(method: &str) -> Status {
+    status::new(Code::Unimplemented, reason::METHOD_UNKNOWN, format!("this node does not answer {method}"))
+}
+
+/// An entry as clients see it. One that cannot be read keeps its place and says nothing.
+fn event(room: RoomId, entry: &Entry) -> v1::Event {
+    convert::event(room, entry).unwrap_or_else(|error| {
+        tracing::error!(%error, seq = entry.seq, "an entry cannot be read");
+        let time = Some(convert::timestamp(entry.time_us));
+        v1::Event { room: room.to_string(), seq: entry.seq, time, ..v1::Event::default() }
+    })
+}
+
+/// The token of the page after these items; empty if there is none.
+fn next_token<T>(items: &[T], more: bool, token_after: impl Fn(&T) -> String) -> String {
+    items.last().filter(|_| more).map(token_after).unwrap_or_default()
+}

@@ -1,0 +1,106 @@
+//! The reads of `RoomService`.
+
+use hansard_domain::{
+    Refusal, RoomId,
+    limits::MAX_PAGE,
+    read::{self, RoomFilter, RoomView},
+};
+use hansard_proto::{convert::timestamp, fields, reason, rpc::Status, v1};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{Read, ReadContext, next_token};
+use crate::shard::ShardHandle;
+
+/// A room as the caller sees it. A bot without an owner needs its name to post there, but reads no topic.
+fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: bool) -> Result<v1::Room, StoreError> {
+    Ok(v1::Room {
+        id: view.room.to_string(),
+        name: view.name,
+        topic: if is_ownerless { String::new() } else { view.topic },
+        visibility: view.visibility.number().into(),
+        head_seq: view.head,
+        created: Some(timestamp(view.created_us)),
+        members: view.members,
+        role: view.role.map_or(0, |role| role.number().into()),
+        peer: view.peer.map(|peer| peer.to_string()).unwrap_or_default(),
+        hidden: view.hidden,
+        invited: view.invited.map_or(0, |role| role.number().into()),
+        closed: view.closed,
+        notify: view.notify.map_or(0, |notify| notify.number().into()),
+        outside: shard.has_outsiders(rows, view.room)?,
+    })
+}
+
+impl Read for v1::GetRoomRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetRoomResponse, Status> {
+        let (id, shard, person, is_ownerless) =
+            (fields::room(&self.room)?, cx.shard()?, cx.who.person, cx.is_ownerless);
+        let look = move |rows: &ShardRows| match read::room_view(rows, person, id)? {
+            // How the room stands now is hidden from former members, too.
+            _ if !shard.shows(rows, person, id, true)? => Ok(Err(Refusal::RoomUnknown)),
+            Ok(view) => room(&shard, rows, view, is_ownerless).map(Ok),
+            Err(refusal) => Ok(Err(refusal)),
+        };
+        Ok(v1::GetRoomResponse { room: Some(cx.room(id, look).await?) })
+    }
+}
+
+impl Read for v1::ListRoomsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListRoomsResponse, Status> {
+        let size = fields::page_size(self.page_size)? as usize;
+        let mut after: Option<RoomId> = fields::page_token(&self.page_token)?;
+        let filter = match v1::RoomFilter::try_from(self.filter) {
+            Ok(v1::RoomFilter::Invited) => RoomFilter::Invited,
+            Ok(v1::RoomFilter::Public) => RoomFilter::Public,
+            Ok(_) => RoomFilter::Joined,
+            Err(_) => Err(fields::field(reason::INVALID_ARGUMENT, "filter", "`filter` is none of the known ones"))?,
+        };
+        let (person, is_ownerless, mut scanned) = (cx.who.person, cx.is_ownerless, size);
+        loop {
+            let shard = cx.shard()?;
+            let look = move |rows: &ShardRows| {
+                let listing = read::list_rooms(rows, person, filter, after, scanned)?;
+                let last = listing.items.last().filter(|_| listing.more).map(|view| view.room);
+                let mut rooms = Vec::new();
+                for view in listing.items {
+                    if filter == RoomFilter::Joined || shard.shows(rows, person, view.room, true)? {
+                        rooms.push(room(&shard, rows, view, is_ownerless)?);
+                    }
+                }
+                Ok((rooms, last))
+            };
+            let (mut rooms, last) = cx.rows(look).await?;
+            if !rooms.is_empty() || last.is_none() {
+                let more = last.is_some() || rooms.len() > size;
+                rooms.truncate(size);
+                // The token names a room that was shown: a hidden one must not be given away by it.
+                let next_page_token = next_token(&rooms, more, |room| room.id.clone());
+                return Ok(v1::ListRoomsResponse { rooms, next_page_token });
+            }
+            // All these rooms are hidden from the caller. The largest pages skip them in few reads.
+            (after, scanned) = (last, MAX_PAGE);
+        }
+    }
+}
+
+impl Read for v1::ListMembersRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListMembersResponse, Status> {
+        let (room, size) = (fields::room(&self.room)?, fields::page_size(self.page_size)? as usize);
+        let (person, mut after, mut members) = (cx.who.person, fields::page_token(&self.page_token)?, Vec::new());
+        // One read skips only a bounded number of former members; the next read queues again and resumes after them.
+        loop {
+            let left = size - members.len();
+            let page = cx.room(room, move |rows| read::members(rows, person, room, after, left)).await?;
+            members.extend(page.items.into_iter().map(|member| v1::Member {
+                person: member.person.to_string(),
+                role: member.role.number().into(),
+                since_seq: member.since,
+            }));
+            after = page.next;
+            if after.is_none() || members.len() == size {
+                let next_page_token = next_token(&members, after.is_some(), |member| member.person.clone());
+                return Ok(v1::ListMembersResponse { members, next_page_token });
+            }
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! The table of all unary methods. Dispatch on routers and nodes, the bounds on answers, the scopes of tokens, what is
+//! open before the notice is accepted and the manual's list all come from it.
+
+use hansard_domain::limits::MAX_FRAME_BYTES;
+use prost::{Message, Name};
+
+use crate::v1;
+use crate::weight::Weight;
+
+/// Calls the macro `$then` with the table. A row is `request: scope, weight, placement, flags;`: see [`Scope`], [`Weight`],
+/// [`Placement`] and [`Flags`]. The compiler then asks for the function that the row needs, on the router or on the node.
+#[macro_export]
+macro_rules! with_methods {
+    ($then:ident) => {
+        $then! {
+            // RoomService
+            CreateRoomRequest: Chat, Small, Router;
+            OpenDirectRoomRequest: Chat, Small, Router;
+            GetRoomRequest: Chat, Small, Room;
+            ListRoomsRequest: Chat, List, ShardByShard(rooms by id);
+            JoinRoomRequest: Chat, Small, Router;
+            LeaveRoomRequest: Chat, Small, Router;
+            InviteMemberRequest: Chat, Small, Router;
+            RemoveMemberRequest: Chat, Small, Router;
+            SetMemberRoleRequest: Chat, Small, Router;
+            SetRoomTopicRequest: Chat, Small, Router;
+            ListMembersRequest: Chat, List, Room;
+            CloseRoomRequest: ChatOrOperate, Small, Router;
+            NameRoomOwnerRequest: ChatOrOperate, Small, Router;
+            SetRoomNotifyRequest: Chat, Small, Router;
+
+            // MessageService
+            SendMessageRequest: Chat, Small, Router;
+            EditMessageRequest: Chat, Small, Router;
+            RedactMessageRequest: Chat, Small, Router;
+            ReactRequest: Chat, Small, Router;
+            ListHistoryRequest: Chat, Page, Router;
+            MarkReadRequest: Chat, Small, Router;
+            ListUnreadRequest: Chat, List, Shards;
+            ListThreadRequest: Chat, Page, Room, texts;
+            PinMessageRequest: Chat, Small, Router;
+            ListPinsRequest: Chat, Page, Room, texts;
+            ListMentionsRequest: Chat, Page, NewestFirst(mentions by time), texts;
+
+            // PersonService
+            GetPeopleRequest: Any, LongList, Router;
+            ResolvePersonRequest: Chat, Small, Router;
+            ListPeopleRequest: Chat, LongList, Router;
+            FindPeopleRequest: Chat, Small, Router;
+            SetAbsenceRequest: Chat, Small, Router;
+            SetProfileRequest: Chat, Small, Router;
+            ListGroupsRequest: Chat, List, Router;
+            ListGroupMembersRequest: Chat, List, Router;
+
+            // AccountService
+            GetAccountRequest: Any, Small, Router, before_notice;
+            SetSettingsRequest: Unrestricted, Small, Router;
+            SetDigestRequest: Unrestricted, Small, Router;
+            ListCredentialsRequest: Unrestricted, List, Router;
+            CreateTokenRequest: Unrestricted, Small, Router;
+            EndCredentialRequest: Unrestricted, Small, Router;
+            CreateBotRequest: Unrestricted, Small, Router;
+            SetBotOwnerRequest: Unrestricted, Small, Router;
+            CreateInvitationRequest: Unrestricted, Small, Router;
+            SetPersonActiveRequest: Unrestricted, Small, Router;
+            SetPersonZoneRequest: Unrestricted, Small, Router;
+            AskActRequest: Unrestricted, Small, Router;
+            ConfirmActRequest: Unrestricted, Small, Router;
+            RefuseActRequest: Unrestricted, Small, Router;
+            ListActsRequest: Any, List, Router;
+
+            // SearchService
+            SearchMessagesRequest: Chat, Search, Router;
+
+            // PolicyService
+            GetPolicyRequest: Operate, Small, Router;
+            ProposePolicyRequest: Operate, Small, Router, rule_book;
+            CheckPolicyRequest: Operate, Small, Router, rule_book;
+            RehearsePolicyRequest: Unrestricted, Small, Router, rule_book;
+            ExplainPolicyRequest: Chat, Small, Router;
+            AskContactRequest: Chat, Small, Router;
+            ListContactsRequest: Chat, LongList, Router;
+            AllowContactRequest: Chat, Small, Router;
+            RefuseContactRequest: Chat, Small, Router;
+            EndContactRequest: Chat, Small, Router;
+
+            // ClusterService
+            GetClusterStatusRequest: Any, Small, Router, before_notice;
+            JoinNodeRequest: Any, Small, Router;
+            DecommissionNodeRequest: Any, Small, Router;
+            TransferLeaderRequest: Any, Small, Router;
+            MoveReplicaRequest: Any, Small, Router;
+            RebalanceShardRequest: Any, Small, Router;
+            UpgradeClusterRequest: Any, Small, Router;
+            RevokeTokenRequest: Any, Small, Router;
+            MeasureClusterRequest: Any, Small, Router;
+            GetCheckpointsRequest: Any, Small, Router;
+            MeasureFilesRequest: Any, Small, Router;
+            GetBacklogRequest: Any, Small, Router;
+
+            // AuditService
+            SaveCaseRequest: Unrestricted, Small, Router;
+            ListCasesRequest: Unrestricted, LongList, Router;
+            AskScopeRequest: Unrestricted, Small, Router;
+            EndScopeRequest: Unrestricted, Small, Router;
+            ListScopesRequest: Unrestricted, LongList, Router;
+            ListScopedRoomsRequest: Unrestricted, Page, Router;
+            ListTalkRequest: Unrestricted, Page, Router;
+            ListVersionsRequest: Unrestricted, Page, Router;
+            ListDeedsRequest: Unrestricted, LongList, Router;
+            PlaceHoldRequest: Unrestricted, Small, Router;
+            LiftHoldRequest: Unrestricted, Small, Router;
+            ListHoldsRequest: Unrestricted, LongList, Router;
+            SetRetentionRequest: Unrestricted, Small, Router;
+            SetLeastTimeRequest: Unrestricted, Small, Router;
+            ListRetentionRequest: Unrestricted, LongList, Router;
+            EraseMessagesRequest: Unrestricted, Small, Router;
+            ErasePersonRequest: Unrestricted, Small, Router;
+            ListQuarantineRequest: Unrestricted, LongList, Router;
+            ReleaseFileRequest: Unrestricted, Small, Router;
+            PublishNoticeRequest: Unrestricted, Small, Router;
+            GetNoticeRequest: Any, Small, Router, before_notice;
+            AcceptNoticeRequest: Any, Small, Router, before_notice;
+            ListAcceptancesRequest: Unrestricted, LongList, Router;
+            SearchRecordRequest: Unrestricted, Search, Router;
+            SaveCollectionRequest: Unrestricted, Small, Router;
+            ListCollectionsRequest: Unrestricted, LongList, Router;
+            CollectMessagesRequest: Unrestricted, Small, Router;
+            ListCollectedRequest: Unrestricted, Page, Router;
+            ExportMessagesRequest: Unrestricted, Page, Router;
+            ListRecordHashesRequest: Unrestricted, List, Router;
+            ListSignersRequest: Unrestricted, List, Router;
+            ListNamesRequest: Unrestricted, LongList, Router;
+            ListReviewsRequest: Unrestricted, Page, Router;
+            DecideReviewRequest: Unrestricted, Small, Router;
+
+            // OperatorService
+            CutPersonRequest: Operate, Small, Router;
+            ReadmitPersonRequest: Operate, Small, Router;
+            ListSentRequest: Operate, LongList, Router;
+            RedactSentRequest: Operate, Small, Router;
+            ListStoppedRequest: Operate, List, Router;
+            ReleaseSendingRequest: Operate, Small, Router;
+            SetReachRequest: Operate, Small, Router;
+            ListBusiestRequest: Operate, List, Router;
+            SetAccountEndRequest: Operate, Small, Router;
+            InviteGuestRequest: Operate, Small, Router;
+        }
+    };
+}
+
+/// The version of the link's messages from which nodes answer public requests.
+pub const PUBLIC_READS: u32 = 4;
+
+/// Maximum bytes of a gRPC or HTTP request with a rule book: enough for 10,000 groups with 100-letter names.
+const RULE_BOOK_BYTES: usize = 1 << 20;
+
+/// The request of a unary method, as the `.proto` files declare it.
+pub trait Unary: Message + Name + Default + Clone + 'static {
+    /// The method's response.
+    type Response: Message + Name + Default + 'static;
+    /// The gRPC path without its leading slash, such as `hansard.v1.RoomService/GetRoom`.
+    const PATH: &'static str;
+}
+
+include!("gen/unary.rs");
+
+/// A row of the table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Method {
+    /// See [`Unary::PATH`].
+    pub path: &'static str,
+    /// Which tokens may call it.
+    pub scope: Scope,
+    /// How large its answer may be.
+    pub weight: Weight,
+    /// Where it is answered.
+    pub placement: Placement,
+    /// What holds for few methods.
+    pub flags: Flags,
+}
+
+/// The scope that a token needs for a method. The person's own permissions are checked where the rows are.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Scope {
+    /// Any token will do.
+    Any,
+    /// `chat`.
+    Chat,
+    /// `chat` or `operate`.
+    ChatOrOperate,
+    /// `operate`.
+    Operate,
+    /// A token that is not restricted to scopes.
+    Unrestricted,
+}
+
+/// Where a method is answered. For all but [`Placement::Router`], nodes get the public request and give the public
+/// response.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Placement {
+    /// A handler of the router makes proposals, or several calls that depend on each other.
+    Router,
+    /// The shard of the request's `room`.
+    Room,
+    /// The leader of `meta`.
+    Meta,
+    /// One shard's list after the other. The row names the list, and the field of an item that is the page token after
+    /// it.
+    ShardByShard,
+    /// The lists of all shards, merged by time. The row names the list, and the field of an item that has its time.
+    NewestFirst,
+    /// A handler of the router chooses the shards, and joins their responses.
+    Shards,
+}
+
+/// What a row says beyond its columns.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Flags {
+    /// It is open to people who have not accepted the notice.
+    pub before_notice: bool,
+    /// Its request carries a rule book, and may be larger than a frame.
+    pub rule_book: bool,
+    /// A node's answer has what people wrote, which a bot without an owner may not read.
+    pub texts: bool,
+}
+
+const NO_FLAGS: Flags = Flags { before_notice: false, rule_book: false, texts: false };
+
+macro_rules! rows {
+    ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
+        /// All unary methods.
+        pub const METHODS: &[Method] = &[$(Method {
+            path: <v1::$request as Unary>::PATH,
+            scope: Scope::$scope,
+            weight: Weight::$weight,
+            placement: Placement::$place,
+            flags: Flags { $($flag: true,)* ..NO_FLAGS },
+        },)*];
+    };
+}
+
+with_methods!(rows);
+
+impl Method {
+    /// The method with this path, which may begin with a slash.
+    pub fn find(path: &str) -> Option<&'static Self> {
+        let path = path.strip_prefix('/').unwrap_or(path);
+        METHODS.iter().find(|method| method.path == path)
+    }
+
+    /// How many bytes a request may have.
+    pub const fn request_bytes(&self) -> usize {
+        if self.flags.rule_book { RULE_BOOK_BYTES } else { MAX_FRAME_BYTES }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_unary_method_of_the_contract_has_one_row() {
+        let services = crate::pool::pool().services().filter(|service| service.package_name() == "hansard.v1");
+        let methods = services.flat_map(|service| service.methods().collect::<Vec<_>>());
+        let unary = methods.filter(|method| !method.is_client_streaming());
+        let mut declared: Vec<_> =
+            unary.map(|method| format!("{}/{}", method.parent_service().full_name(), method.name())).collect();
+        let mut rows: Vec<_> = METHODS.iter().map(|method| method.path).collect();
+        declared.sort();
+        rows.sort_unstable();
+        assert_eq!(declared, rows);
+        assert_eq!(Method::find("/hansard.v1.RoomService/GetRoom").unwrap().path, "hansard.v1.RoomService/GetRoom");
+        assert_eq!(Method::find("hansard.v1.SessionService/Connect"), None);
+    }
+
+    // Promise resources-are-bounded: No list is reckoned as a small answer.
+    #[test]
+    fn lists_have_a_weight() {
+        for method in METHODS.iter().filter(|method| method.path.contains("/List")) {
+            assert_ne!(method.weight, Weight::Small, "{}", method.path);
+        }
+    }
+}

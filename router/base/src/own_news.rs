@@ -1,0 +1,103 @@
+//! News of a person's own state, which go to all their sessions on all routers.
+
+use hansard_domain::{PersonId, RoomId};
+use hansard_proto::cluster::v1::{self as wire, Signal, own_news::What};
+use hansard_proto::convert::bytes;
+use hansard_proto::v1::OwnState;
+
+use crate::convert;
+
+/// The seq of a room's first entry. Clients learn of a new room by a read mark there.
+pub const ROOM_CREATED_SEQ: u64 = 1;
+
+/// What has changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OwnNews {
+    /// The person's read mark has moved.
+    ReadMark {
+        /// Where.
+        room: RoomId,
+        /// All up to here is read.
+        seq: u64,
+    },
+    /// The person was put into a room, or written to there for the first time.
+    Added {
+        /// Which.
+        room: RoomId,
+    },
+    /// The person has left a room that stays theirs, so no entry ends their follows.
+    Left {
+        /// Which.
+        room: RoomId,
+        /// Its newest seq.
+        seq: u64,
+    },
+    /// Clients should read something anew. A new kind of own state is a value of `OwnState`, and needs no code here.
+    Changed {
+        /// What.
+        state: OwnState,
+        /// The room, if it is of one.
+        room: Option<RoomId>,
+    },
+}
+
+impl OwnNews {
+    /// The signal that tells other routers.
+    pub fn to_signal(self, person: PersonId) -> Signal {
+        // Releases up to 0.2 know these as read marks. They drop the rest, which names no person in their field.
+        let as_mark =
+            |room, read_seq| Signal { person: bytes(person), room: bytes(room), read_seq, ..Signal::default() };
+        let (room, what, legacy) = match self {
+            Self::ReadMark { room, seq } => (Some(room), What::ReadSeq(seq), as_mark(room, seq)),
+            Self::Added { room } => (Some(room), What::Added(true), as_mark(room, ROOM_CREATED_SEQ)),
+            Self::Left { room, seq } => (Some(room), What::LeftSeq(seq), Signal { left: true, ..as_mark(room, seq) }),
+            Self::Changed { state, room } => (room, What::Changed(state.into()), Signal::default()),
+        };
+        let own = wire::OwnNews { person: bytes(person), room: room.map(bytes).unwrap_or_default(), what: Some(what) };
+        Signal { own: Some(own), ..legacy }
+    }
+
+    /// Reads another router's signal. `None` for typing, presence, and news that only later releases know.
+    pub fn from_signal(signal: &Signal) -> Option<(PersonId, Self)> {
+        let Some(own) = &signal.own else {
+            // It comes from a release up to 0.2, or has passed a node of one.
+            let (room, seq) = (convert::room(&signal.room).filter(|_| signal.read_seq > 0)?, signal.read_seq);
+            let news = if signal.left { Self::Left { room, seq } } else { Self::ReadMark { room, seq } };
+            return Some((convert::person(&signal.person)?, news));
+        };
+        let room = convert::room(&own.room);
+        let news = match own.what? {
+            What::ReadSeq(seq) => Self::ReadMark { room: room?, seq },
+            What::Added(_) => Self::Added { room: room? },
+            What::LeftSeq(seq) => Self::Left { room: room?, seq },
+            What::Changed(state) => Self::Changed { state: state.try_into().ok()?, room },
+        };
+        Some((convert::person(&own.person)?, news))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Promise rolling-upgrades.
+    #[test]
+    fn news_come_back_and_earlier_releases_pass_on_what_they_know() {
+        let (person, room) = (PersonId::from_bytes([1; 16]), RoomId::from_bytes([2; 16]));
+        let (mark, left) = (OwnNews::ReadMark { room, seq: 7 }, OwnNews::Left { room, seq: 9 });
+        for (news, by_earlier) in [
+            (mark, Some(mark)),
+            (left, Some(left)),
+            (OwnNews::Added { room }, Some(OwnNews::ReadMark { room, seq: 1 })),
+            (OwnNews::Changed { state: OwnState::RoomNotify, room: Some(room) }, None),
+            (OwnNews::Changed { state: OwnState::Settings, room: None }, None),
+        ] {
+            let signal = news.to_signal(person);
+            assert_eq!(OwnNews::from_signal(&signal), Some((person, news)));
+            let passed_on = Signal { own: None, ..signal };
+            assert_eq!(OwnNews::from_signal(&passed_on), by_earlier.map(|news| (person, news)));
+        }
+        let typing = Signal { person: bytes(person), room: bytes(room), ..Signal::default() };
+        assert_eq!(OwnNews::from_signal(&typing), None);
+    }
+}

@@ -1,0 +1,194 @@
+//! Serves each row of the table of methods: reads go to where the rows are, and the rest to a handler of the router.
+
+use hansard_proto::methods::{Method, Unary};
+use hansard_proto::{fields, v1, with_methods};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::Fault;
+
+use super::{Body, Cx, EncodedResponse, Serve, answer, read};
+use super::{
+    account, audit, audit_reads, backlog, changes, checkpoints, cluster, collect, erasure, lists, messages, operators,
+    people, policy, proofs, quarantine, rehearsal, retention, reviews, rooms, search,
+};
+
+macro_rules! serve {
+    ($request:ident, |$asked:ident, $cx:ident| $body:expr) => {
+        impl Serve for v1::$request {
+            async fn serve(self, $cx: &Cx<'_>) -> Result<Self::Response, Fault> {
+                let $asked = self;
+                $body
+            }
+        }
+    };
+}
+
+/// Serves a method by its placement. Those of the router itself are left to `handlers!`.
+macro_rules! placed {
+    ($request:ident, Router) => {};
+    ($request:ident, Shards) => {};
+    ($request:ident, Room) => {
+        serve!($request, |asked, cx| cx.read(Target::Room(fields::room(&asked.room)?), &asked).await);
+    };
+    ($request:ident, Meta) => {
+        serve!($request, |asked, cx| cx.read(Target::Meta, &asked).await);
+    };
+    ($request:ident, ShardByShard($items:ident by $token:ident)) => {
+        placed!($request, $items, shard_by_shard, |item| item.$token.clone());
+    };
+    ($request:ident, NewestFirst($items:ident by $time:ident)) => {
+        placed!($request, $items, newest_first, |item| lists::position(item.$time, &item.room));
+    };
+    ($request:ident, $items:ident, $join:ident, $key:expr) => {
+        serve!($request, |asked, cx| {
+            type Response = <v1::$request as Unary>::Response;
+            let (asked, size) = (&asked, fields::page_size(asked.page_size)? as usize);
+            let read = |shard, page_token| async move {
+                let page = cx.read(Target::Ordinal(shard), &v1::$request { page_token, ..asked.clone() }).await?;
+                Ok((page.$items, page.next_page_token))
+            };
+            let shards = cx.edge.directory.shards();
+            let ($items, next_page_token) = lists::$join(shards, size, &asked.page_token, read, $key).await?;
+            Ok(Response { $items, next_page_token })
+        });
+    };
+}
+
+macro_rules! dispatch {
+    ($($request:ident: $scope:ident, $weight:ident, $place:ident $(($($list:tt)*))? $(, $flag:ident)*;)*) => {
+        $(placed!($request, $place $(($($list)*))?);)*
+
+        pub(super) async fn dispatch(cx: &Cx<'_>, method: &Method, body: Body) -> Result<EncodedResponse, Fault> {
+            match method.path {
+                $(v1::$request::PATH => Ok(answer(&Box::pin(read::<v1::$request>(body)?.serve(cx)).await?)),)*
+                _ => unreachable!("a method is a row of the table"),
+            }
+        }
+    };
+}
+
+with_methods!(dispatch);
+
+/// A handler returns the response; or, where the response is named, the proposal whose commit is the response.
+macro_rules! handlers {
+    (@ $request:ident => $handler:path) => {
+        serve!($request, |asked, cx| $handler(cx, asked).await);
+    };
+    (@ $request:ident => $change:path as $response:ident) => {
+        serve!($request, |asked, cx| Ok(v1::$response { commit: cx.commit($change(asked)?).await? }));
+    };
+    ($($request:ident => $handler:path $(as $response:ident)?,)*) => {
+        $(handlers!(@ $request => $handler $(as $response)?);)*
+    };
+}
+
+handlers! {
+    CreateRoomRequest => rooms::create,
+    OpenDirectRoomRequest => rooms::open_direct,
+    JoinRoomRequest => changes::join as JoinRoomResponse,
+    LeaveRoomRequest => rooms::leave,
+    InviteMemberRequest => rooms::invite,
+    RemoveMemberRequest => changes::remove as RemoveMemberResponse,
+    SetMemberRoleRequest => changes::set_role as SetMemberRoleResponse,
+    SetRoomTopicRequest => changes::set_topic as SetRoomTopicResponse,
+    CloseRoomRequest => changes::close as CloseRoomResponse,
+    NameRoomOwnerRequest => changes::name_owner as NameRoomOwnerResponse,
+    SetRoomNotifyRequest => rooms::set_notify,
+    SendMessageRequest => messages::send,
+    EditMessageRequest => changes::edit as EditMessageResponse,
+    RedactMessageRequest => changes::redact as RedactMessageResponse,
+    ReactRequest => changes::react as ReactResponse,
+    ListHistoryRequest => messages::list_history,
+    MarkReadRequest => messages::mark_read,
+    ListUnreadRequest => messages::list_unread,
+    PinMessageRequest => changes::pin as PinMessageResponse,
+    GetPeopleRequest => people::get,
+    ResolvePersonRequest => people::resolve,
+    ListPeopleRequest => people::list,
+    FindPeopleRequest => people::find,
+    SetAbsenceRequest => people::set_absence,
+    SetProfileRequest => people::set_profile,
+    ListGroupsRequest => people::list_groups,
+    ListGroupMembersRequest => people::list_group_members,
+    GetAccountRequest => account::get,
+    SetSettingsRequest => account::set_settings,
+    SetDigestRequest => account::set_digest,
+    ListCredentialsRequest => account::list_credentials,
+    CreateTokenRequest => account::create_token,
+    EndCredentialRequest => account::end_credential,
+    CreateBotRequest => account::create_bot,
+    SetBotOwnerRequest => account::set_bot_owner,
+    CreateInvitationRequest => account::create_invitation,
+    SetPersonActiveRequest => account::set_person_active,
+    SetPersonZoneRequest => account::set_person_zone,
+    AskActRequest => account::ask_act,
+    ConfirmActRequest => account::confirm_act,
+    RefuseActRequest => account::refuse_act,
+    ListActsRequest => account::list_acts,
+    SearchMessagesRequest => search::messages,
+    GetPolicyRequest => policy::get,
+    ProposePolicyRequest => policy::propose,
+    CheckPolicyRequest => policy::check,
+    RehearsePolicyRequest => rehearsal::page,
+    ExplainPolicyRequest => policy::explain,
+    AskContactRequest => policy::ask_contact,
+    ListContactsRequest => policy::list_contacts,
+    AllowContactRequest => policy::allow_contact,
+    RefuseContactRequest => policy::refuse_contact,
+    EndContactRequest => policy::end_contact,
+    GetClusterStatusRequest => cluster::status,
+    JoinNodeRequest => cluster::join_node,
+    DecommissionNodeRequest => cluster::decommission_node,
+    TransferLeaderRequest => cluster::transfer_leader,
+    MoveReplicaRequest => cluster::move_replica,
+    RebalanceShardRequest => cluster::rebalance,
+    UpgradeClusterRequest => cluster::upgrade,
+    RevokeTokenRequest => cluster::revoke_token,
+    MeasureClusterRequest => cluster::measure,
+    GetCheckpointsRequest => checkpoints::get,
+    MeasureFilesRequest => cluster::measure_files,
+    GetBacklogRequest => backlog::get,
+    SaveCaseRequest => audit::save_case,
+    ListCasesRequest => audit::list_cases,
+    AskScopeRequest => audit::ask_scope,
+    EndScopeRequest => audit::end_scope,
+    ListScopesRequest => audit::list_scopes,
+    ListScopedRoomsRequest => audit_reads::list_rooms,
+    ListTalkRequest => audit_reads::list_talk,
+    ListVersionsRequest => audit_reads::list_versions,
+    ListDeedsRequest => audit::list_deeds,
+    PlaceHoldRequest => audit::place_hold,
+    LiftHoldRequest => audit::lift_hold,
+    ListHoldsRequest => audit::list_holds,
+    SetRetentionRequest => retention::set_retention,
+    SetLeastTimeRequest => retention::set_least_time,
+    ListRetentionRequest => retention::list_retention,
+    EraseMessagesRequest => audit::erase_messages,
+    ErasePersonRequest => erasure::step,
+    ListQuarantineRequest => quarantine::list,
+    ReleaseFileRequest => quarantine::release,
+    PublishNoticeRequest => audit::publish_notice,
+    GetNoticeRequest => audit::get_notice,
+    AcceptNoticeRequest => audit::accept_notice,
+    ListAcceptancesRequest => audit::list_acceptances,
+    SearchRecordRequest => audit_reads::search,
+    SaveCollectionRequest => collect::save,
+    ListCollectionsRequest => collect::list,
+    CollectMessagesRequest => collect::collect,
+    ListCollectedRequest => collect::list_collected,
+    ExportMessagesRequest => collect::export,
+    ListRecordHashesRequest => proofs::hashes,
+    ListSignersRequest => proofs::signers,
+    ListNamesRequest => proofs::names,
+    ListReviewsRequest => reviews::list,
+    DecideReviewRequest => reviews::decide,
+    CutPersonRequest => operators::cut,
+    ReadmitPersonRequest => operators::readmit,
+    ListSentRequest => operators::list_sent,
+    RedactSentRequest => operators::redact_sent,
+    ListStoppedRequest => operators::list_stopped,
+    ReleaseSendingRequest => operators::release,
+    SetReachRequest => operators::set_reach,
+    ListBusiestRequest => operators::list_busiest,
+    SetAccountEndRequest => account::set_end,
+    InviteGuestRequest => account::invite_guest,
+}

@@ -1,0 +1,41 @@
+//! Asks nodes of the releases up to 0.2, which answer no public requests: each is translated into the call that they
+//! know, and their view into the public response. This folder goes with the release after 0.3.
+
+mod rooms;
+
+use bytes::Bytes;
+use hansard_domain::Refusal;
+use hansard_proto::cluster::v1::Read;
+use hansard_proto::methods::Unary;
+use hansard_proto::{status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{Fault, wrong_answer};
+use prost::Message;
+
+use super::Cx;
+
+macro_rules! translated {
+    ($($request:ident => $translate:path,)*) => {
+        /// Returns the public response of one shard.
+        pub(super) async fn read(cx: &Cx<'_>, target: Target, read: Read) -> Result<Bytes, Fault> {
+            match read.method.as_str() {
+                $(v1::$request::PATH => {
+                    let request = v1::$request::decode(read.request).map_err(|_| wrong_answer())?;
+                    Ok($translate(cx, target, request).await?.encode_to_vec().into())
+                })*
+                // What these releases did not have begins with a later feature level.
+                _ => Err(Fault::There(status::from_refusal(Refusal::LevelTooLow))),
+            }
+        }
+    };
+}
+
+translated! {
+    GetRoomRequest => rooms::get,
+    ListRoomsRequest => rooms::list,
+    ListMembersRequest => rooms::members,
+    ListUnreadRequest => rooms::unread,
+    ListThreadRequest => rooms::thread,
+    ListPinsRequest => rooms::pins,
+    ListMentionsRequest => rooms::mentions,
+}
