@@ -1,9 +1,11 @@
-//! Calls about threads, pins, and what was said to this person.
+//! Calls about threads, pins, saved messages, and what was said to this person.
 
 use hansard_proto::v1::{
-    Commit, Event, ListMentionsRequest, ListMentionsResponse, ListPinsRequest, ListPinsResponse, ListThreadRequest,
-    ListThreadResponse, PinMessageRequest, PinMessageResponse, RoomNotify, SetRoomNotifyRequest, SetRoomNotifyResponse,
+    Commit, Event, ListMentionsRequest, ListMentionsResponse, ListPinsRequest, ListPinsResponse, ListSavedRequest,
+    ListSavedResponse, ListThreadRequest, ListThreadResponse, PinMessageRequest, PinMessageResponse, RoomNotify,
+    SaveMessageRequest, SaveMessageResponse, SetRoomNotifyRequest, SetRoomNotifyResponse,
 };
+use prost_types::Timestamp;
 
 use crate::{Client, ClientError, rooms::required};
 
@@ -42,6 +44,29 @@ impl Client {
     pub async fn mentions(&self, page_size: i32, page_token: &str) -> Result<ListMentionsResponse, ClientError> {
         let request = ListMentionsRequest { page_size, page_token: page_token.to_owned() };
         self.call("hansard.v1.MessageService/ListMentions", &request, None).await
+    }
+
+    /// Keeps a message for later, for this person alone; of one that is saved already it changes the reminder.
+    pub async fn save(&self, room: &str, seq: u64, remind_at: Option<Timestamp>) -> Result<(), ClientError> {
+        self.change_saved(room, SaveMessageRequest { seq, remind_at, ..SaveMessageRequest::default() }).await
+    }
+
+    /// Takes a message off this person's saved ones.
+    pub async fn unsave(&self, room: &str, seq: u64) -> Result<(), ClientError> {
+        self.change_saved(room, SaveMessageRequest { seq, remove: true, ..SaveMessageRequest::default() }).await
+    }
+
+    async fn change_saved(&self, room: &str, change: SaveMessageRequest) -> Result<(), ClientError> {
+        let request = SaveMessageRequest { request_id: self.request_id().to_string(), room: room.to_owned(), ..change };
+        let _: SaveMessageResponse =
+            self.call("hansard.v1.MessageService/SaveMessage", &request, Some(&request.request_id)).await?;
+        Ok(())
+    }
+
+    /// This person's saved messages, the last one first; `page_token` is empty for the first page.
+    pub async fn saved(&self, page_size: i32, page_token: &str) -> Result<ListSavedResponse, ClientError> {
+        let request = ListSavedRequest { page_size, page_token: page_token.to_owned() };
+        self.call("hansard.v1.MessageService/ListSaved", &request, None).await
     }
 
     /// Says of what in a room this person wants to be notified.

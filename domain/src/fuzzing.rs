@@ -21,6 +21,7 @@ use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
 use crate::quota::DailyCounts;
+use crate::read::saved;
 use crate::store::keys;
 use crate::store::rows::Table;
 
@@ -91,6 +92,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Mentioned => mentions::encode(&mentions::decode(bytes)?),
         Table::Mentions => mentions::encode_people(&mentions::decode_people(bytes)?),
         Table::Pins => pins::encode(&pins::decode(bytes)?),
+        Table::Saved => saved::encode(&saved::decode(bytes)?),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::PersonRoom
         | Table::Leaves
@@ -100,6 +102,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::Reply
         | Table::PersonContact
         | Table::ContactEnd
+        | Table::Reminder
         | Table::ContentKey => bytes.to_vec(),
         Table::Stopped => meta::brake::Stop::decode(bytes)?.encode(),
         Table::Book | Table::Contact | Table::ContactAsk => meta::book::row(table, key, bytes)?,

@@ -21,6 +21,8 @@ pub const MAX_MENTIONED: usize = 256;
 pub const MAX_MENTIONS_KEPT: usize = 100;
 /// Pins of a room: what a list shows at a glance.
 pub const MAX_PINS: usize = 100;
+/// Messages that a person saves of one room: they are one row, which every change writes anew.
+pub const MAX_SAVED: usize = 200;
 /// The newest replies that a thread's row names, so that a look at it tells who takes part and what is unread.
 pub const MAX_LATEST_REPLIES: usize = 20;
 /// People who take part in a thread, as pages of history name them.

@@ -41,6 +41,8 @@ macro_rules! with_methods {
             PinMessageRequest: Chat, Small, Router;
             ListPinsRequest: Chat, Page, Room, texts;
             ListMentionsRequest: Chat, Page, NewestFirst(mentions by time), texts;
+            SaveMessageRequest: Chat, Small, Router;
+            ListSavedRequest: Chat, Page, NewestFirst(messages by saved), texts;
 
             // PersonService
             GetPeopleRequest: Any, LongList, Router;

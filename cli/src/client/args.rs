@@ -50,6 +50,10 @@ pub(crate) enum ClientCommand {
     Pins(PinsArgs),
     /// Show what was said to you over all rooms, newest first.
     Mentions(MentionsArgs),
+    /// Keep a message for later, for yourself alone, or take it off that list.
+    Save(super::saved::SaveArgs),
+    /// Show your saved messages, the last one first.
+    Saved(ConnectArgs),
     /// Find what was said in your rooms, newest first.
     ///
     /// Every word must be there, whatever its case and accents. Also: '"in quotes"' for words one after the other, deploy* for words that

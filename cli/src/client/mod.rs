@@ -16,6 +16,7 @@ mod policy;
 mod rehearse;
 mod room_args;
 mod rooms;
+mod saved;
 mod search;
 mod tail;
 mod threads;
@@ -47,6 +48,8 @@ pub(crate) async fn run(command: ClientCommand) -> Result<Exit> {
         ClientCommand::Pin(args) => threads::pin(&args).await,
         ClientCommand::Pins(args) => threads::pins(&args).await,
         ClientCommand::Mentions(args) => threads::mentions(&args).await,
+        ClientCommand::Save(args) => saved::save(&args).await,
+        ClientCommand::Saved(options) => saved::list(&options).await,
         ClientCommand::Search(args) => search::run(&args).await,
         ClientCommand::People(args) => people::run(&args.options, &args.repeat, args.command).await,
         ClientCommand::Policy(args) => policy::run(args).await,

@@ -8,10 +8,11 @@ use std::{
     thread,
 };
 
+use hansard_proto::v1::{OwnState, connect_response::Frame as Down};
 use serde_json::{Value, json};
 
 use crate::{
-    harness::{Browser, Cluster, Port, eight_days_ago, eventually, hansard, metric},
+    harness::{Browser, Cluster, Over, Person, Port, eight_days_ago, eventually, hansard, metric},
     people::{http, provisioner},
 };
 
@@ -139,6 +140,71 @@ async fn who_is_away_is_written_to_once_without_texts_until_they_come_back() {
     cluster.run("ann", 0, &["read", "Bridges", "4"]);
     cluster.run("alice", 0, &["send", "Bridges", "and more"]);
     eventually("Ann is written to for her second absence", || server.to("ann@example.com").len() == 2).await;
+}
+
+// Promise people-are-told: A reminder comes once, by e-mail, though all of the person's devices are off, the cluster was
+// restarted, and two workers run.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_them_off() {
+    let mut cluster = Cluster::start(&["--nodes", "1", "--routers", "2", "--shards", "2", "--no-search"]);
+    let directory = provisioner(&cluster);
+    for name in ["ann", "ben", "cid"] {
+        let user = json!({"userName": name, "externalId": name, "emails": [{"value": format!("{name}@example.com")}]});
+        assert_eq!(http(&cluster, "POST", "/scim/v2/Users", &directory, &user).0, 201);
+    }
+    cluster.run("alice", 0, &["room", "create", "Bridges"]);
+    for person in ["ann", "ben", "cid"] {
+        cluster.run("alice", 0, &["room", "invite", "Bridges", person, "--known"]);
+    }
+    cluster.run("alice", 0, &["send", "Bridges", "what nobody else may read"]);
+    cluster.run("alice", 0, &["send", "Bridges", "a slip"]);
+    let saved = |cluster: &Cluster, who| -> Vec<Value> {
+        let lines = cluster.try_run(who, 1, &["saved", "--output", "json"]).stdout;
+        String::from_utf8(lines).unwrap().lines().map(|line| serde_json::from_str(line).unwrap()).collect()
+    };
+
+    let mut phone = Person::connect(&cluster, Over::Grpc, 1, "ann").await;
+    cluster.run("ann", 0, &["save", "Bridges", "5", "--remind", "1s"]);
+    let change = phone.frame(|frame| if let Down::OwnChange(change) = frame { Some(change.state()) } else { None });
+    assert_eq!(change.await, OwnState::Saved);
+    drop(phone);
+    cluster.run("ann", 0, &["save", "Bridges", "6", "--remind", "30d"]);
+    cluster.run("alice", 0, &["redact", "Bridges", "6"]);
+    let texts: Vec<_> = saved(&cluster, "ann").iter().map(|saved| saved["event"]["text"].clone()).collect();
+    assert_eq!(texts, [Value::Null, json!("what nobody else may read")]);
+    assert_eq!(saved(&cluster, "alice"), [Value::Null; 0]);
+    cluster.run("ben", 0, &["save", "Bridges", "5", "--remind", "1s"]);
+    cluster.run("ben", 0, &["save", "Bridges", "5", "--remove"]);
+
+    cluster.restart();
+    let (server, listener) = (MailServer::default(), TcpListener::bind("127.0.0.1:0").unwrap());
+    let mail = format!("smtp://{}", listener.local_addr().unwrap());
+    server.listen(listener);
+    let _writers = ["one", "other"].map(|name| {
+        let mut writer = hansard();
+        writer.args(["worker", "digest", "--name", name, "--config"]).arg(cluster.data().join("dev/worker.toml"));
+        writer.args([
+            "--smtp-url",
+            &mail,
+            "--smtp-plaintext",
+            "--mail-from",
+            "chat@example.com",
+            "--look-seconds",
+            "1",
+        ]);
+        writer.args(["--public-url", "https://chat.example.com", "--metrics-listen", "127.0.0.1:0"]);
+        Writer(writer.stdout(Stdio::null()).spawn().unwrap())
+    });
+    eventually("Ann is reminded", || !server.to("ann@example.com").is_empty()).await;
+    // By the time a later reminder has come, the earlier ones have been looked at again.
+    cluster.run("cid", 0, &["save", "Bridges", "5", "--remind", "2s"]);
+    eventually("Cid is reminded", || !server.to("cid@example.com").is_empty()).await;
+    let letters = server.to("ann@example.com");
+    assert_eq!((letters.len(), server.to("ben@example.com").len()), (1, 0));
+    assert!(letters[0].contains("Subject: Reminder: a message that you saved"), "{}", letters[0]);
+    assert!(letters[0].contains("https://chat.example.com/saved"), "{}", letters[0]);
+    assert!(!letters[0].contains("nobody else") && !letters[0].contains("Bridges"), "{}", letters[0]);
+    assert!(saved(&cluster, "ann")[1]["remindAt"].is_string(), "it stays due until she changes it");
 }
 
 /// Opens a link, chooses a password, and signs in by it in another browser, which is handed back.

@@ -106,6 +106,9 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("review", Action::Review { room: ROOM, item: 9, rejected: true }, none(), nothing),
         ("set topic", Action::SetTopic { room: ROOM }, Content { topic: Some("x".into()), ..none() }, nothing),
         ("go on after a restore", Action::Resume { room: ROOM, kept: 9, seq: 10 }, none(), nothing),
+        ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
+        ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
+        ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5 }, none(), nothing),
     ]
 }
 

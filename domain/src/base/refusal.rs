@@ -246,6 +246,8 @@ refusals! {
     OwnerGone = 133, "OWNER_GONE", PermissionDenied, "the owner of this bot has left: it can go on posting, and reads nothing until an operator gives it another owner by `hansard people owner`";
     /// What somebody has sent long ago is for auditors.
     LongAgo = 134, "LONG_AGO", PermissionDenied, "one operator sees where somebody has sent something within the last day: for more have a scope given that names the person, which takes a case and a second person (`hansard audit scope give`)";
+    /// The person has saved as many messages of the room as anybody can.
+    TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have saved 200 messages of this room: take one off your list first";
     /// The rule book keeps such files out of the room.
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "your company's rules don't let you send this file to this room";
 }

@@ -46,6 +46,7 @@ mod reply;
 mod restore;
 pub(crate) mod review;
 mod role;
+mod save;
 mod send;
 mod topic;
 
@@ -114,6 +115,9 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::ReleaseFile { target, .. }, _) => judge_file::release(stage, allowed, room, target),
         (Action::MarkRead { seq, .. }, _) => mark_read::apply(stage, allowed, room, seq),
         (Action::SetNotify { notify, .. }, _) => Ok(notify::apply(stage, allowed, (room, actor), notify)),
+        (Action::Save { target, remind_us, .. }, _) => save::add(stage, allowed, room, target, remind_us),
+        (Action::Unsave { seq, .. }, _) => save::remove(stage, allowed, room, seq),
+        (Action::ClaimReminder { person, seq, .. }, _) => save::claim(stage, allowed, room, person, seq),
         (Action::Resume { kept, seq, .. }, _) => Ok(restore::resume(stage, allowed, room, kept, seq)),
         (action, _) => unreachable!("{action:?} is done in no room, or without the person whom it is about"),
     }

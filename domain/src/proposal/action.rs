@@ -7,12 +7,15 @@ use crate::model::content::{Takes, Value};
 use crate::model::field::Field;
 use crate::model::room::{Notify, Role, Visibility};
 
-/// The numbers of the actions that are no kinds of record entries: of [`Action::MarkRead`],
+/// The number of [`Action::MarkRead`]. From it on, numbers are those of actions that make no entry in the record.
 pub const MARK_READ: u16 = 256;
-/// of [`Action::SetNotify`],
+/// The number of [`Action::SetNotify`].
 pub const SET_NOTIFY: u16 = 257;
-/// and of [`Action::ForgetMarks`].
+/// The number of [`Action::ForgetMarks`].
 pub const FORGET_MARKS: u16 = 258;
+const SAVE: u16 = 259;
+const UNSAVE: u16 = 260;
+const CLAIM_REMINDER: u16 = 261;
 
 /// The kind of entry that an action makes, as expression and as pattern.
 macro_rules! entry {
@@ -144,7 +147,7 @@ macro_rules! actions {
                 let read_room = |r: &mut Reader<'_>| room.map_or_else(|| Field::read(r), Ok);
                 let number = r.u16()?;
                 let kind = match number {
-                    MARK_READ | SET_NOTIFY | FORGET_MARKS => None,
+                    MARK_READ.. => None,
                     number => Some(Kind::from_number(number).ok_or(r.malformed())?),
                 };
                 Ok(match kind {
@@ -295,6 +298,28 @@ actions! {
         /// None: as if it had never been said.
         notify: Option<Notify>,
     } makes nothing as SET_NOTIFY, takes NOTHING, since 2;
+
+    /// Keeps a message for later, for the actor alone. Replicated, but no record entry.
+    Save(room) {
+        /// The message's seq.
+        target: u64,
+        /// When to be reminded, microseconds UTC; 0 for never.
+        remind_us: i64,
+    } makes nothing as SAVE, takes NOTHING, since 3;
+
+    /// Takes a message off the actor's saved ones.
+    Unsave(room) {
+        /// The message's seq.
+        seq: u64,
+    } makes nothing as UNSAVE, takes NOTHING, since 3;
+
+    /// A worker is about to send a reminder that is due, which no other may then send.
+    ClaimReminder(room) {
+        /// Whose it is.
+        person: PersonId,
+        /// The message's seq.
+        seq: u64,
+    } makes nothing as CLAIM_REMINDER, takes NOTHING, since 3;
 
     /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part
     /// at a time.

@@ -16,6 +16,7 @@ pub mod quarantine;
 pub mod reactions;
 pub mod reviews;
 pub mod rooms;
+pub mod saved;
 pub mod search;
 pub mod sent;
 mod since;

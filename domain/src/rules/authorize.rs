@@ -112,6 +112,15 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::Join { .. } => join(actor, facts),
         Action::MarkRead { .. } => read(facts).map(|()| RuleId::MembersMark),
         Action::SetNotify { .. } => read(facts).map(|()| RuleId::MembersSetNotify),
+        Action::Save { target, .. } => {
+            read(facts)?;
+            message(facts.actor.ok_or(Refusal::RoomUnknown)?, target, facts).map(|_| RuleId::MembersMark)
+        }
+        // Those who have left a room can still clear their list of it.
+        Action::Unsave { .. } if facts.actor.is_some() => Ok(RuleId::MembersMark),
+        Action::Unsave { .. } => read(facts).map(|()| RuleId::MembersMark),
+        Action::ClaimReminder { .. } if actor == PersonId::SYSTEM => Ok(RuleId::ClusterKeepsItself),
+        Action::ClaimReminder { .. } => Err(Refusal::NotAllowed),
         Action::Leave { .. } if facts.level >= OWN_WISH => leave_by_own_wish(facts),
         Action::Close { .. } => operate(facts).map(|_| RuleId::OperatorsOperate),
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),

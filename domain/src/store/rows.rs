@@ -60,6 +60,8 @@ impl Table {
                 | Self::ContactEnd
                 | Self::ContentKey
                 | Self::Quarantine
+                | Self::Saved
+                | Self::Reminder
         )
     }
 }
@@ -180,6 +182,10 @@ tables! {
     ContactEnd = 81,
     /// meta: person -> what the brake has stopped of theirs.
     Stopped = 82,
+    /// person, room -> the messages that the person keeps for later.
+    Saved = 83,
+    /// time, person, room, seq of a message -> nothing: the reminders that no worker has claimed.
+    Reminder = 84,
 }
 
 /// Rows as they were after the last change that was committed.

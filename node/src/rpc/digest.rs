@@ -1,8 +1,9 @@
-//! Calls of the e-mail digest worker: who has something waiting, as counts and places.
+//! Calls of the e-mail digest worker: who has something waiting, as counts and places, and whose reminders are due.
 
-use std::sync::Arc;
+use std::{collections::BTreeSet, sync::Arc};
 
 use bytes::Bytes;
+use futures_util::future::join_all;
 use hansard_domain::{
     PersonId, ShardId,
     limits::MAX_PAGE,
@@ -10,7 +11,7 @@ use hansard_domain::{
         self as domain, MetaAction, MetaOutcome,
         accounts::{self, AccountAction, Attribute, NotesKind},
     },
-    read,
+    read::{self, saved::due_reminders},
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -38,7 +39,8 @@ fn wrong(error: ConvertError) -> Status {
     refused(error.into())
 }
 
-/// Returns a page of people who have an e-mail address and may sign in, or the people that the request names.
+/// Returns a page of people who have an e-mail address and may sign in, or the people that the request names, of
+/// whom the others have no address.
 pub(super) async fn addressees(
     node: &Arc<Node>,
     wanted: &wire::ListAddresseesRequest,
@@ -55,14 +57,16 @@ pub(super) async fn addressees(
     let look = move |rows: &ShardRows| -> Result<_, StoreError> {
         if !ids.is_empty() {
             let found = ids.into_iter().filter_map(|id| domain::person(rows, id).transpose());
-            return Ok((found.map(|view| addressee(rows, &view?)).collect::<Result<Vec<_>, _>>()?, Bytes::new()));
+            let named = found.map(|view| {
+                let (view, email) = (view?, String::new());
+                let whole = addressee(rows, &view)?;
+                Ok(if is_written_to(&view) { whole } else { wire::Addressee { email, ..whole } })
+            });
+            return Ok((named.collect::<Result<Vec<_>, StoreError>>()?, Bytes::new()));
         }
         let page = domain::list_people(rows, after, MAX_PAGE)?;
         let next = page.items.last().filter(|_| page.more).map(|last| bytes(last.person)).unwrap_or_default();
-        let known = |view: &domain::PersonView, attribute| view.account.attributes.has(attribute);
-        let reached = page.items.into_iter().filter(|view| {
-            known(view, Attribute::Email) && !known(view, Attribute::Inactive) && !known(view, Attribute::Bot)
-        });
+        let reached = page.items.into_iter().filter(is_written_to);
         Ok((reached.map(|view| addressee(rows, &view)).collect::<Result<Vec<_>, _>>()?, next))
     };
     match replica.read(look).await {
@@ -70,6 +74,11 @@ pub(super) async fn addressees(
         Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
         Err(error) => Err(refused(reply::reading(error))),
     }
+}
+
+fn is_written_to(view: &domain::PersonView) -> bool {
+    let has = |attribute| view.account.attributes.has(attribute);
+    has(Attribute::Email) && !has(Attribute::Inactive) && !has(Attribute::Bot)
 }
 
 fn addressee(rows: &ShardRows, view: &domain::PersonView) -> Result<wire::Addressee, StoreError> {
@@ -147,6 +156,46 @@ pub(super) async fn note(
         Err(ProposeError::NotLeader { leader }) => Ok(elsewhere(leader)),
         Err(error) => Err(refused(reply::proposing(error))),
     }
+}
+
+/// Lists the people who have a reminder in a shard that is due.
+pub(super) async fn reminded(
+    node: &Arc<Node>,
+    wanted: &wire::ListRemindedRequest,
+) -> Result<wire::ListRemindedResponse, Status> {
+    let elsewhere =
+        |leader: Option<u64>| wire::ListRemindedResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let shard = node.member.host.get(id_of_bytes("shard", &wanted.shard).map_err(wrong)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(elsewhere(None)) };
+    match shard.read(move |rows| due_reminders(rows, now_us)).await {
+        Ok(due) => {
+            let people: BTreeSet<PersonId> = due.iter().map(|reminder| reminder.person).collect();
+            Ok(wire::ListRemindedResponse { done: true, leader: 0, people: people.into_iter().map(bytes).collect() })
+        }
+        Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
+        Err(error) => Err(refused(reply::reading(error))),
+    }
+}
+
+/// Claims a person's due reminders in a shard. Those whose claim fails stay for the next call.
+pub(super) async fn claim_reminders(
+    node: &Arc<Node>,
+    wanted: &wire::ClaimRemindersRequest,
+) -> Result<wire::ClaimRemindersResponse, Status> {
+    let elsewhere =
+        |leader: Option<u64>| wire::ClaimRemindersResponse { leader: leader.unwrap_or(0), ..Default::default() };
+    let person: PersonId = id_of_bytes("person", &wanted.person).map_err(wrong)?;
+    let shard = node.member.host.get(id_of_bytes("shard", &wanted.shard).map_err(wrong)?);
+    let (Some(shard), now_us) = (shard, node.member.seams.clock.now_us()) else { return Ok(elsewhere(None)) };
+    let mut due = match shard.read(move |rows| due_reminders(rows, now_us)).await {
+        Ok(due) => due,
+        Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+        Err(error) => return Err(refused(reply::reading(error))),
+    };
+    due.retain(|reminder| reminder.person == person);
+    let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder))).await;
+    let won = due.iter().zip(claims).filter(|(_, claim)| matches!(claim, Ok(true)));
+    Ok(wire::ClaimRemindersResponse { done: true, leader: 0, due_us: won.map(|(due, _)| due.remind_us).collect() })
 }
 
 /// Creates the password reset link if an operator's reset is pending, and returns the addressee to mail it to.

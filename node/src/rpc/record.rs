@@ -227,6 +227,22 @@ impl RecordService for Record {
         digest::note(&self.0, request.get_ref()).await.map(Response::new)
     }
 
+    async fn list_reminded(
+        &self,
+        request: Request<wire::ListRemindedRequest>,
+    ) -> Result<Response<wire::ListRemindedResponse>, Status> {
+        self.admit(&request)?;
+        digest::reminded(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn claim_reminders(
+        &self,
+        request: Request<wire::ClaimRemindersRequest>,
+    ) -> Result<Response<wire::ClaimRemindersResponse>, Status> {
+        self.admit(&request)?;
+        digest::claim_reminders(&self.0, request.get_ref()).await.map(Response::new)
+    }
+
     async fn note_export(
         &self,
         request: Request<wire::NoteExportRequest>,

@@ -1,9 +1,11 @@
-//! Deletes the request ids that read marks of earlier feature levels left behind: see [`Action::ForgetMarks`].
+//! What the cluster itself does to people's own marks: it claims their reminders, and deletes the request ids that read
+//! marks of earlier feature levels left behind.
 
 use hansard_domain::level::LIGHT_MARKS;
-use hansard_domain::read::{self, keeping};
-use hansard_domain::{Action, Content, RuleId};
+use hansard_domain::read::{self, keeping, saved::Reminder};
+use hansard_domain::{Action, Content, Outcome, RuleId};
 
+use super::error::ProposeError;
 use super::handle::ShardHandle;
 
 /// Steps per sweep, each a few milliseconds of apply. That deletes about four thousand request ids a second, so a
@@ -11,7 +13,15 @@ use super::handle::ShardHandle;
 const STEPS: usize = 20;
 
 impl ShardHandle {
-    /// Runs one round of the cleanup, if request ids are left. A failed step is retried in the next round.
+    /// Claims a reminder for the worker that asks. Returns false if another one was first.
+    pub(crate) async fn claim_reminder(&self, reminder: Reminder) -> Result<bool, ProposeError> {
+        let Reminder { person, room, seq, .. } = reminder;
+        let claim = Action::ClaimReminder { room, person, seq };
+        let outcome = self.put_own(self.own(claim, &Content::default(), RuleId::ClusterKeepsItself)).await?;
+        Ok(matches!(outcome, Outcome::Committed { repeated: false, .. }))
+    }
+
+    /// Runs one round of [`Action::ForgetMarks`], if request ids are left. A failed step is retried in the next round.
     pub(super) async fn forget_marks(&self) {
         for _ in 0..STEPS {
             let rows = self.rows();

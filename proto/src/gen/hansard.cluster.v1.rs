@@ -7757,6 +7757,89 @@ impl ::prost::Name for WaitingRoom {
         "/hansard.cluster.v1.WaitingRoom".into()
     }
 }
+/// See ListReminded.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListRemindedRequest {
+    /// The shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ListRemindedRequest {
+    const NAME: &'static str = "ListRemindedRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListRemindedRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListRemindedRequest".into()
+    }
+}
+/// See ListReminded.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListRemindedResponse {
+    /// Whether the answerer leads the shard.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// Otherwise who leads it; 0 if nobody is known.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+    /// The people with the 1,000 oldest of them, 16 bytes each.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ListRemindedResponse {
+    const NAME: &'static str = "ListRemindedResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ListRemindedResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ListRemindedResponse".into()
+    }
+}
+/// See ClaimReminders.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimRemindersRequest {
+    /// The shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// Whose, 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub person: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for ClaimRemindersRequest {
+    const NAME: &'static str = "ClaimRemindersRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimRemindersRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimRemindersRequest".into()
+    }
+}
+/// See ClaimReminders.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimRemindersResponse {
+    /// Whether the answerer leads the shard.
+    #[prost(bool, tag = "1")]
+    pub done: bool,
+    /// Otherwise who leads it; 0 if nobody is known.
+    #[prost(uint64, tag = "2")]
+    pub leader: u64,
+    /// When those were due that this call has claimed, microseconds UTC.
+    #[prost(int64, repeated, tag = "3")]
+    pub due_us: ::prost::alloc::vec::Vec<i64>,
+}
+impl ::prost::Name for ClaimRemindersResponse {
+    const NAME: &'static str = "ClaimRemindersResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimRemindersResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimRemindersResponse".into()
+    }
+}
 /// See NoteDigest.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct NoteDigestRequest {
@@ -8827,6 +8910,60 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Who has a reminder of a saved message in a shard that is due, and that no worker has claimed.
+        pub async fn list_reminded(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListRemindedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListRemindedResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ListReminded",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ListReminded"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
+        /// Claims a person's due reminders in a shard, before they are sent: of two workers one gets each.
+        pub async fn claim_reminders(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ClaimRemindersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClaimRemindersResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.RecordService/ClaimReminders",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.RecordService", "ClaimReminders"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
         /// Makes the link by which somebody chooses another password, if an operator has asked for it and it may go to the person's own e-mail address.
         pub async fn mail_reset(
             &mut self,
@@ -9114,6 +9251,22 @@ pub mod record_service_server {
             request: tonic::Request<super::NoteDigestRequest>,
         ) -> std::result::Result<
             tonic::Response<super::NoteDigestResponse>,
+            tonic::Status,
+        >;
+        /// Who has a reminder of a saved message in a shard that is due, and that no worker has claimed.
+        async fn list_reminded(
+            &self,
+            request: tonic::Request<super::ListRemindedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListRemindedResponse>,
+            tonic::Status,
+        >;
+        /// Claims a person's due reminders in a shard, before they are sent: of two workers one gets each.
+        async fn claim_reminders(
+            &self,
+            request: tonic::Request<super::ClaimRemindersRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ClaimRemindersResponse>,
             tonic::Status,
         >;
         /// Makes the link by which somebody chooses another password, if an operator has asked for it and it may go to the person's own e-mail address.
@@ -9771,6 +9924,96 @@ pub mod record_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = NoteDigestSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ListReminded" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListRemindedSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ListRemindedRequest>
+                    for ListRemindedSvc<T> {
+                        type Response = super::ListRemindedResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListRemindedRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::list_reminded(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListRemindedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.RecordService/ClaimReminders" => {
+                    #[allow(non_camel_case_types)]
+                    struct ClaimRemindersSvc<T: RecordService>(pub Arc<T>);
+                    impl<
+                        T: RecordService,
+                    > tonic::server::UnaryService<super::ClaimRemindersRequest>
+                    for ClaimRemindersSvc<T> {
+                        type Response = super::ClaimRemindersResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ClaimRemindersRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RecordService>::claim_reminders(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ClaimRemindersSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -1016,6 +1016,8 @@ pub enum OwnState {
     Settings = 1,
     /// Of what in a room the person wants to be notified: see GetRoom.
     RoomNotify = 2,
+    /// The saved messages: see ListSaved.
+    Saved = 3,
 }
 impl OwnState {
     /// String value of the enum field names used in the ProtoBuf definition.
@@ -1027,6 +1029,7 @@ impl OwnState {
             Self::Unspecified => "OWN_STATE_UNSPECIFIED",
             Self::Settings => "OWN_STATE_SETTINGS",
             Self::RoomNotify => "OWN_STATE_ROOM_NOTIFY",
+            Self::Saved => "OWN_STATE_SAVED",
         }
     }
     /// Creates an enum from field names used in the ProtoBuf definition.
@@ -1035,6 +1038,7 @@ impl OwnState {
             "OWN_STATE_UNSPECIFIED" => Some(Self::Unspecified),
             "OWN_STATE_SETTINGS" => Some(Self::Settings),
             "OWN_STATE_ROOM_NOTIFY" => Some(Self::RoomNotify),
+            "OWN_STATE_SAVED" => Some(Self::Saved),
             _ => None,
         }
     }
@@ -3948,6 +3952,117 @@ impl ::prost::Name for Mention {
         "/hansard.v1.Mention".into()
     }
 }
+/// See SaveMessage.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SaveMessageRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The room's id.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq. At most 200 of a room are saved.
+    #[prost(uint64, tag = "3")]
+    pub seq: u64,
+    /// When to be reminded of it; absent: never. Saving a message again changes this alone.
+    #[prost(message, optional, tag = "4")]
+    pub remind_at: ::core::option::Option<::prost_types::Timestamp>,
+    /// Takes it off the list instead, with its reminder.
+    #[prost(bool, tag = "5")]
+    pub remove: bool,
+}
+impl ::prost::Name for SaveMessageRequest {
+    const NAME: &'static str = "SaveMessageRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SaveMessageRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SaveMessageRequest".into()
+    }
+}
+/// See SaveMessage.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SaveMessageResponse {}
+impl ::prost::Name for SaveMessageResponse {
+    const NAME: &'static str = "SaveMessageResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SaveMessageResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SaveMessageResponse".into()
+    }
+}
+/// See ListSaved.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListSavedRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListSavedRequest {
+    const NAME: &'static str = "ListSavedRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListSavedRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListSavedRequest".into()
+    }
+}
+/// See ListSaved.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListSavedResponse {
+    /// A page of saved messages.
+    #[prost(message, repeated, tag = "1")]
+    pub messages: ::prost::alloc::vec::Vec<SavedMessage>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListSavedResponse {
+    const NAME: &'static str = "ListSavedResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListSavedResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListSavedResponse".into()
+    }
+}
+/// A message that the caller keeps for later.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct SavedMessage {
+    /// The room's id.
+    #[prost(string, tag = "1")]
+    pub room: ::prost::alloc::string::String,
+    /// The message's seq.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// The message as it reads now; absent while the caller is not in its room, or once it is erased.
+    #[prost(message, optional, tag = "3")]
+    pub event: ::core::option::Option<Event>,
+    /// When it was saved.
+    #[prost(message, optional, tag = "4")]
+    pub saved: ::core::option::Option<::prost_types::Timestamp>,
+    /// When the caller wants to be reminded. Once that has passed the reminder is due, until the caller changes it.
+    #[prost(message, optional, tag = "5")]
+    pub remind_at: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for SavedMessage {
+    const NAME: &'static str = "SavedMessage";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SavedMessage".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SavedMessage".into()
+    }
+}
 /// See MarkRead.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct MarkReadRequest {
@@ -4419,6 +4534,56 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ListMentions"));
             self.inner.unary(req, path, codec).await
         }
+        /// Keeps a message for later, for the caller alone, perhaps with a reminder; or takes it off that list.
+        pub async fn save_message(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SaveMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SaveMessageResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/SaveMessage",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "SaveMessage"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// The caller's saved messages over all rooms, the one that was saved last first.
+        pub async fn list_saved(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListSavedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListSavedResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ListSaved",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ListSaved"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -4517,6 +4682,22 @@ pub mod message_service_server {
             request: tonic::Request<super::ListMentionsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListMentionsResponse>,
+            tonic::Status,
+        >;
+        /// Keeps a message for later, for the caller alone, perhaps with a reminder; or takes it off that list.
+        async fn save_message(
+            &self,
+            request: tonic::Request<super::SaveMessageRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SaveMessageResponse>,
+            tonic::Status,
+        >;
+        /// The caller's saved messages over all rooms, the one that was saved last first.
+        async fn list_saved(
+            &self,
+            request: tonic::Request<super::ListSavedRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListSavedResponse>,
             tonic::Status,
         >;
     }
@@ -5076,6 +5257,96 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListMentionsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/SaveMessage" => {
+                    #[allow(non_camel_case_types)]
+                    struct SaveMessageSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::SaveMessageRequest>
+                    for SaveMessageSvc<T> {
+                        type Response = super::SaveMessageResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SaveMessageRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::save_message(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SaveMessageSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ListSaved" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListSavedSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ListSavedRequest>
+                    for ListSavedSvc<T> {
+                        type Response = super::ListSavedResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListSavedRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::list_saved(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListSavedSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -99,6 +99,14 @@ impl Unary for v1::ListMentionsRequest {
     type Response = v1::ListMentionsResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListMentions";
 }
+impl Unary for v1::SaveMessageRequest {
+    type Response = v1::SaveMessageResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/SaveMessage";
+}
+impl Unary for v1::ListSavedRequest {
+    type Response = v1::ListSavedResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ListSaved";
+}
 impl Unary for v1::GetPeopleRequest {
     type Response = v1::GetPeopleResponse;
     const PATH: &'static str = "hansard.v1.PersonService/GetPeople";

@@ -101,6 +101,7 @@ handlers! {
     MarkReadRequest => messages::mark_read,
     ListUnreadRequest => messages::list_unread,
     PinMessageRequest => changes::pin as PinMessageResponse,
+    SaveMessageRequest => messages::save,
     GetPeopleRequest => people::get,
     ResolvePersonRequest => people::resolve,
     ListPeopleRequest => people::list,

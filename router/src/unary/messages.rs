@@ -2,19 +2,21 @@
 
 use std::collections::{BTreeMap, HashMap};
 
+use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use hansard_domain::{Refusal, RoomId, limits::MAX_PAGE_BYTES};
+use hansard_domain::{Action, Refusal, RoomId, limits::MAX_PAGE_BYTES};
 use hansard_proto::cluster::v1::ReadHistory;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
-use hansard_router_base::convert;
 use hansard_router_base::directory::Target;
 use hansard_router_base::own_news::OwnNews;
-use hansard_router_base::refuse::{Fault, wrong_answer};
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+use hansard_router_base::requests::proposal::Proposal;
 use hansard_router_base::requests::proposals;
+use hansard_router_base::{convert, reason};
 
 use super::{Cx, lists};
 use crate::files;
@@ -96,6 +98,23 @@ pub(super) async fn mark_read(cx: &Cx<'_>, asked: v1::MarkReadRequest) -> Result
     let committed = cx.edge.upstream.propose(cx.who, proposal).await.map_err(Fault::There)?;
     cx.edge.tell_own(cx.who.person, Some(cx.session), OwnNews::ReadMark { room, seq: committed.seq });
     Ok(v1::MarkReadResponse { seq: committed.seq })
+}
+
+pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveMessageRequest) -> Result<v1::SaveMessageResponse, Fault> {
+    let (request, room) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let seq = fields::seq("seq", asked.seq)?;
+    let remind_us = match asked.remind_at {
+        None => 0,
+        Some(at) if at.seconds > 0 && convert::SECONDS.contains(&at.seconds) => at.seconds * 1_000_000,
+        Some(_) => {
+            return Err(field(reason::INVALID_ARGUMENT, "remind_at", "`remind_at` must be in the years 1970 to 9999"));
+        }
+    };
+    let action =
+        if asked.remove { Action::Unsave { room, seq } } else { Action::Save { room, target: seq, remind_us } };
+    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
+    cx.changed(v1::OwnState::Saved, Some(room));
+    Ok(v1::SaveMessageResponse {})
 }
 
 pub(super) async fn list_unread(cx: &Cx<'_>, asked: v1::ListUnreadRequest) -> Result<v1::ListUnreadResponse, Fault> {

@@ -76,24 +76,42 @@ pub(crate) fn compose(from: &Mailbox, who: &Addressee, waits: &UnreadSummary, li
 
 /// The letter with the link by which somebody chooses another password; none if their address is none.
 pub(crate) fn compose_reset(from: &Mailbox, who: &Addressee, link: &str) -> Option<Message> {
+    let language = Language::of(&who.language);
+    with_link(from, who, [language.choose(), language.reset(), language.choose(), language.not_asked()], link)
+}
+
+/// The letter that reminds somebody of `count` saved messages; none if their address is none.
+pub(crate) fn compose_reminder(from: &Mailbox, who: &Addressee, count: usize, link: &str) -> Option<Message> {
+    let language = Language::of(&who.language);
+    let (subject, intro) = (language.reminder_subject(count), language.reminder_intro());
+    with_link(from, who, [&subject, intro, language.open_saved(), language.reminder_why()], link)
+}
+
+/// A letter that is a sentence and a link.
+fn with_link(
+    from: &Mailbox,
+    who: &Addressee,
+    [subject, intro, label, footer]: [&str; 4],
+    link: &str,
+) -> Option<Message> {
     let address = address::parse(&who.email)?;
     let (language, name) = (Language::of(&who.language), line(&who.name));
-    let text = format!("{}\n\n{}\n\n{link}\n\n{}\n", language.greeting(&name), language.reset(), language.not_asked());
+    let text = format!("{}\n\n{intro}\n\n{link}\n\n{footer}\n", language.greeting(&name));
     let page = format!(
         "<!doctype html><html lang=\"{}\"><meta charset=\"utf-8\">\n\
          <body style=\"font-family: sans-serif; line-height: 1.5\">\n<p>{}</p>\n<p>{}</p>\n\
          <p><a href=\"{}\">{}</a></p>\n<p>{}</p>\n</body></html>\n",
         language.code(),
         escaped(&language.greeting(&name)),
-        escaped(language.reset()),
+        escaped(intro),
         escaped(link),
-        escaped(language.choose()),
-        escaped(language.not_asked()),
+        escaped(label),
+        escaped(footer),
     );
     let builder = Message::builder()
         .from(from.clone())
         .to(Mailbox::new((!name.is_empty()).then_some(name), address))
-        .subject(language.choose())
+        .subject(subject)
         .header(AutoSubmitted)
         .header(NoReplies);
     builder.multipart(MultiPart::alternative_plain_html(text, page)).ok()

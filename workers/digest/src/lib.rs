@@ -12,6 +12,7 @@ mod away;
 mod config;
 mod letter;
 mod mailer;
+mod reminders;
 mod resets;
 mod rounds;
 mod translations;

@@ -24,9 +24,9 @@ use crate::mailer::{Mailer, SendOutcome};
 /// People about whom a shard is asked at once: each takes some reads of rows.
 const AT_ONCE: usize = 100;
 /// How often somebody's letter is tried again that the server does not take now.
-const TRIES: u32 = 8;
+pub(crate) const TRIES: u32 = 8;
 /// Between two such tries, microseconds: servers that put strangers off let them in after some minutes.
-const AGAIN_US: i64 = 10 * 60 * 1_000_000;
+pub(crate) const AGAIN_US: i64 = 10 * 60 * 1_000_000;
 
 /// Links for other passwords that wait: more than operators can ask for in a while.
 const RESETS: usize = 1_000;
@@ -48,7 +48,7 @@ impl Counters {
     }
 }
 
-/// The worker that sends digests and password reset links.
+/// The worker that sends digests, reminders and password reset links.
 pub struct Digest {
     pub(crate) config: DigestConfig,
     pub(crate) from: Mailbox,
@@ -57,7 +57,7 @@ pub struct Digest {
     activity: Arc<ActivityTracker>,
     /// For whom a link for another password was asked for.
     pub(crate) resets: Mutex<mpsc::Receiver<PersonId>>,
-    clock: Arc<dyn Clock>,
+    pub(crate) clock: Arc<dyn Clock>,
     pub(crate) counters: Counters,
 }
 
@@ -102,6 +102,7 @@ impl Digest {
                 Err(DigestError::Record(RecordError::Work("the record's feed has ended".to_owned())))
             }
             never = self.rounds() => match never {},
+            never = self.reminders() => match never {},
             never = self.resets() => match never {},
         }
     }

@@ -93,6 +93,33 @@ impl Language {
         }
     }
 
+    pub(crate) fn reminder_subject(self, messages: usize) -> String {
+        match (self, messages) {
+            (Self::English, 1) => "Reminder: a message that you saved".to_owned(),
+            (Self::English, _) => format!("Reminder: {messages} messages that you saved"),
+            (Self::German, 1) => "Erinnerung: eine gemerkte Nachricht".to_owned(),
+            (Self::German, _) => format!("Erinnerung: {messages} gemerkte Nachrichten"),
+        }
+    }
+
+    pub(crate) fn reminder_intro(self) -> &'static str {
+        match self {
+            Self::English => "you wanted to be reminded now of something that you saved:",
+            Self::German => "Sie wollten jetzt an etwas erinnert werden, das Sie sich gemerkt haben:",
+        }
+    }
+
+    pub(crate) fn open_saved(self) -> &'static str {
+        if self == Self::German { "Gemerkte Nachrichten öffnen" } else { "Open your saved messages" }
+    }
+
+    pub(crate) fn reminder_why(self) -> &'static str {
+        match self {
+            Self::English => "This e-mail holds no messages, and nobody reads answers to it.",
+            Self::German => "Diese E-Mail enthält keine Nachrichten, und niemand liest Antworten darauf.",
+        }
+    }
+
     pub(crate) fn read(self) -> &'static str {
         if self == Self::German { "Lesen" } else { "Read them" }
     }

@@ -213,6 +213,43 @@ impl Record {
         told.await
     }
 
+    /// The ids of people who have a reminder in a shard that is due and unclaimed.
+    ///
+    /// # Errors
+    /// As [`Record::shards`].
+    pub async fn reminded(&self, shard: ShardId) -> Result<Vec<Bytes>, RecordError> {
+        let request = wire::ListRemindedRequest { shard: hansard_proto::convert::bytes(shard) };
+        let told = self.shared.at_leader(shard, |mut client| {
+            let request = request.clone();
+            async move {
+                let told = match client.list_reminded(request).await {
+                    // While a node of a release without reminders runs, there are none.
+                    Err(status) if status.code() == tonic::Code::Unimplemented => return Ok(Ok(Vec::new())),
+                    told => told?.into_inner(),
+                };
+                Ok(if told.done { Ok(told.people) } else { Err(told.leader) })
+            }
+        });
+        told.await
+    }
+
+    /// Claims a person's due reminders in a shard, and returns when those were due that no other worker has claimed.
+    ///
+    /// # Errors
+    /// As [`Record::shards`]; then they may be claimed or not.
+    pub async fn claim_reminders(&self, shard: ShardId, person: PersonId) -> Result<Vec<i64>, RecordError> {
+        let (id, person) = (hansard_proto::convert::bytes(shard), hansard_proto::convert::bytes(person));
+        let request = wire::ClaimRemindersRequest { shard: id, person };
+        let told = self.shared.at_leader(shard, |mut client| {
+            let request = request.clone();
+            async move {
+                let told = client.claim_reminders(request).await?.into_inner();
+                Ok(if told.done { Ok(told.due_us) } else { Err(told.leader) })
+            }
+        });
+        told.await
+    }
+
     /// Has the link made by which somebody chooses another password, if an operator waits for it. `hash`: the SHA-256 of its secret. Whom to
     /// send it to, if it may go by e-mail.
     ///

@@ -2,7 +2,7 @@
 
 use hansard_domain::{
     limits::MAX_PAGE_BYTES,
-    read::{self, HistoryRequest, Listing},
+    read::{self, HistoryRequest, Listing, saved::SavedMessage},
 };
 use hansard_proto::{
     convert::timestamp,
@@ -94,5 +94,24 @@ impl Read for v1::ListMentionsRequest {
             time: Some(timestamp(mention.told_us)),
         });
         Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token })
+    }
+}
+
+impl Read for v1::ListSavedRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListSavedResponse, Status> {
+        let (person, size) = (cx.who.person, fields::page_size(self.page_size)? as usize);
+        let before = fields::page_token(&self.page_token)?.map(|TimePosition { time_us, room }| (time_us, room));
+        let Listing { items, more } = cx.rows(move |rows| read::saved::saved(rows, person, before, size)).await?;
+        let next_page_token = next_token(&items, more, |last| {
+            TimePosition { time_us: last.bookmark.saved_us, room: last.room }.to_string()
+        });
+        let messages = items.into_iter().map(|SavedMessage { room, bookmark, entry }| v1::SavedMessage {
+            room: room.to_string(),
+            seq: bookmark.seq,
+            event: entry.map(|entry| event(room, &entry)),
+            saved: Some(timestamp(bookmark.saved_us)),
+            remind_at: (bookmark.remind_us > 0).then(|| timestamp(bookmark.remind_us)),
+        });
+        Ok(v1::ListSavedResponse { messages: messages.collect(), next_page_token })
     }
 }

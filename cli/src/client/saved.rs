@@ -1,0 +1,86 @@
+//! `hansard save` and `saved`.
+
+use std::time::SystemTime;
+
+use clap::Args;
+use hansard_client::v1::{RoomFilter, SavedMessage};
+use prost_types::Timestamp;
+
+use crate::connect::{ConnectArgs, RepeatArgs};
+use crate::lookup::people::NameCache;
+use crate::lookup::rooms::{room_id, rooms, titles};
+use crate::output::{Output, render};
+use crate::parse::{duration, timestamp};
+
+/// The most that a page may hold.
+const PAGE: i32 = 1_000;
+
+/// `save ROOM SEQ`
+#[derive(Debug, Args)]
+pub(crate) struct SaveArgs {
+    #[command(flatten)]
+    options: ConnectArgs,
+    #[command(flatten)]
+    repeat: RepeatArgs,
+    /// The room: its id, or its name if only one of your rooms has it.
+    room: String,
+    /// The message's seq.
+    seq: u64,
+    /// Be reminded of it: after a while, such as 2h, or at a time, such as "2026-03-01 09:00". Without this, a reminder that
+    /// was set ends.
+    #[arg(long, value_name = "WHEN", value_parser = remind_at)]
+    remind: Option<Timestamp>,
+    /// Take it off the list.
+    #[arg(long, conflicts_with = "remind")]
+    remove: bool,
+}
+
+fn remind_at(text: &str) -> Result<Timestamp, String> {
+    let now = SystemTime::now();
+    let at = match duration::parse(text) {
+        Ok(after) => now.checked_add(after).ok_or("that is too far ahead")?.into(),
+        Err(_) => timestamp::time(text).map_err(|why| format!("{why}, or say after how long, like 90m or 2d"))?,
+    };
+    if at.seconds < Timestamp::from(now).seconds {
+        return Err(format!("{text} has passed: name a time to come"));
+    }
+    Ok(at)
+}
+
+/// Saves a message, or takes it off the list.
+pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
+    let client = args.repeat.with(args.options.connect().await?);
+    let room = room_id(&client, &args.room).await?;
+    if args.remove {
+        return Ok(client.unsave(&room, args.seq).await?);
+    }
+    Ok(client.save(&room, args.seq, args.remind).await?)
+}
+
+/// Prints the caller's saved messages.
+pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
+    let client = options.connect().await?;
+    let mut page = client.saved(PAGE, "").await?;
+    let mut all = page.messages;
+    while !page.next_page_token.is_empty() {
+        page = client.saved(PAGE, &page.next_page_token).await?;
+        all.append(&mut page.messages);
+    }
+    if options.output == Output::Json {
+        return all.iter().try_for_each(render::message);
+    }
+    let mut names = NameCache::default();
+    names.learn(&client, all.iter().filter_map(|saved| Some(saved.event.as_ref()?.sender.as_str()))).await;
+    let titles = titles(&client, &rooms(&client, RoomFilter::Joined).await?).await;
+    let now_s = Timestamp::from(SystemTime::now()).seconds;
+    let rows = all.into_iter().map(|SavedMessage { room, seq, event, remind_at, .. }| {
+        let (from, text) = match event {
+            Some(event) => (names.show(&event.sender).to_owned(), event.text),
+            None => (String::new(), "(not available to you any more)".to_owned()),
+        };
+        let due = |at: Timestamp| if at.seconds <= now_s { ", due" } else { "" };
+        let reminder = remind_at.map(|at| format!("{}{}", render::local_time(at.seconds), due(at)));
+        vec![titles.get(&room).cloned().unwrap_or(room), seq.to_string(), from, text, reminder.unwrap_or_default()]
+    });
+    render::table(&["room", "seq", "from", "text", "reminder"], rows)
+}

@@ -1,0 +1,132 @@
+//! The messages that a person keeps for later, and their reminders.
+//!
+//! A row of [`Table::Saved`] is version u8 and, for each message in the order of saving, its seq as a varint, when it was
+//! saved and when to remind, both i64.
+
+use super::current;
+use crate::base::ids::{PersonId, RoomId};
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::limits::{MAX_PAGE, MAX_PAGE_BYTES, MAX_SAVED};
+use crate::lookup::listing::Listing;
+use crate::model::entry::Entry;
+use crate::model::member::Member;
+use crate::model::sight::Sight;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+const VERSION: u8 = 1;
+
+/// Rooms of one person in this shard whose saved messages are listed.
+const ROOMS: usize = 10_000;
+
+/// What is stored of a saved message.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Bookmark {
+    /// The message's seq.
+    pub seq: u64,
+    /// When it was saved, microseconds UTC; unique among a person's bookmarks of one room.
+    pub saved_us: i64,
+    /// When to remind the person, microseconds UTC; 0 for never.
+    pub remind_us: i64,
+}
+
+pub(crate) fn encode(bookmarks: &[Bookmark]) -> Vec<u8> {
+    let mut out = vec![VERSION];
+    for bookmark in bookmarks {
+        out.put_varint(bookmark.seq);
+        out.put_i64(bookmark.saved_us);
+        out.put_i64(bookmark.remind_us);
+    }
+    out
+}
+
+pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<Bookmark>, CodecError> {
+    let mut r = Reader::new(bytes, "row of saved messages");
+    r.version(VERSION)?;
+    r.items(MAX_SAVED, |r| Ok(Bookmark { seq: r.varint()?, saved_us: r.i64()?, remind_us: r.i64()? }))
+}
+
+/// A saved message as its person sees it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct SavedMessage {
+    /// The room.
+    pub room: RoomId,
+    /// Which message, and its times.
+    pub bookmark: Bookmark,
+    /// The message as it reads now, if the person is in the room and may see it.
+    pub entry: Option<Entry>,
+}
+
+/// A person's saved messages in this shard, the last one first: those before a time and room, at most `limit`.
+pub fn saved<R: Rows>(
+    rows: &R,
+    person: PersonId,
+    before: Option<(i64, RoomId)>,
+    limit: usize,
+) -> Result<Listing<SavedMessage>, R::Error> {
+    let (limit, mut newest) = (limit.clamp(1, MAX_PAGE), Vec::new());
+    let position = |(room, bookmark): &(RoomId, Bookmark)| (bookmark.saved_us, *room);
+    for room in super::ids_after(rows, Table::Saved, person.as_bytes(), None, ROOMS)?.items {
+        let room = RoomId::from_bytes(room);
+        let Some(row) = rows.get(Table::Saved, &keys::person_room(person, room))? else { continue };
+        let of_room = expect_intact(decode(&row), Table::Saved).into_iter().map(|bookmark| (room, bookmark));
+        newest.extend(of_room.filter(|found| before.is_none_or(|before| position(found) < before)));
+        // One more than a page tells that there is another.
+        newest.sort_by_key(|found| std::cmp::Reverse(position(found)));
+        newest.truncate(limit + 1);
+    }
+    let (mut items, mut bytes) = (Vec::new(), 0);
+    for &(room, bookmark) in newest.iter().take(limit) {
+        if bytes >= MAX_PAGE_BYTES {
+            break;
+        }
+        let entry = match super::member(rows, room, person)?.filter(Member::is_current) {
+            Some(member) => current::message(rows, room, &Sight::from(&member), bookmark.seq)?,
+            None => None,
+        };
+        bytes += entry.as_ref().map_or(0, |entry| entry.content.len());
+        items.push(SavedMessage { room, bookmark, entry });
+    }
+    Ok(Listing { more: items.len() < newest.len(), items })
+}
+
+/// A reminder that no worker has claimed; its fields are its key in [`Table::Reminder`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Reminder {
+    /// When it is due, microseconds UTC; above 0.
+    pub remind_us: i64,
+    /// Whose it is.
+    pub person: PersonId,
+    /// The message's room.
+    pub room: RoomId,
+    /// The message's seq.
+    pub seq: u64,
+}
+
+impl Reminder {
+    pub(crate) fn key(&self) -> Vec<u8> {
+        let place = keys::person_room(self.person, self.room);
+        [&self.remind_us.to_be_bytes()[..], &place, &self.seq.to_be_bytes()].concat()
+    }
+
+    fn from_key(key: &[u8]) -> Option<Self> {
+        let (time, rest) = key.split_first_chunk()?;
+        let (person, rest) = rest.split_first_chunk()?;
+        Some(Self {
+            remind_us: i64::from_be_bytes(*time),
+            person: PersonId::from_bytes(*person),
+            room: RoomId::from_bytes(*rest.first_chunk()?),
+            seq: keys::last_seq(key),
+        })
+    }
+}
+
+/// The reminders that are due by now and unclaimed, the oldest first, at most a page of them.
+pub fn due_reminders<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reminder>, R::Error> {
+    let mut due = Vec::new();
+    rows.scan(Table::Reminder, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, _| {
+        due.extend(Reminder::from_key(key));
+        due.len() < MAX_PAGE
+    })?;
+    Ok(due)
+}
