@@ -171,7 +171,7 @@ async fn a_saved_message_is_on_all_devices_and_its_reminder_comes_with_all_of_th
     cluster.run("ann", 0, &["save", "Bridges", "6", "--remind", "30d"]);
     cluster.run("alice", 0, &["redact", "Bridges", "6"]);
     let texts: Vec<_> = saved(&cluster, "ann").iter().map(|saved| saved["event"]["text"].clone()).collect();
-    assert_eq!(texts, [Value::Null, json!("what nobody else may read")]);
+    assert_eq!(texts, [json!(""), json!("what nobody else may read")]);
     assert_eq!(saved(&cluster, "alice"), [Value::Null; 0]);
     cluster.run("ben", 0, &["save", "Bridges", "5", "--remind", "1s"]);
     cluster.run("ben", 0, &["save", "Bridges", "5", "--remove"]);
