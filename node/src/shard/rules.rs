@@ -85,8 +85,8 @@ impl Rules {
     fn prepare(&self, book: &Book) {
         let screen = blocking(|| Screen::new(book)).unwrap_or_else(|error| {
             // This is unexpected: the same rules were compiled when the book was proposed.
-            tracing::error!(%error, "the rule book's content rules can't be used by this release: none is in force here");
-            None
+            tracing::error!(%error, "this release cannot compile the content rules, which now answer every text: mend the rule book");
+            Some(Screen::failing_closed(book))
         });
         self.screens.store(screen.is_some(), Ordering::Release);
         *self.screen.write().unwrap_or_else(PoisonError::into_inner) = screen.map(Arc::new);

@@ -9,7 +9,8 @@ use hansard_domain::{Action, Content};
 /// The content rules and review shares of a book, compiled for matching.
 #[derive(Debug)]
 pub struct Screen {
-    finder: Finder,
+    /// `None` if the rules could not be compiled.
+    finder: Option<Finder>,
     rules: Vec<ContentRule>,
     shares: Vec<(Share, String)>,
 }
@@ -31,7 +32,7 @@ impl Screen {
     /// # Errors
     /// What can't be looked for.
     pub fn new(book: &Book) -> Result<Option<Self>, SoughtError> {
-        let (rules, segments) = (book.chapters().content.clone(), &book.chapters().segments);
+        let rules = &book.chapters().content;
         if rules.is_empty() && book.chapters().shares.is_empty() {
             return Ok(None);
         }
@@ -43,12 +44,27 @@ impl Screen {
             times: rule.times as usize,
         };
         let finder = Finder::new(&rules.iter().map(sought).collect::<Vec<_>>())?;
+        Ok(Some(Self::with(book, Some(finder))))
+    }
+
+    /// Stands in for rules that [`Screen::new`] cannot compile, so that nothing passes unscreened: each of them answers
+    /// every text between those whom it is for.
+    pub fn failing_closed(book: &Book) -> Self {
+        let mut screen = Self::with(book, None);
+        for rule in &mut screen.rules {
+            rule.note = "Texts cannot be checked against your company's rules now: tell your IT.".to_owned();
+        }
+        screen
+    }
+
+    fn with(book: &Book, finder: Option<Finder>) -> Self {
+        let segments = &book.chapters().segments;
         let shares = book.chapters().shares.iter().map(|share| {
             let named = share.of.named().map(|segment| segments[segment].name.as_str());
             let who: Vec<&str> = named.chain(share.of.zones().map(|zone| zone.name())).collect();
             (*share, format!("{} % of {}", share.percent, who.join(", ")))
         });
-        Ok(Some(Self { finder, shares: shares.collect(), rules }))
+        Self { finder, shares: shares.collect(), rules: book.chapters().content.clone() }
     }
 
     /// Whether an action brings a text before others that is to be looked at. Who takes something away says nothing new.
@@ -82,7 +98,8 @@ impl Screen {
         let mut found = Vec::new();
         let files = content.attached();
         for text in content.typed().chain(files.iter().map(|file| file.name.as_str())) {
-            for rule in self.finder.find(text) {
+            let Some(finder) = &self.finder else { return (0..self.rules.len()).collect() };
+            for rule in finder.find(text) {
                 if !found.contains(&rule) {
                     found.push(rule);
                 }
@@ -165,6 +182,20 @@ mod tests {
         assert!(screen.find(&Content::text("lunch")).is_empty());
         let topic = Content { topic: Some("secret".into()), ..Content::default() };
         assert_eq!(screen.find(&topic), [0, 1, 2]);
+    }
+
+    // Promise content-is-judged-first: Rules that a release cannot compile let nothing pass that they are for.
+    #[test]
+    fn rules_that_cannot_be_compiled_answer_every_text() {
+        let (patterns, between) = (vec!["(".to_owned()], [INSIDE, OUTSIDE]);
+        let rule =
+            ContentRule { name: "odd".into(), patterns, between, answer: ContentAction::Refuse, ..Default::default() };
+        let book = Book::new(Chapters { content: vec![rule], ..Chapters::default() }).expect("a book");
+        assert!(Screen::new(&book).is_err());
+        let screen = Screen::failing_closed(&book);
+        let found = screen.find(&Content::text("lunch"));
+        assert_eq!(screen.judge(&found, INSIDE, OUTSIDE).map(|found| found.answer), Some(ContentAction::Refuse));
+        assert_eq!(screen.judge(&found, INSIDE, INSIDE), None);
     }
 
     #[test]
