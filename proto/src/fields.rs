@@ -89,12 +89,66 @@ pub fn person(name: &str, text: &str) -> Checked<PersonId> {
     text.parse().map_err(|error| field(reason::BAD_ID, name, format!("`{name}` is {error}")))
 }
 
+/// A person's id, in the field `name`; the caller's if the field is empty.
+pub fn person_or(caller: PersonId, name: &str, text: &str) -> Checked<PersonId> {
+    if text.is_empty() { Ok(caller) } else { person(name, text) }
+}
+
+/// The number of an act or of a question for a contact.
+pub fn number(name: &str, text: &str) -> Checked<u64> {
+    let number = text.parse().ok().filter(|number| *number > 0);
+    number.ok_or_else(|| field(reason::BAD_ID, name, format!("`{name}` is no number as the lists have them")))
+}
+
+/// The beginnings of words by which people or groups are found; may be empty.
+pub fn query(text: &str) -> Checked<&str> {
+    line("query", text, 128)
+}
+
 /// A request id; every mutating call needs one.
 pub fn request(text: &str) -> Checked<RequestId> {
     text.parse().map_err(|_| {
         let wanted = "`request_id` must be 128 random bits as 32 hexadecimal digits or a UUID, drawn once per intent";
         field(reason::BAD_REQUEST_ID, "request_id", wanted)
     })
+}
+
+/// A position in the index of words by which people and groups are found; as text it is a page token. The empty one is
+/// before the first page, and after the last.
+#[derive(Debug, Clone, PartialEq, Eq, Default)]
+pub struct WordPosition(pub Vec<u8>);
+
+impl fmt::Display for WordPosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&data_encoding::HEXLOWER.encode(&self.0))
+    }
+}
+
+impl FromStr for WordPosition {
+    type Err = InvalidField;
+
+    fn from_str(token: &str) -> Checked<Self> {
+        data_encoding::HEXLOWER.decode(token.as_bytes()).map(Self).map_err(|_| bad_page_token())
+    }
+}
+
+/// A position in a list of contacts: the last pair. As text it is a page token.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct PairPosition(pub [PersonId; 2]);
+
+impl fmt::Display for PairPosition {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}.{}", self.0[0], self.0[1])
+    }
+}
+
+impl FromStr for PairPosition {
+    type Err = InvalidField;
+
+    fn from_str(token: &str) -> Checked<Self> {
+        let parsed = |(one, other): (&str, &str)| Some(Self([one.parse().ok()?, other.parse().ok()?]));
+        token.split_once('.').and_then(parsed).ok_or_else(bad_page_token)
+    }
 }
 
 /// Validates the text of a message.

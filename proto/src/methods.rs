@@ -43,20 +43,20 @@ macro_rules! with_methods {
             ListMentionsRequest: Chat, Page, NewestFirst(mentions by time), texts;
 
             // PersonService
-            GetPeopleRequest: Any, LongList, Router;
+            GetPeopleRequest: Any, LongList, Meta;
             ResolvePersonRequest: Chat, Small, Router;
-            ListPeopleRequest: Chat, LongList, Router;
-            FindPeopleRequest: Chat, Small, Router;
+            ListPeopleRequest: Chat, LongList, Meta;
+            FindPeopleRequest: Chat, LongList, Meta;
             SetAbsenceRequest: Chat, Small, Router;
             SetProfileRequest: Chat, Small, Router;
-            ListGroupsRequest: Chat, List, Router;
-            ListGroupMembersRequest: Chat, List, Router;
+            ListGroupsRequest: Chat, List, Meta;
+            ListGroupMembersRequest: Chat, LongList, Meta;
 
             // AccountService
             GetAccountRequest: Any, Small, Router, before_notice;
             SetSettingsRequest: Unrestricted, Small, Router;
             SetDigestRequest: Unrestricted, Small, Router;
-            ListCredentialsRequest: Unrestricted, List, Router;
+            ListCredentialsRequest: Unrestricted, List, Meta;
             CreateTokenRequest: Unrestricted, Small, Router;
             EndCredentialRequest: Unrestricted, Small, Router;
             CreateBotRequest: Unrestricted, Small, Router;
@@ -67,19 +67,19 @@ macro_rules! with_methods {
             AskActRequest: Unrestricted, Small, Router;
             ConfirmActRequest: Unrestricted, Small, Router;
             RefuseActRequest: Unrestricted, Small, Router;
-            ListActsRequest: Any, List, Router;
+            ListActsRequest: Any, List, Meta;
 
             // SearchService
             SearchMessagesRequest: Chat, Search, Router;
 
             // PolicyService
-            GetPolicyRequest: Operate, Small, Router;
+            GetPolicyRequest: Operate, LongList, Meta;
             ProposePolicyRequest: Operate, Small, Router, rule_book;
             CheckPolicyRequest: Operate, Small, Router, rule_book;
             RehearsePolicyRequest: Unrestricted, Small, Router, rule_book;
             ExplainPolicyRequest: Chat, Small, Router;
             AskContactRequest: Chat, Small, Router;
-            ListContactsRequest: Chat, LongList, Router;
+            ListContactsRequest: Chat, LongList, Meta;
             AllowContactRequest: Chat, Small, Router;
             RefuseContactRequest: Chat, Small, Router;
             EndContactRequest: Chat, Small, Router;

@@ -7,10 +7,7 @@ use hansard_domain::{
     limits::MAX_PAGE,
     meta::{
         self as domain, MetaAction, MetaCommand, MetaOutcome,
-        accounts::{
-            self, AccountAction, CredentialKind, NotesKind,
-            audit::{self, AuditAction},
-        },
+        accounts::{self, AccountAction, CredentialKind, NotesKind, audit::AuditAction},
         book::BookAction,
     },
     read::Listing,
@@ -26,7 +23,7 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     calls::{Principal, limit, nobody},
-    people::{replica, view},
+    people::{read_inside, replica, view},
     refusals, reply,
     visibility::Visibility,
 };
@@ -120,7 +117,7 @@ pub(super) async fn find(
     let (asked, limit, sight) = (wanted.clone(), limit(wanted.limit), Visibility::of(node, who));
     let look = move |rows: &ShardRows| {
         if asked.user_name.is_empty() && asked.external_id.is_empty() {
-            return search(rows, &asked, limit, &sight);
+            return search(rows, &sight, &asked.query, asked.after.to_vec(), limit);
         }
         let found = match asked.user_name.is_empty() {
             false => accounts::person_by_user_name(rows, &asked.user_name)?,
@@ -135,16 +132,17 @@ pub(super) async fn find(
 
 /// Returns one page of a people search. The cursor contains a word and a person's id, so it must point at a person on
 /// the page; otherwise the search ends without a cursor.
-fn search(
+pub(super) fn search(
     rows: &ShardRows,
-    asked: &wire::FindAccounts,
-    limit: usize,
     sight: &Visibility,
+    query: &str,
+    mut after: Vec<u8>,
+    limit: usize,
 ) -> Result<accounts::SearchPage<domain::PersonView>, StoreError> {
-    let (mut items, mut after) = (Vec::new(), asked.after.to_vec());
+    let mut items = Vec::new();
     for _ in 0..PARTS {
         let left = limit - items.len();
-        let found = accounts::find_people(rows, &asked.query, &after, left, |person| sight.sees(person))?;
+        let found = accounts::find_people(rows, query, &after, left, |person| sight.sees(person))?;
         items.extend(found.items);
         if !sight.is_limited() || items.len() == limit || found.next.is_empty() {
             return Ok(accounts::SearchPage { items, next: found.next });
@@ -155,7 +153,7 @@ fn search(
 }
 
 /// Reads credentials by id, with the people they authenticate, or lists one person's credentials. A router looks up a
-/// secret before it has a principal; only the person, a bot's owner and operators may list.
+/// secret before it has a principal.
 pub(super) async fn credentials(
     node: &Arc<Node>,
     principal: Option<Principal>,
@@ -163,21 +161,7 @@ pub(super) async fn credentials(
 ) -> Result<wire::CredentialPage, Status> {
     let replica = replica(node)?;
     if let Some(person) = optional_id_of_bytes::<PersonId>("person", &wanted.person)? {
-        let who = principal.ok_or_else(nobody)?;
-        let look = move |rows: &ShardRows| {
-            let known = domain::person(rows, person)?;
-            let owner = known.and_then(|known| known.account.attributes.id(accounts::Attribute::Owner));
-            let own = who.person == person || owner == Some(who.person);
-            match own || who.operator {
-                true => Ok(Some((accounts::credentials_of(rows, person)?, own))),
-                false => Ok(None),
-            }
-        };
-        let found = replica.read(look).await.map_err(reply::reading)?;
-        let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
-        if !own {
-            super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
-        }
+        let found = credentials_of(node, principal.ok_or_else(nobody)?, person).await?;
         let shown = |(id, row): (CredentialId, accounts::Credential)| {
             // A listing does not need password hashes, so they are left out.
             let row = accounts::Credential { data: Default::default(), ..row };
@@ -223,6 +207,29 @@ pub(super) async fn credentials(
     Ok(wire::CredentialPage { credentials: credentials.collect() })
 }
 
+/// Lists a person's credentials, for that person, a bot's owner and operators.
+pub(super) async fn credentials_of(
+    node: &Arc<Node>,
+    who: Principal,
+    person: PersonId,
+) -> Result<Vec<(CredentialId, accounts::Credential)>, Status> {
+    let look = move |rows: &ShardRows| {
+        let known = domain::person(rows, person)?;
+        let owner = known.and_then(|known| known.account.attributes.id(accounts::Attribute::Owner));
+        let own = who.person == person || owner == Some(who.person);
+        match own || who.operator {
+            true => Ok(Some((accounts::credentials_of(rows, person)?, own))),
+            false => Ok(None),
+        }
+    };
+    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
+    if !own {
+        super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
+    }
+    Ok(found)
+}
+
 /// Whether no use of the credential has been recorded today.
 fn is_first_use(row: &accounts::Credential, now_s: i64) -> bool {
     let noted_s = row.attributes.number(accounts::Attribute::UsedS).unwrap_or(i64::MIN);
@@ -252,21 +259,16 @@ pub(super) async fn groups(
     if ids.len() > MAX_PAGE {
         return Err(invalid(format!("at most {MAX_PAGE} groups can be asked for at once")));
     }
-    let (limit, asked, sight) = (limit(wanted.limit), wanted.clone(), Visibility::of(node, Some(who)));
+    let (limit, asked) = (limit(wanted.limit), wanted.clone());
     if !asked.query.is_empty() {
-        let look = move |rows: &ShardRows| match sight.is_from_outside()? {
-            true => Ok(accounts::SearchPage { items: Vec::new(), next: Vec::new() }),
-            false => accounts::find_groups(rows, &asked.query, &asked.after, limit),
-        };
-        let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+        let found =
+            read_inside(node, who, move |rows, _| accounts::find_groups(rows, &asked.query, &asked.after, limit));
+        let Some(found) = found.await? else { return Ok(wire::GroupPage::default()) };
         let (more, next) = (!found.next.is_empty(), found.next.into());
         return Ok(wire::GroupPage { groups: found.items.into_iter().map(group_view).collect(), more, next });
     }
     let after = optional_id_of_bytes("after", &wanted.after)?;
-    let look = move |rows: &ShardRows| {
-        if sight.is_from_outside()? {
-            return Ok(Listing { items: Vec::new(), more: false });
-        }
+    let look = move |rows: &ShardRows, _: &Visibility| {
         if !asked.name.is_empty() || !asked.external_id.is_empty() {
             let found = accounts::find_group(rows, &asked.name, &asked.external_id)?;
             return Ok(Listing { items: found.into_iter().collect(), more: false });
@@ -280,7 +282,7 @@ pub(super) async fn groups(
         }
         Ok(Listing { items, more: false })
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let Some(found) = read_inside(node, who, look).await? else { return Ok(wire::GroupPage::default()) };
     let groups = found.items.into_iter().map(group_view).collect();
     Ok(wire::GroupPage { groups, more: found.more, ..wire::GroupPage::default() })
 }
@@ -297,58 +299,17 @@ pub(super) async fn memberships(
 ) -> Result<wire::MembershipPage, Status> {
     let of: PersonId = id_of_bytes("of", &wanted.of)?;
     let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (groups, limit, sight) = (wanted.groups, limit(wanted.limit), Visibility::of(node, Some(who)));
-    let look = move |rows: &ShardRows| {
-        if sight.is_from_outside()? {
-            return Ok(Listing { items: Vec::new(), more: false });
-        }
+    let (groups, limit) = (wanted.groups, limit(wanted.limit));
+    let look = move |rows: &ShardRows, _: &Visibility| {
         let after = after.as_ref().map(PersonId::as_bytes);
         match groups {
             true => accounts::groups_of(rows, of, after, limit),
             false => accounts::members_of(rows, GroupId::from_bytes(*of.as_bytes()), after, limit),
         }
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let Some(found) = read_inside(node, who, look).await? else { return Ok(wire::MembershipPage::default()) };
     let ids = found.items.into_iter().map(|id| bytes(PersonId::from_bytes(id))).collect();
     Ok(wire::MembershipPage { ids, more: found.more })
-}
-
-/// Lists two-person acts. Acts of the record's keepers are visible only to them, so that a person under investigation
-/// does not learn of it here.
-pub(super) async fn acts(
-    node: &Arc<Node>,
-    principal: Principal,
-    wanted: &wire::ScanActs,
-) -> Result<wire::ActPage, Status> {
-    let (asked, limit, sight) = (*wanted, limit(wanted.limit), Visibility::of(node, Some(principal)));
-    let look = move |rows: &ShardRows, before| match (asked.act, asked.only_open) {
-        (0, true) => Ok(Listing { items: accounts::open_acts(rows)?, more: false }),
-        (0, false) => accounts::acts(rows, before, limit),
-        (act, _) => {
-            let found = accounts::act(rows, act)?;
-            Ok(Listing { items: found.into_iter().map(|found| (act, found)).collect(), more: false })
-        }
-    };
-    let look = move |rows: &ShardRows| {
-        if sight.is_from_outside()? {
-            return Ok(Listing { items: Vec::new(), more: false });
-        }
-        let keeps = principal.operator || audit::is_officer(rows, principal.person)?;
-        let mut before = asked.before;
-        loop {
-            let mut found: Listing<(u64, accounts::Act)> = look(rows, before)?;
-            let last = found.items.last().map(|(number, _)| *number);
-            found.items.retain(|(_, act)| keeps || !act.deed.is_of_record());
-            match last {
-                // Keep reading: the caller would take an empty page for the last one.
-                Some(last) if found.items.is_empty() && found.more => before = last,
-                _ => return Ok(found),
-            }
-        }
-    };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
-    let shown = |(act, row): (u64, accounts::Act)| wire::ActView { act, row: row.encode().into() };
-    Ok(wire::ActPage { acts: found.items.into_iter().map(shown).collect(), more: found.more })
 }
 
 /// Reads the notes stored with accounts. Settings are readable only by their owner, and directory notes only by the

@@ -185,7 +185,6 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         }
         Call::ReadPolicy(wanted) => return policy::read_policy(node, principal, wanted).await.map(Outcome::Policy),
         Call::ScanStopped(wanted) => return abuse::stopped(node, principal, wanted).await.map(Outcome::Stopped),
-        Call::ScanActs(wanted) => return accounts::acts(node, principal, wanted).await.map(Outcome::Acts),
         Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
         Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
         Call::Search(wanted) => {

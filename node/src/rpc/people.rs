@@ -20,7 +20,7 @@ use hansard_proto::{
     status,
 };
 
-use hansard_storage::ShardRows;
+use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     calls::{Principal, limit},
@@ -130,20 +130,21 @@ pub(super) async fn read(
         return Err(invalid(format!("at most {MAX_PAGE} people can be asked for at once")));
     }
     let ids: Vec<PersonId> = wanted.people.iter().map(|id| id_of_bytes("people", id)).collect::<Result<_, _>>()?;
-    let replica = replica(node)?;
-    let (sight, only_open) = (Visibility::of(node, Some(who)), wanted.only_open);
-    let read = replica.read(move |rows| {
-        let mut people = Vec::with_capacity(ids.len());
-        for id in ids {
-            people.extend(domain::person(rows, id)?);
-        }
-        match only_open {
-            true => sight.found(people),
-            false => people.into_iter().map(|person| sight.known(person)).collect(),
-        }
-    });
-    let people = read.await.map_err(reply::reading)?;
+    let only_open = wanted.only_open;
+    let look = move |rows: &ShardRows, sight: &Visibility| match only_open {
+        true => sight.found(by_ids(rows, ids)?),
+        false => by_ids(rows, ids)?.into_iter().map(|person| sight.known(person)).collect(),
+    };
+    let people = read_as(node, who, look).await?;
     Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), ..wire::PersonPage::default() })
+}
+
+/// The people with these ids, in their order and unfiltered; those that are not known are left out.
+pub(super) fn by_ids(
+    rows: &ShardRows,
+    ids: impl IntoIterator<Item = PersonId>,
+) -> Result<Vec<domain::PersonView>, StoreError> {
+    ids.into_iter().filter_map(|id| domain::person(rows, id).transpose()).collect()
 }
 
 /// A page of people.
@@ -152,30 +153,52 @@ pub(super) async fn scan(
     who: Principal,
     wanted: &wire::ScanPeople,
 ) -> Result<wire::PersonPage, Status> {
-    let after = optional_id_of_bytes("after", &wanted.after)?;
-    let limit = limit(wanted.limit);
-    let replica = replica(node)?;
-    let (sight, users) = (Visibility::of(node, Some(who)), wanted.users);
-    let read = replica.read(move |rows| {
-        let mut listing = domain::list_people(rows, after, limit)?;
-        let last = listing.items.last().filter(|_| listing.more).map(|person| bytes(person.person));
+    let (after, limit, users) = (optional_id_of_bytes("after", &wanted.after)?, limit(wanted.limit), wanted.users);
+    let look = move |rows: &ShardRows, sight: &Visibility| {
+        let (mut people, last) = page(rows, sight, after, limit)?;
         if users {
-            listing.items.retain(|person| {
+            people.retain(|person| {
                 let known = &person.account.attributes;
                 known.has(Attribute::UserName) && !known.has(Attribute::Bot)
             });
         }
-        let total = if users { accounts::count_users(rows)? } else { 0 };
-        Ok((Listing { items: sight.found(listing.items)?, more: listing.more }, last, total))
-    });
-    let (listing, last, total) = read.await.map_err(reply::reading)?;
-    Ok(wire::PersonPage {
-        people: listing.items.into_iter().map(view).collect(),
-        more: listing.more,
-        // The cursor may point at a person who is hidden from the caller.
-        next: last.unwrap_or_default(),
-        total,
-    })
+        Ok((people, last, if users { accounts::count_users(rows)? } else { 0 }))
+    };
+    let (people, last, total) = read_as(node, who, look).await?;
+    let (more, next) = (last.is_some(), last.map(bytes).unwrap_or_default());
+    Ok(wire::PersonPage { people: people.into_iter().map(view).collect(), more, next, total })
+}
+
+/// The people of a page whom the caller may find, and the last one that was looked at if there are more. That one may
+/// be hidden from the caller.
+pub(super) fn page(
+    rows: &ShardRows,
+    sight: &Visibility,
+    after: Option<PersonId>,
+    limit: usize,
+) -> Result<(Vec<domain::PersonView>, Option<PersonId>), StoreError> {
+    let Listing { items, more } = domain::list_people(rows, after, limit)?;
+    let last = items.last().filter(|_| more).map(|person| person.person);
+    Ok((sight.found(items)?, last))
+}
+
+/// Reads meta's rows as a quorum has confirmed them, with the filter of whom the caller may see.
+pub(super) async fn read_as<T: Send + 'static>(
+    node: &Node,
+    who: Principal,
+    look: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, Status> {
+    let sight = Visibility::of(node, Some(who));
+    replica(node)?.read(move |rows| look(rows, &sight)).await.map_err(reply::reading)
+}
+
+/// Like [`read_as`], for what people from outside may not list, such as the company's groups: they get `None`.
+pub(super) async fn read_inside<T: Send + 'static>(
+    node: &Node,
+    who: Principal,
+    look: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
+) -> Result<Option<T>, Status> {
+    read_as(node, who, |rows, sight| (!sight.is_from_outside()?).then(|| look(rows, sight)).transpose()).await
 }
 
 pub(super) fn replica(node: &Node) -> Result<MetaShard, Status> {

@@ -9,7 +9,7 @@ use hansard_domain::{
     meta::{
         Replay,
         accounts::members_of,
-        book::{self, Ask, Book, Contact, ContentRule, Segments},
+        book::{self, Book, BookRow, ContentRule, Segments},
     },
     read,
 };
@@ -21,12 +21,7 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{
-    audit,
-    calls::{Principal, limit},
-    people::replica,
-    reply,
-};
+use super::{audit, calls::Principal, people::replica, reply};
 use crate::{
     error::invalid,
     shard::{ShardHandle, leaving},
@@ -50,13 +45,9 @@ pub(super) async fn read_policy(
     wanted: &wire::ReadPolicy,
 ) -> Result<wire::PolicyView, Status> {
     match wanted.about.as_ref().ok_or_else(|| invalid("nothing is asked of the policy"))? {
-        About::Version(version) => {
-            only_operators(who)?;
-            book_of(node, *version).await
-        }
+        About::Version(version) => book_of(node, who, *version).await,
         About::Pair(pair) => explain(node, who, pair).await,
-        About::Contacts(wanted) => contacts(node, who, wanted).await,
-        About::Asks(wanted) => asks(node, who, wanted).await,
+        About::Contacts(_) | About::Asks(_) => Err(invalid("contacts are read by `ListContacts`")),
         About::RulesOf(person) => {
             only_operators(who)?;
             rules_of(node, id_of_bytes("rules_of", person)?).await
@@ -72,12 +63,18 @@ fn only_operators(who: Principal) -> Result<(), Status> {
     if who.operator { Ok(()) } else { Err(status::from_refusal(Refusal::NotOperator)) }
 }
 
-async fn book_of(node: &Arc<Node>, version: u64) -> Result<wire::PolicyView, Status> {
+/// A version of the book with its number; for 0 the one in force. Only operators read it.
+pub(super) async fn version(node: &Node, who: Principal, version: u64) -> Result<Option<(u64, BookRow)>, Status> {
+    only_operators(who)?;
     let look = move |rows: &ShardRows| match version {
         0 => book::in_force(rows),
         version => Ok(book::book(rows, version)?.map(|row| (version, row))),
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    replica(node)?.read(look).await.map_err(reply::reading)
+}
+
+async fn book_of(node: &Node, who: Principal, wanted: u64) -> Result<wire::PolicyView, Status> {
+    let found = version(node, who, wanted).await?;
     Ok(found.map_or_else(wire::PolicyView::default, |(version, row)| wire::PolicyView {
         version,
         book: row.book.as_written().encode().into(),
@@ -222,59 +219,6 @@ fn as_of(rows: &ShardRows, at_us: i64) -> Result<Replay, StoreError> {
             return Ok(then);
         }
     }
-}
-
-/// Whether somebody may see the contacts of all.
-fn may_see_all(rows: &ShardRows, who: Principal) -> Result<bool, StoreError> {
-    if who.operator {
-        return Ok(true);
-    }
-    let Some((_, row)) = book::in_force(rows)? else { return Ok(false) };
-    Ok(book::standing(rows, &row.book, who.person)?.meets(row.book.chapters().approvers))
-}
-
-async fn contacts(node: &Arc<Node>, who: Principal, wanted: &wire::ScanContacts) -> Result<wire::PolicyView, Status> {
-    let after: Vec<PersonId> = wanted.after.iter().map(|id| id_of_bytes("after", id)).collect::<Result<_, _>>()?;
-    let after: Option<[PersonId; 2]> = after.try_into().ok();
-    let (all, limit, now_us) = (wanted.all, limit(wanted.limit), node.member.seams.clock.now_us());
-    let look = move |rows: &ShardRows| {
-        if all && !may_see_all(rows, who)? {
-            return Ok(Err(Refusal::NotApprover));
-        }
-        book::contacts(rows, (!all).then_some(who.person), after, limit, now_us).map(Ok)
-    };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?.map_err(status::from_refusal)?;
-    if all && who.operator {
-        audit::note_look(node, who, "who has approved contacts, with whom".to_owned()).await?;
-    }
-    let shown = |(pair, contact): &([PersonId; 2], Contact)| wire::ContactView {
-        people: pair.iter().map(|person| bytes(*person)).collect(),
-        row: contact.encode().into(),
-    };
-    let contacts = found.items.iter().map(shown).collect();
-    Ok(wire::PolicyView { contacts, more: found.more, ..wire::PolicyView::default() })
-}
-
-async fn asks(node: &Arc<Node>, who: Principal, wanted: &wire::ScanAsks) -> Result<wire::PolicyView, Status> {
-    let (all, before, limit) = (wanted.all, wanted.before, limit(wanted.limit));
-    let look = move |rows: &ShardRows| {
-        if all && !may_see_all(rows, who)? {
-            return Ok(Err(Refusal::NotApprover));
-        }
-        let theirs = |ask: &Ask| if all { book::is_open(ask) } else { ask.asker == who.person };
-        book::asks(rows, before, limit, theirs).map(Ok)
-    };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?.map_err(status::from_refusal)?;
-    if all && who.operator {
-        audit::note_look(node, who, "who asks for contacts, and why".to_owned()).await?;
-    }
-    let shown = |(number, ask): (u64, Ask)| {
-        // The requester must not learn whether that person exists.
-        let ask = if all { ask } else { Ask { person: PersonId::SYSTEM, ..ask } };
-        wire::AskView { ask: number, row: ask.encode().into() }
-    };
-    let asks = found.items.into_iter().map(shown).collect();
-    Ok(wire::PolicyView { asks, more: found.more, ..wire::PolicyView::default() })
 }
 
 /// Rooms of a shard that a book would split.

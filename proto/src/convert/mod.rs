@@ -8,6 +8,7 @@ mod entry;
 mod gap;
 mod id;
 mod outcome;
+pub mod people;
 mod propose;
 mod role;
 mod time;
@@ -17,7 +18,7 @@ pub use id::{WireId, bytes, id_of_bytes, id_of_text, optional_id_of_bytes, text}
 pub use outcome::{outcome_of, proposed};
 pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, spelled_out};
 pub use role::{role_of, role_of_number, visibility_of, visibility_of_number};
-pub use time::{duration, micros, timestamp};
+pub use time::{SECONDS, clamped_timestamp, duration, micros, timestamp, timestamp_s};
 
 use tonic::Code;
 

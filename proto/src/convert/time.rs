@@ -1,5 +1,6 @@
 //! Times: timestamps for clients, microseconds UTC everywhere else.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::ConvertError;
@@ -13,6 +14,19 @@ pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
         seconds: time_us.div_euclid(MICROS),
         nanos: i32::try_from(micros * 1_000).expect("less than a second"),
     }
+}
+
+/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
+pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+
+/// A timestamp from microseconds UTC, as [`timestamp_s`] makes one from seconds.
+pub fn clamped_timestamp(us: i64) -> prost_types::Timestamp {
+    timestamp(us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
+}
+
+/// A timestamp from seconds UTC, clamped to the valid range because tokens and clients may send any value.
+pub fn timestamp_s(seconds: i64) -> prost_types::Timestamp {
+    prost_types::Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
 }
 
 /// A timestamp as microseconds since 1970, rounded down.

@@ -2,7 +2,7 @@
 //! out at once, that is taken for a mistake, and they stay in until an operator confirms it. The leader of meta counts
 //! for all routers.
 
-use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, OWN_ISSUER};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, DIRECTORY_SUBJECT, OWN_ISSUER};
 use hansard_domain::{PersonId, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -18,20 +18,12 @@ use tonic::Code;
 use crate::accounts::Holder;
 use crate::context::Identity;
 
-/// The subject of the directory's own account in the cluster. Operators release a held lockout through it, and the
-/// record attributes LDAP's changes to it.
-const DIRECTORY: &str = "directory by LDAP";
 /// People whom nodes take in one call.
 const AT_ONCE: usize = 1_000;
 
-/// Whether this is the directory's own account.
-pub fn is_directory(person: &wire::PersonView) -> bool {
-    person.issuer == OWN_ISSUER && person.subject == DIRECTORY
-}
-
 /// The principal under which the directory changes people, and its account.
 pub async fn directory(identity: &Identity) -> Result<(Principal, Holder), Status> {
-    let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY, "").await?;
+    let holder = identity.accounts().person(OWN_ISSUER, DIRECTORY_SUBJECT, "").await?;
     let directory = Principal { scopes: Scopes { provision: true, ..Scopes::ALL }, ..holder.principal() };
     if holder.account.revision == 0 {
         let mut changes = Attributes::default().with(Attribute::Name, "Company directory");

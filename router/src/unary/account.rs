@@ -10,7 +10,7 @@ use hansard_domain::{CredentialId, PersonId, Refusal, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::convert::bytes;
+use hansard_proto::convert::{bytes, people};
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
@@ -20,7 +20,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use tonic::Code;
 
 use super::audit::time_us;
-use super::{Cx, people, policy, views};
+use super::{Cx, policy, views};
 
 /// Longest e-mail address, bytes.
 const MAX_EMAIL: usize = 254;
@@ -49,7 +49,7 @@ impl Cx<'_> {
     ) -> Result<Option<v1::Person>, Fault> {
         let done = self.change(request, action).await?;
         let person = done.person.ok_or_else(wrong_answer)?;
-        Ok(Some(views::to(self.who, &person, self.edge.clock.now_us())))
+        Ok(Some(people::seen_by(self.who.person, &views::person(&person), self.edge.clock.now_us())))
     }
 }
 
@@ -57,17 +57,23 @@ pub(super) async fn get(cx: &Cx<'_>, _asked: v1::GetAccountRequest) -> Result<v1
     let read = wire::ReadNotes { people: vec![bytes(cx.who.person)], kind: NotesKind::Settings as u32 };
     let own = Call::ReadPeople(wire::ReadPeople { people: vec![bytes(cx.who.person)], only_open: false });
     let asked = tokio::try_join!(cx.ask(Target::Meta, own), cx.ask(Target::Meta, Call::ReadNotes(read)))?;
-    let (Outcome::People(people), Outcome::Notes(notes)) = asked else { return Err(wrong_answer()) };
+    let (Outcome::People(page), Outcome::Notes(notes)) = asked else { return Err(wrong_answer()) };
     let notes = notes.notes.into_iter().next().unwrap_or_default();
-    let person = people.people.first();
+    let person = page.people.first().map(views::person);
     Ok(v1::GetAccountResponse {
-        person: person.map(|person| views::oneself(person, cx.edge.clock.now_us())),
-        digest: person.map(views::digest),
+        person: person.as_ref().map(|person| people::oneself(person, cx.edge.clock.now_us())),
+        digest: person.map(|person| digest(&person.account.attributes)),
         operator: cx.who.operator,
         settings: notes.text,
         settings_revision: notes.revision,
         scopes: cx.who.scopes.words(),
     })
+}
+
+/// A person's settings for digest e-mails about waiting messages.
+fn digest(known: &Attributes) -> v1::DigestSettings {
+    let DigestWish { off, after_hours, quiet: (from, until) } = DigestWish::read(known.text(Attribute::Digest));
+    v1::DigestSettings { off, after_hours: after_hours.into(), quiet_from: from.into(), quiet_until: until.into() }
 }
 
 pub(super) async fn set_settings(cx: &Cx<'_>, asked: v1::SetSettingsRequest) -> Result<v1::SetSettingsResponse, Fault> {
@@ -93,21 +99,9 @@ pub(super) async fn set_digest(cx: &Cx<'_>, asked: v1::SetDigestRequest) -> Resu
     Ok(v1::SetDigestResponse {})
 }
 
-pub(super) async fn list_credentials(
-    cx: &Cx<'_>,
-    asked: v1::ListCredentialsRequest,
-) -> Result<v1::ListCredentialsResponse, Fault> {
-    let person = own_or(cx, &asked.person)?;
-    let read = wire::ReadCredentials { person: bytes(person), ..wire::ReadCredentials::default() };
-    let Outcome::Credentials(page) = cx.ask(Target::Meta, Call::ReadCredentials(read)).await? else {
-        return Err(wrong_answer());
-    };
-    let credentials = page.credentials.iter().map(views::credential).collect::<Result<_, _>>()?;
-    Ok(v1::ListCredentialsResponse { credentials })
-}
-
 pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> Result<v1::CreateTokenResponse, Fault> {
-    let (request, person) = (fields::request(&asked.request_id)?, own_or(cx, &asked.person)?);
+    let (request, person) =
+        (fields::request(&asked.request_id)?, fields::person_or(cx.who.person, "person", &asked.person)?);
     let label = fields::line("label", &asked.label, 128)?;
     if let Some(unknown) = asked.scopes.iter().find(|scope| !Scopes::WORDS.contains(&scope.as_str())) {
         let unknown: String = unknown.chars().take(32).collect();
@@ -190,7 +184,7 @@ async fn invite(
     let expires_s = fields::end("expires", asked.expires)?.unwrap_or(0);
     if !asked.person.is_empty() {
         let guest = fields::person("person", &asked.person)?;
-        let known = people::get(cx, v1::GetPeopleRequest { ids: vec![asked.person] }).await?;
+        let known = cx.read(Target::Meta, &v1::GetPeopleRequest { ids: vec![asked.person] }).await?;
         attributes.set(Attribute::Guest, guest.as_bytes());
         let known = known.people.first();
         attributes.set(Attribute::Name, known.map_or("", |person| &person.name));
@@ -358,12 +352,12 @@ pub(super) async fn ask_act(cx: &Cx<'_>, asked: v1::AskActRequest) -> Result<v1:
 }
 
 pub(super) async fn confirm_act(cx: &Cx<'_>, asked: v1::ConfirmActRequest) -> Result<v1::ConfirmActResponse, Fault> {
-    let (request, number) = (fields::request(&asked.request_id)?, number("id", &asked.id)?);
+    let (request, number) = (fields::request(&asked.request_id)?, fields::number("id", &asked.id)?);
     Ok(v1::ConfirmActResponse { act: act(cx, request, &AccountAction::ConfirmAct(number)).await? })
 }
 
 pub(super) async fn refuse_act(cx: &Cx<'_>, asked: v1::RefuseActRequest) -> Result<v1::RefuseActResponse, Fault> {
-    let (request, number) = (fields::request(&asked.request_id)?, number("id", &asked.id)?);
+    let (request, number) = (fields::request(&asked.request_id)?, fields::number("id", &asked.id)?);
     Ok(v1::RefuseActResponse { act: act(cx, request, &AccountAction::RefuseAct(number)).await? })
 }
 
@@ -380,38 +374,13 @@ pub(super) async fn act_done(cx: &Cx<'_>, done: &wire::MetaChanged) -> Result<Op
         0 => Ok(None),
         // Nodes of earlier releases return only the act's number.
         act if done.act_row.is_empty() => act_of(cx, act).await,
-        act => views::act(&wire::ActView { act, row: done.act_row.clone() }).map(Some),
+        act => views::act(act, &done.act_row).map(Some),
     }
 }
 
 /// The act with this number.
 pub(super) async fn act_of(cx: &Cx<'_>, act: u64) -> Result<Option<v1::Act>, Fault> {
-    let (found, _) = scan(cx, wire::ScanActs { act, ..wire::ScanActs::default() }).await?;
-    Ok(found.into_iter().next())
-}
-
-pub(super) async fn list_acts(cx: &Cx<'_>, asked: v1::ListActsRequest) -> Result<v1::ListActsResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
-    let before = match asked.page_token.as_str() {
-        "" => 0,
-        token => number("page_token", token)?,
-    };
-    let (acts, more) = scan(cx, wire::ScanActs { only_open: asked.only_open, before, limit, act: 0 }).await?;
-    let last = acts.last().filter(|_| more).map(|act| act.id.clone());
-    Ok(v1::ListActsResponse { acts, next_page_token: last.unwrap_or_default() })
-}
-
-async fn scan(cx: &Cx<'_>, wanted: wire::ScanActs) -> Result<(Vec<v1::Act>, bool), Fault> {
-    let Outcome::Acts(page) = cx.ask(Target::Meta, Call::ScanActs(wanted)).await? else { return Err(wrong_answer()) };
-    Ok((page.acts.iter().map(views::act).collect::<Result<_, _>>()?, page.more))
-}
-
-/// The number of an act or of a question.
-pub(super) fn number(name: &str, text: &str) -> Result<u64, Fault> {
-    let number = text.parse().ok().filter(|number| *number > 0);
-    number.ok_or_else(|| field(reason::BAD_ID, name, format!("`{name}` is no number as the lists have them")))
-}
-
-fn own_or(cx: &Cx<'_>, person: &str) -> Result<PersonId, Fault> {
-    if person.is_empty() { Ok(cx.who.person) } else { Ok(fields::person("person", person)?) }
+    // The list runs from the newest act to the oldest, so this one is the first below the next number.
+    let wanted = v1::ListActsRequest { only_open: false, page_size: 1, page_token: (act + 1).to_string() };
+    Ok(cx.read(Target::Meta, &wanted).await?.acts.into_iter().find(|found| found.id == act.to_string()))
 }

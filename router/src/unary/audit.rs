@@ -14,6 +14,7 @@ use hansard_domain::{ErasureId, GroupId, HoldId, Kind, PersonId, RequestId, Scop
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::people::named;
 use hansard_proto::convert::{bytes, id_of_bytes};
 use hansard_proto::fields;
 use hansard_proto::v1;
@@ -24,7 +25,6 @@ use hansard_router_base::{convert, reason};
 use super::Cx;
 use super::account::act;
 use super::retention::{least_words, retention_words};
-use super::views::named;
 
 /// Shards that are told of a hold at once.
 const AT_ONCE: usize = 16;

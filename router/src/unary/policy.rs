@@ -4,10 +4,10 @@ use std::collections::HashMap;
 
 use bytes::Bytes;
 use hansard_domain::limits::{MAX_PAGE, MAX_REASON_BYTES, MAX_SUBJECT_BYTES};
-use hansard_domain::meta::accounts::{Account, Attribute};
-use hansard_domain::meta::book::{Ask, Book, BookAction, Contact};
+use hansard_domain::meta::accounts::Attribute;
+use hansard_domain::meta::book::{Book, BookAction};
 use hansard_domain::{GroupId, PersonId};
-use hansard_policy::book::{Draft, TextError, write};
+use hansard_policy::book::{Draft, TextError};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -20,13 +20,13 @@ use hansard_router_base::refuse::{Fault, wrong_answer};
 use hansard_router_base::{convert, reason};
 use tonic::Code;
 
-use super::account::{act_done, number};
+use super::account::act_done;
 use super::page::PageCursor;
-use super::{Cx, people};
+use super::{Cx, views};
 
 const DAY_US: i64 = 24 * 3_600 * 1_000_000;
 
-async fn ask_policy(cx: &Cx<'_>, about: About) -> Result<wire::PolicyView, Fault> {
+pub(super) async fn ask_policy(cx: &Cx<'_>, about: About) -> Result<wire::PolicyView, Fault> {
     match cx.ask(Target::Meta, Call::ReadPolicy(wire::ReadPolicy { about: Some(about) })).await? {
         Outcome::Policy(view) => Ok(view),
         _ => Err(wrong_answer()),
@@ -39,57 +39,21 @@ pub(super) async fn rules_of(cx: &Cx<'_>, person: PersonId) -> Vec<String> {
 }
 
 /// Decodes a rule book. Empty bytes decode to an empty book.
-fn read_book(bytes: &Bytes) -> Result<Book, Fault> {
+pub(super) fn read_book(bytes: &Bytes) -> Result<Book, Fault> {
     if bytes.is_empty() { Ok(Book::default()) } else { Book::decode(bytes).map_err(|_| wrong_answer()) }
 }
 
-pub(super) async fn get(cx: &Cx<'_>, asked: v1::GetPolicyRequest) -> Result<v1::GetPolicyResponse, Fault> {
-    let view = ask_policy(cx, About::Version(asked.version)).await?;
-    if view.version == 0 {
-        return Ok(v1::GetPolicyResponse::default());
-    }
-    let book = read_book(&view.book)?;
-    let segments = &book.chapters().segments;
-    let groups: Vec<Bytes> = segments.iter().flat_map(|segment| &segment.groups).map(|group| bytes(*group)).collect();
-    let people: Vec<Bytes> = segments.iter().flat_map(|segment| &segment.people).map(|person| bytes(*person)).collect();
-    let (mut group_names, mut person_names) = (HashMap::new(), HashMap::new());
-    for groups in groups.chunks(MAX_PAGE) {
-        let wanted = wire::ReadGroups { groups: groups.to_vec(), ..wire::ReadGroups::default() };
-        group_names.extend(groups_of(cx, wanted).await?.0);
-    }
-    for people in people.chunks(MAX_PAGE) {
-        let wanted = wire::ReadPeople { people: people.to_vec(), ..wire::ReadPeople::default() };
-        let Outcome::People(page) = cx.ask(Target::Meta, Call::ReadPeople(wanted)).await? else {
-            return Err(wrong_answer());
-        };
-        let names = page.people.iter().filter_map(|view| Some((convert::person(&view.person)?, name_of(view))));
-        person_names.extend(names);
-    }
-    // A group or person that no longer has a name is shown by id, which the parser also accepts.
-    let group = |id: GroupId| group_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
-    let person = |id: PersonId| person_names.get(&id).cloned().unwrap_or_else(|| id.to_string());
-    let since = (view.since_us != 0).then(|| convert::timestamp(view.since_us));
-    Ok(v1::GetPolicyResponse { version: view.version, text: write(&book, group, person), since })
-}
-
-/// A name by which the person can be looked up again: the user name, or else the id.
-fn name_of(view: &wire::PersonView) -> String {
-    let account = Account::decode(&view.account).unwrap_or_default();
-    match account.attributes.text(Attribute::UserName) {
-        "" => convert::person_text(&view.person),
-        name => name.to_owned(),
-    }
-}
-
 /// Groups with their names, and where the next page begins.
-async fn groups_of(cx: &Cx<'_>, wanted: wire::ReadGroups) -> Result<(Vec<(GroupId, String)>, Option<Bytes>), Fault> {
+pub(super) async fn groups_of(
+    cx: &Cx<'_>,
+    wanted: wire::ReadGroups,
+) -> Result<(Vec<(GroupId, String)>, Option<Bytes>), Fault> {
     let Outcome::Groups(page) = cx.ask(Target::Meta, Call::ReadGroups(wanted)).await? else {
         return Err(wrong_answer());
     };
     let last = page.groups.last().filter(|_| page.more).map(|view| view.group.clone());
     let named = page.groups.iter().map(|view| {
-        let row = Account::decode(&view.row).map_err(|_| wrong_answer())?;
-        let id = GroupId::from_slice(&view.group).map_err(|_| wrong_answer())?;
+        let (id, row) = views::group(view)?;
         Ok((id, row.attributes.text(Attribute::Name).to_owned()))
     });
     Ok((named.collect::<Result<_, Fault>>()?, last))
@@ -206,7 +170,7 @@ pub(super) fn split_room(room: &wire::SplitRoom) -> v1::SplitRoom {
 
 pub(super) async fn explain(cx: &Cx<'_>, asked: v1::ExplainPolicyRequest) -> Result<v1::ExplainPolicyResponse, Fault> {
     let person = fields::person("person", &asked.person)?;
-    let other = if asked.other.is_empty() { cx.who.person } else { fields::person("other", &asked.other)? };
+    let other = fields::person_or(cx.who.person, "other", &asked.other)?;
     let at_us = asked.at.map_or(0, |at| at.seconds.saturating_mul(1_000_000) + i64::from(at.nanos / 1_000));
     let pair = wire::PairAt { people: vec![bytes(person), bytes(other)], at_us };
     let view = ask_policy(cx, About::Pair(pair)).await?;
@@ -235,62 +199,6 @@ pub(super) async fn ask_contact(cx: &Cx<'_>, asked: v1::AskContactRequest) -> Re
     Ok(v1::AskContactResponse {})
 }
 
-pub(super) async fn list_contacts(
-    cx: &Cx<'_>,
-    asked: v1::ListContactsRequest,
-) -> Result<v1::ListContactsResponse, Fault> {
-    let (all, limit) = (asked.all, u32::try_from(MAX_PAGE).unwrap_or(u32::MAX));
-    let after = match asked.page_token.split_once('.') {
-        None if asked.page_token.is_empty() => Vec::new(),
-        Some((one, other)) => [people::after(one)?, people::after(other)?].to_vec(),
-        None => return Err(Fault::from(fields::bad_page_token())),
-    };
-    let first = after.is_empty();
-    let page = ask_policy(cx, About::Contacts(wire::ScanContacts { all, after, limit })).await?;
-    let asks = match first {
-        true => ask_policy(cx, About::Asks(wire::ScanAsks { all, before: 0, limit })).await?.asks,
-        false => Vec::new(),
-    };
-    let next = page.contacts.last().filter(|_| page.more);
-    let next = next.map(|last| last.people.iter().map(convert::person_text).collect::<Vec<_>>().join("."));
-    Ok(v1::ListContactsResponse {
-        contacts: page.contacts.iter().map(shown_contact).collect::<Result<_, _>>()?,
-        asks: asks.iter().map(shown_ask).collect::<Result<_, _>>()?,
-        next_page_token: next.unwrap_or_default(),
-    })
-}
-
-fn shown_contact(view: &wire::ContactView) -> Result<v1::Contact, Fault> {
-    let contact = Contact::decode(&view.row).map_err(|_| wrong_answer())?;
-    let [mut person, mut other] = [0, 1].map(|at| view.people.get(at).map(convert::person_text).unwrap_or_default());
-    let room = contact.room.map(|room| room.to_string()).unwrap_or_default();
-    if !room.is_empty() {
-        // One side of the pair holds the room's id instead of a person's.
-        (person, other) = (if person == room { other } else { person }, String::new());
-    }
-    Ok(v1::Contact {
-        person,
-        other,
-        room,
-        since: Some(convert::timestamp(contact.since_us)),
-        until: (contact.until_us != 0).then(|| convert::timestamp(contact.until_us)),
-        by: contact.by.to_string(),
-    })
-}
-
-fn shown_ask(view: &wire::AskView) -> Result<v1::ContactAsk, Fault> {
-    let ask = Ask::decode(&view.row).map_err(|_| wrong_answer())?;
-    Ok(v1::ContactAsk {
-        id: view.ask.to_string(),
-        asker: ask.asker.to_string(),
-        name: ask.name,
-        person: if ask.person == PersonId::SYSTEM { String::new() } else { ask.person.to_string() },
-        reason: ask.reason,
-        asked: Some(convert::timestamp(ask.asked_us)),
-        state: ask.state as i32,
-    })
-}
-
 pub(super) async fn allow_contact(
     cx: &Cx<'_>,
     asked: v1::AllowContactRequest,
@@ -299,7 +207,7 @@ pub(super) async fn allow_contact(
     let person = fields::person("person", &asked.person)?;
     let room = if asked.room.is_empty() { None } else { Some(fields::room(&asked.room)?) };
     let pair = [person, if room.is_some() { person } else { fields::person("other", &asked.other)? }];
-    let ask = if asked.ask.is_empty() { 0 } else { number("ask", &asked.ask)? };
+    let ask = if asked.ask.is_empty() { 0 } else { fields::number("ask", &asked.ask)? };
     let until_us = match fields::end("until", asked.until)? {
         Some(until_s) => until_s.saturating_mul(1_000_000),
         None => {
@@ -323,14 +231,14 @@ pub(super) async fn refuse_contact(
     cx: &Cx<'_>,
     asked: v1::RefuseContactRequest,
 ) -> Result<v1::RefuseContactResponse, Fault> {
-    let (request, ask) = (fields::request(&asked.request_id)?, number("ask", &asked.ask)?);
+    let (request, ask) = (fields::request(&asked.request_id)?, fields::number("ask", &asked.ask)?);
     cx.change_book(request, &BookAction::RefuseContact(ask)).await?;
     Ok(v1::RefuseContactResponse {})
 }
 
 pub(super) async fn end_contact(cx: &Cx<'_>, asked: v1::EndContactRequest) -> Result<v1::EndContactResponse, Fault> {
     let (request, person) = (fields::request(&asked.request_id)?, fields::person("person", &asked.person)?);
-    let other = if asked.other.is_empty() { cx.who.person } else { fields::person("other", &asked.other)? };
+    let other = fields::person_or(cx.who.person, "other", &asked.other)?;
     cx.change_book(request, &BookAction::EndContact([person, other])).await?;
     Ok(v1::EndContactResponse {})
 }

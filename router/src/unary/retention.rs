@@ -4,6 +4,7 @@ use hansard_domain::GroupId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, Listed, RetentionTarget, read_least};
 use hansard_proto::cluster::v1 as wire;
+use hansard_proto::convert::people::keep;
 use hansard_proto::fields;
 use hansard_proto::{status as errors, v1};
 use hansard_router_base::reason;
@@ -132,10 +133,4 @@ pub(super) async fn list_retention(
     let retention = retention.collect::<Result<_, Fault>>()?;
     let least = if next_page_token.is_empty() { least_times(cx).await? } else { Vec::new() };
     Ok(v1::ListRetentionResponse { retention, next_page_token, least })
-}
-
-/// Converts a retention period. `None` means that messages are kept for ever.
-pub(super) fn keep(seconds: u64) -> Option<prost_types::Duration> {
-    let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
-    Some(prost_types::Duration { seconds, nanos: 0 })
 }

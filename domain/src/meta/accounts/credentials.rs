@@ -22,6 +22,10 @@ use crate::store::rows::{Table, expect_intact};
 /// The issuer of those who come by an invitation, and of bots: no provider's, as it is no URL.
 pub const OWN_ISSUER: &str = "hansard";
 
+/// The subject of the company directory's own account, at [`OWN_ISSUER`]. Operators release a held lockout through it,
+/// and the record attributes LDAP's changes to it.
+pub const DIRECTORY_SUBJECT: &str = "directory by LDAP";
+
 /// What a credential is; the numbers are those of `hansard.v1.CredentialKind`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 #[repr(u8)]

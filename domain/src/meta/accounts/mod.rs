@@ -31,7 +31,7 @@ mod two_person_tests;
 pub use action::{AccountAction, NotesKind};
 pub use acts::{Act, ActState, voice_of};
 pub use attributes::{Attribute, Attributes};
-pub use credentials::{Credential, CredentialKind, OWN_ISSUER, id_of_hash, passkey_id, password_id};
+pub use credentials::{Credential, CredentialKind, DIRECTORY_SUBJECT, OWN_ISSUER, id_of_hash, passkey_id, password_id};
 pub use deed::Deed;
 pub use digest::{DigestWish, MAX_AFTER_HOURS};
 pub use directory::arrival;

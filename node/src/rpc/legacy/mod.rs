@@ -1,10 +1,11 @@
 //! Answers the calls by which routers of the releases up to 0.2 read what is now read by public requests. This folder
 //! goes with the release after 0.3.
 
+mod people;
 mod rooms;
 
 use hansard_proto::{
-    cluster::v1::{node_call::Call, node_reply::Outcome},
+    cluster::v1::{ReadPolicy, node_call::Call, node_reply::Outcome, read_policy::About},
     rpc::Status,
 };
 
@@ -20,6 +21,13 @@ pub(super) async fn answer(cx: &ReadContext<'_>, call: &Call) -> Result<Option<O
         Call::ReadThread(wanted) => Outcome::Thread(rooms::thread(cx, wanted).await?),
         Call::ReadPins(wanted) => Outcome::Pins(rooms::pins(cx, wanted).await?),
         Call::ReadMentions(wanted) => Outcome::Mentions(rooms::mentions(cx, wanted).await?),
+        Call::ScanActs(wanted) => Outcome::Acts(people::acts(cx, wanted).await?),
+        Call::ReadPolicy(ReadPolicy { about: Some(About::Contacts(wanted)) }) => {
+            Outcome::Policy(people::contacts(cx, wanted).await?)
+        }
+        Call::ReadPolicy(ReadPolicy { about: Some(About::Asks(wanted)) }) => {
+            Outcome::Policy(people::asks(cx, wanted).await?)
+        }
         _ => return Ok(None),
     }))
 }

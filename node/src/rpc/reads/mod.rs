@@ -1,6 +1,10 @@
 //! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
 
+pub(super) mod accounts;
+pub(super) mod contacts;
 mod messages;
+mod people;
+mod policy;
 mod rooms;
 
 use std::sync::Arc;

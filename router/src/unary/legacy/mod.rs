@@ -1,6 +1,8 @@
 //! Asks nodes of the releases up to 0.2, which answer no public requests: each is translated into the call that they
 //! know, and their view into the public response. This folder goes with the release after 0.3.
 
+mod people;
+mod policy;
 mod rooms;
 
 use bytes::Bytes;
@@ -38,4 +40,13 @@ translated! {
     ListThreadRequest => rooms::thread,
     ListPinsRequest => rooms::pins,
     ListMentionsRequest => rooms::mentions,
+    GetPeopleRequest => people::get,
+    ListPeopleRequest => people::list,
+    FindPeopleRequest => people::find,
+    ListGroupsRequest => people::groups,
+    ListGroupMembersRequest => people::group_members,
+    ListCredentialsRequest => people::credentials,
+    ListActsRequest => people::acts,
+    GetPolicyRequest => policy::get,
+    ListContactsRequest => policy::contacts,
 }

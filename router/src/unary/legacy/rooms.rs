@@ -11,7 +11,8 @@ use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::{convert, reason};
 
-use crate::unary::{Cx, people};
+use super::people;
+use crate::unary::Cx;
 
 fn after_room(token: &str) -> Result<Bytes, Fault> {
     Ok(fields::page_token::<RoomId>(token)?.map(bytes).unwrap_or_default())

@@ -1,0 +1,58 @@
+//! The reads of `AccountService`.
+
+use hansard_domain::{
+    meta::accounts::{self, Act, audit},
+    read::Listing,
+};
+use hansard_proto::{convert::people, fields, rpc::Status, v1};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, next_token};
+use crate::rpc::{accounts::credentials_of, people::read_inside, visibility::Visibility};
+
+impl Read for v1::ListCredentialsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCredentialsResponse, Status> {
+        let found = credentials_of(cx.node, cx.who, fields::person_or(cx.who.person, "person", &self.person)?).await?;
+        let credentials = found.iter().map(|(id, row)| people::credential(*id, row)).collect();
+        Ok(v1::ListCredentialsResponse { credentials })
+    }
+}
+
+impl Read for v1::ListActsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListActsResponse, Status> {
+        let size = fields::page_size(self.page_size)? as usize;
+        let before = if self.page_token.is_empty() { 0 } else { fields::number("page_token", &self.page_token)? };
+        let Listing { items, more } = acts(cx, self.only_open, before, size).await?;
+        let next_page_token = next_token(&items, more, |(number, _)| number.to_string());
+        let acts = items.into_iter().map(|(number, act)| people::act(number, act)).collect();
+        Ok(v1::ListActsResponse { acts, next_page_token })
+    }
+}
+
+/// Lists two-person acts, the newest first: all that wait, or a page below the number `before`. Acts of the record's
+/// keepers are visible only to them, so that a person under investigation does not learn of it here.
+pub(in crate::rpc) async fn acts(
+    cx: &ReadContext<'_>,
+    only_open: bool,
+    mut before: u64,
+    size: usize,
+) -> Result<Listing<(u64, Act)>, Status> {
+    let who = cx.who;
+    let look = move |rows: &ShardRows, _: &Visibility| {
+        let keeps = who.operator || audit::is_officer(rows, who.person)?;
+        loop {
+            let mut found = match only_open {
+                true => Listing { items: accounts::open_acts(rows)?, more: false },
+                false => accounts::acts(rows, before, size)?,
+            };
+            let last = found.items.last().map(|(number, _)| *number);
+            found.items.retain(|(_, act)| keeps || !act.deed.is_of_record());
+            match last {
+                // Keep reading: the caller would take an empty page for the last one.
+                Some(last) if found.items.is_empty() && found.more => before = last,
+                _ => return Ok(found),
+            }
+        }
+    };
+    Ok(read_inside(cx.node, who, look).await?.unwrap_or(Listing { items: Vec::new(), more: false }))
+}

@@ -1,0 +1,88 @@
+//! The read of contacts, and of the questions for them.
+
+use hansard_domain::{
+    PersonId, Refusal,
+    limits::MAX_PAGE,
+    meta::book::{self, Ask, Pair},
+    read::Listing,
+};
+use hansard_proto::{
+    convert::people,
+    fields::{self, PairPosition},
+    rpc::Status,
+    status, v1,
+};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{Read, ReadContext, next_token};
+use crate::rpc::{audit, calls::Principal, people::replica, reply};
+
+impl Read for v1::ListContactsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListContactsResponse, Status> {
+        let after = fields::page_token(&self.page_token)?.map(|PairPosition(pair)| pair);
+        let Listing { items, more } = contacts(cx, self.all, after, MAX_PAGE).await?;
+        let asks = if after.is_none() { asks(cx, self.all, 0, MAX_PAGE).await?.items } else { Vec::new() };
+        Ok(v1::ListContactsResponse {
+            contacts: items.iter().map(people::contact).collect(),
+            asks: asks.into_iter().map(|(number, ask)| people::contact_ask(number, ask)).collect(),
+            next_page_token: next_token(&items, more, |(pair, _)| PairPosition(*pair).to_string()),
+        })
+    }
+}
+
+/// The contacts that last: the caller's, or all.
+pub(in crate::rpc) async fn contacts(
+    cx: &ReadContext<'_>,
+    all: bool,
+    after: Option<[PersonId; 2]>,
+    size: usize,
+) -> Result<Listing<Pair>, Status> {
+    let (of, now_us) = ((!all).then_some(cx.who.person), cx.node.member.seams.clock.now_us());
+    read(cx, all, "who has approved contacts, with whom", move |rows| book::contacts(rows, of, after, size, now_us))
+        .await
+}
+
+/// The questions for contacts, the newest first: the caller's, or all that wait.
+pub(in crate::rpc) async fn asks(
+    cx: &ReadContext<'_>,
+    all: bool,
+    before: u64,
+    size: usize,
+) -> Result<Listing<(u64, Ask)>, Status> {
+    let caller = cx.who.person;
+    let theirs = move |ask: &Ask| if all { book::is_open(ask) } else { ask.asker == caller };
+    let look = move |rows: &ShardRows| book::asks(rows, before, size, theirs);
+    let mut found = read(cx, all, "who asks for contacts, and why", look).await?;
+    if !all {
+        // The requester must not learn whether that person exists.
+        found.items.iter_mut().for_each(|(_, ask)| ask.person = PersonId::SYSTEM);
+    }
+    Ok(found)
+}
+
+/// Reads for the caller. What is of `all` people is for approvers and operators; an operator's look goes on record as
+/// `what`.
+async fn read<T: Send + 'static>(
+    cx: &ReadContext<'_>,
+    all: bool,
+    what: &str,
+    look: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, Status> {
+    let who = cx.who;
+    let look = move |rows: &ShardRows| (!all || may_see_all(rows, who)?).then(|| look(rows)).transpose();
+    let found = replica(cx.node)?.read(look).await.map_err(reply::reading)?;
+    let found = found.ok_or_else(|| status::from_refusal(Refusal::NotApprover))?;
+    if all && who.operator {
+        audit::note_look(cx.node, who, what.to_owned()).await?;
+    }
+    Ok(found)
+}
+
+/// Whether somebody may see the contacts of all.
+fn may_see_all(rows: &ShardRows, who: Principal) -> Result<bool, StoreError> {
+    if who.operator {
+        return Ok(true);
+    }
+    let Some((_, row)) = book::in_force(rows)? else { return Ok(false) };
+    Ok(book::standing(rows, &row.book, who.person)?.meets(row.book.chapters().approvers))
+}

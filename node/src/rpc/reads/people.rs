@@ -1,0 +1,88 @@
+//! The reads of `PersonService`.
+
+use hansard_domain::{
+    GroupId, PersonId,
+    meta::{PersonView, accounts},
+    read::Listing,
+};
+use hansard_proto::{
+    convert::people,
+    fields::{self, WordPosition},
+    rpc::Status,
+    v1,
+};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, next_token};
+use crate::rpc::{
+    accounts::search,
+    people::{by_ids, page, read_as, read_inside},
+    visibility::Visibility,
+};
+
+fn listed(cx: &ReadContext<'_>, found: &[PersonView]) -> Vec<v1::Person> {
+    people::listed(found, cx.who.operator, cx.node.member.seams.clock.now_us())
+}
+
+impl Read for v1::GetPeopleRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPeopleResponse, Status> {
+        let ids = if self.ids.is_empty() { vec![cx.who.person] } else { fields::people("ids", &self.ids)? };
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            by_ids(rows, ids)?.into_iter().map(|person| sight.known(person)).collect()
+        };
+        let found: Vec<PersonView> = read_as(cx.node, cx.who, look).await?;
+        let now_us = cx.node.member.seams.clock.now_us();
+        let shown = found.iter().map(|person| people::seen_by(cx.who.person, person, now_us));
+        Ok(v1::GetPeopleResponse { people: shown.collect() })
+    }
+}
+
+impl Read for v1::ListPeopleRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListPeopleResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let (found, last) = read_as(cx.node, cx.who, move |rows, sight| page(rows, sight, after, size)).await?;
+        Ok(v1::ListPeopleResponse { people: listed(cx, &found), next_page_token: people::token_after(last, &found) })
+    }
+}
+
+impl Read for v1::FindPeopleRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::FindPeopleResponse, Status> {
+        let (query, size) = (fields::query(&self.query)?.to_owned(), fields::page_size(self.page_size)? as usize);
+        let WordPosition(after) = self.page_token.parse()?;
+        let found = read_as(cx.node, cx.who, move |rows, sight| search(rows, sight, &query, after, size)).await?;
+        let next_page_token = WordPosition(found.next).to_string();
+        Ok(v1::FindPeopleResponse { people: listed(cx, &found.items), next_page_token })
+    }
+}
+
+impl Read for v1::ListGroupsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListGroupsResponse, Status> {
+        let (query, size) = (fields::query(&self.query)?.to_owned(), fields::page_size(self.page_size)? as usize);
+        let found = if query.is_empty() {
+            let after = fields::page_token(&self.page_token)?;
+            let found = read_inside(cx.node, cx.who, move |rows, _| accounts::groups(rows, after, size)).await?;
+            found.map(|Listing { items, more }| (next_token(&items, more, |(id, _)| id.to_string()), items))
+        } else {
+            let WordPosition(after) = self.page_token.parse()?;
+            let found = read_inside(cx.node, cx.who, move |rows, _| accounts::find_groups(rows, &query, &after, size));
+            found.await?.map(|found| (WordPosition(found.next).to_string(), found.items))
+        };
+        let (next_page_token, groups) = found.unwrap_or_default();
+        Ok(v1::ListGroupsResponse { groups: groups.iter().map(people::group).collect(), next_page_token })
+    }
+}
+
+impl Read for v1::ListGroupMembersRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListGroupMembersResponse, Status> {
+        let group = GroupId::from_bytes(*fields::person("group", &self.group)?.as_bytes());
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let look = move |rows: &ShardRows, sight: &Visibility| {
+            let ids = accounts::members_of(rows, group, after.as_ref().map(PersonId::as_bytes), size)?;
+            let last = ids.items.last().filter(|_| ids.more).copied().map(PersonId::from_bytes);
+            Ok((sight.found(by_ids(rows, ids.items.into_iter().map(PersonId::from_bytes))?)?, last))
+        };
+        let (found, last) = read_inside(cx.node, cx.who, look).await?.unwrap_or_default();
+        let next_page_token = people::token_after(last, &found);
+        Ok(v1::ListGroupMembersResponse { people: listed(cx, &found), next_page_token })
+    }
+}

@@ -1,0 +1,48 @@
+//! The read of the rule book's text.
+
+use std::collections::BTreeMap;
+
+use hansard_domain::{
+    GroupId, PersonId,
+    meta::accounts::{self, Attribute},
+};
+use hansard_proto::{
+    convert::{people::name_in_book, timestamp},
+    rpc::Status,
+    v1,
+};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext};
+use crate::rpc::{
+    people::{by_ids, replica},
+    policy, reply,
+};
+
+impl Read for v1::GetPolicyRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::GetPolicyResponse, Status> {
+        let Some((version, row)) = policy::version(cx.node, cx.who, self.version).await? else {
+            return Ok(v1::GetPolicyResponse::default());
+        };
+        let (book, since) = (row.book.as_written(), (row.since_us != 0).then(|| timestamp(row.since_us)));
+        let look = move |rows: &ShardRows| {
+            let (mut groups, mut people) = (BTreeMap::new(), BTreeMap::new());
+            for segment in &book.chapters().segments {
+                for id in &segment.groups {
+                    groups.extend(accounts::group(rows, *id)?);
+                }
+                let named = by_ids(rows, segment.people.iter().copied())?;
+                people.extend(named.iter().map(|person| (person.person, name_in_book(person))));
+            }
+            // A group or person that no longer has a name is shown by id, which the parser also accepts.
+            let group = |id: GroupId| match groups.get(&id) {
+                Some(group) => group.attributes.text(Attribute::Name).to_owned(),
+                None => id.to_string(),
+            };
+            let person = |id: PersonId| people.get(&id).cloned().unwrap_or_else(|| id.to_string());
+            Ok(hansard_policy::book::write(&book, group, person))
+        };
+        let text = replica(cx.node)?.read_applied(look).await.map_err(reply::reading)?;
+        Ok(v1::GetPolicyResponse { version, text, since })
+    }
+}

@@ -1,0 +1,247 @@
+//! Converts the rows of meta into what clients see: people, credentials, groups, acts and contacts.
+
+use hansard_domain::meta::PersonView;
+use hansard_domain::meta::accounts::audit::RetentionTarget;
+use hansard_domain::meta::accounts::{
+    Act, ActState, Attribute, Credential, CredentialKind, DIRECTORY_SUBJECT, Deed, Group, OWN_ISSUER,
+};
+use hansard_domain::meta::book::{Ask, Pair};
+use hansard_domain::{CredentialId, PersonId};
+
+use super::{clamped_timestamp, timestamp_s};
+use crate::v1;
+
+/// A person as the caller sees them. A future absence is visible only to the person themselves.
+pub fn seen_by(caller: PersonId, person: &PersonView, now_us: i64) -> v1::Person {
+    if person.person == caller { oneself(person, now_us) } else { self::person(person, now_us) }
+}
+
+/// A person, as others see them. An absence that is over by `now_us` is none.
+pub fn person(person: &PersonView, now_us: i64) -> v1::Person {
+    let mut shown = oneself(person, now_us);
+    let begins_s = shown.absence.as_ref().and_then(|absence| absence.from).map_or(i64::MIN, |from| from.seconds);
+    if begins_s > now_us.div_euclid(1_000_000) {
+        shown.absence = None;
+    }
+    shown
+}
+
+/// A person as they see themselves.
+pub fn oneself(person: &PersonView, now_us: i64) -> v1::Person {
+    let known = &person.account.attributes;
+    let text = |attribute| known.text(attribute).to_owned();
+    let until_us = known.number(Attribute::AbsentUntil);
+    // A locked-out person shows no absence, not even its note.
+    let says = known.has(Attribute::Availability) && !known.has(Attribute::Inactive);
+    let absent = says && until_us.is_none_or(|until_us| until_us > now_us);
+    let absence = || v1::Absence {
+        availability: known.number(Attribute::Availability).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
+        from: known.number(Attribute::AbsentFrom).map(clamped_timestamp),
+        until: until_us.map(clamped_timestamp),
+        note: text(Attribute::AbsenceNote),
+        answer: text(Attribute::AbsenceAnswer),
+    };
+    v1::Person {
+        id: named(person.person),
+        subject: person.subject.clone(),
+        issuer: person.issuer.clone(),
+        name: text(Attribute::Name),
+        user_name: text(Attribute::UserName),
+        title: text(Attribute::Title),
+        office: text(Attribute::Office),
+        department: text(Attribute::Department),
+        email: text(Attribute::Email),
+        time_zone: text(Attribute::TimeZone),
+        inactive: known.has(Attribute::Inactive),
+        bot: known.has(Attribute::Bot),
+        owner: known.id(Attribute::Owner).map(|owner| owner.to_string()).unwrap_or_default(),
+        absence: absent.then(absence),
+        operator: known.has(Attribute::Operator),
+        zone: known.number(Attribute::Zone).and_then(|it| i32::try_from(it).ok()).unwrap_or_default(),
+        records_officer: known.has(Attribute::Officer),
+        ends: known.number(Attribute::Ends).map(clamped_timestamp),
+    }
+}
+
+/// People in a list. It hides the company directory's account, which reads no messages. Only operators see that, so
+/// that they can lock it out.
+pub fn listed(people: &[PersonView], for_operator: bool, now_us: i64) -> Vec<v1::Person> {
+    let is_directory = |person: &PersonView| person.issuer == OWN_ISSUER && person.subject == DIRECTORY_SUBJECT;
+    people.iter().filter(|it| for_operator || !is_directory(it)).map(|it| person(it, now_us)).collect()
+}
+
+/// The token of the page after `last`; empty if there is none. If that person is hidden, only half of their id is
+/// included, because `GetPeople` would resolve the full id to a name. Ids are random, so half is enough to resume.
+pub fn token_after(last: Option<PersonId>, shown: &[PersonView]) -> String {
+    let Some(last) = last else { return String::new() };
+    let mut place = *last.as_bytes();
+    if !shown.iter().any(|person| person.person == last) {
+        place[8..].fill(0xff);
+    }
+    PersonId::from_bytes(place).to_string()
+}
+
+/// The name by which a rule book's text has a person: the user name, or else the id.
+pub fn name_in_book(person: &PersonView) -> String {
+    match person.account.attributes.text(Attribute::UserName) {
+        "" => person.person.to_string(),
+        name => name.to_owned(),
+    }
+}
+
+/// A credential.
+pub fn credential(id: CredentialId, row: &Credential) -> v1::Credential {
+    let known = &row.attributes;
+    let label = match row.kind {
+        // Label an invitation with the invitee, since that is what people search for.
+        CredentialKind::Invitation => [Attribute::Name, Attribute::Email].map(|it| known.text(it)).join(" "),
+        _ => known.text(Attribute::Label).to_owned(),
+    };
+    v1::Credential {
+        id: id.to_string(),
+        kind: row.kind as i32,
+        label: label.trim().to_owned(),
+        created: Some(clamped_timestamp(row.created_us)),
+        expires: known.number(Attribute::ExpiresS).map(timestamp_s),
+        last_used: known.number(Attribute::UsedS).map(timestamp_s),
+        scopes: known.text(Attribute::Scopes).split_ascii_whitespace().map(str::to_owned).collect(),
+        person: row.person.to_string(),
+    }
+}
+
+/// A group.
+pub fn group((id, row): &Group) -> v1::Group {
+    v1::Group {
+        id: id.to_string(),
+        name: row.attributes.text(Attribute::Name).to_owned(),
+        members: u32::try_from(row.members).unwrap_or(u32::MAX),
+    }
+}
+
+/// A contact of two people, or of a person with a room.
+pub fn contact((pair, contact): &Pair) -> v1::Contact {
+    let [mut person, mut other] = pair.map(named);
+    let room = contact.room.map(|room| room.to_string()).unwrap_or_default();
+    if !room.is_empty() {
+        // One side of the pair holds the room's id instead of a person's.
+        (person, other) = (if person == room { other } else { person }, String::new());
+    }
+    v1::Contact {
+        person,
+        other,
+        room,
+        since: Some(clamped_timestamp(contact.since_us)),
+        until: time(contact.until_us),
+        by: contact.by.to_string(),
+    }
+}
+
+/// A question for a contact.
+pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
+    v1::ContactAsk {
+        id: number.to_string(),
+        asker: ask.asker.to_string(),
+        name: ask.name,
+        person: named(ask.person),
+        reason: ask.reason,
+        asked: Some(clamped_timestamp(ask.asked_us)),
+        state: ask.state as i32,
+    }
+}
+
+/// An act of two people.
+pub fn act(number: u64, act: Act) -> v1::Act {
+    v1::Act {
+        id: number.to_string(),
+        what: Some(v1::Deed { deed: Some(deed(act.deed)) }),
+        asked_by: named(act.asked_by),
+        asked: time(act.asked_us),
+        alone_at: time(act.alone_us),
+        state: match act.state {
+            ActState::Used => ActState::Done as i32,
+            state => state as i32,
+        },
+        ended_by: named(act.ended_by),
+        ended: time(act.ended_us),
+    }
+}
+
+fn deed(deed: Deed) -> v1::deed::Deed {
+    match deed {
+        Deed::SetOperator { person, operator } => {
+            v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
+        }
+        Deed::SetOfficer { person, officer } => {
+            v1::deed::Deed::SetOfficer(v1::SetOfficer { person: person.to_string(), officer })
+        }
+        Deed::GiveScope(scope) => v1::deed::Deed::GiveScope(scope.to_string()),
+        Deed::LiftHold(hold) => v1::deed::Deed::LiftHold(hold.to_string()),
+        Deed::KeepLess { of, rule } => {
+            let (of, group) = match of {
+                RetentionTarget::Everything => (String::new(), false),
+                RetentionTarget::Room(room) => (room.to_string(), false),
+                RetentionTarget::Group(group) => (group.to_string(), true),
+            };
+            v1::deed::Deed::KeepLess(v1::KeepLess { of, group, keep: rule.and_then(keep) })
+        }
+        Deed::ResetPassword(person) => v1::deed::Deed::ResetPassword(person.to_string()),
+        Deed::EndTokens(person) => v1::deed::Deed::EndTokens(person.to_string()),
+        Deed::LockOut(person) => v1::deed::Deed::LockOut(person.to_string()),
+        Deed::ChangeSignIns(directory) => v1::deed::Deed::ChangeSignIns(directory.to_string()),
+        Deed::PutUpBook { version } => v1::deed::Deed::PutUpBook(v1::PutUpBook { version }),
+        Deed::SetLeast { of, least } => {
+            let (of, group) = match of {
+                RetentionTarget::Everything => (String::new(), false),
+                RetentionTarget::Room(room) => (room.to_string(), false),
+                RetentionTarget::Group(group) => (group.to_string(), true),
+            };
+            let strict = least.is_some_and(|least| least.strict);
+            let keep = least.and_then(|least| keep(least.seconds));
+            v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of, group, keep, strict })
+        }
+        Deed::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
+        Deed::BelieveTime { time_us } => v1::deed::Deed::BelieveTime(v1::BelieveTime { time: time(time_us) }),
+    }
+}
+
+/// Formats a person's id, or returns an empty string for the cluster itself.
+pub fn named(person: PersonId) -> String {
+    if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
+}
+
+/// Converts a retention period. `None` means that messages are kept for ever.
+pub fn keep(seconds: u64) -> Option<prost_types::Duration> {
+    let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
+    Some(prost_types::Duration { seconds, nanos: 0 })
+}
+
+/// A time in which 0 stands for none.
+fn time(us: i64) -> Option<prost_types::Timestamp> {
+    (us != 0).then(|| clamped_timestamp(us))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn account(issuer: &str, subject: &str) -> PersonView {
+        let (person, issuer, subject) = (PersonId::from_bytes([7; 16]), issuer.to_owned(), subject.to_owned());
+        PersonView { person, issuer, subject, epoch: Default::default(), account: Default::default(), notice: 0 }
+    }
+
+    #[test]
+    fn a_page_token_names_nobody_who_is_not_shown() {
+        let shown = account("https://id.example", "ann");
+        let last = Some(shown.person);
+        assert_eq!(token_after(last, &[shown]), "07".repeat(16));
+        assert_eq!(token_after(last, &[]), "07".repeat(8) + &"ff".repeat(8));
+        assert_eq!(token_after(None, &[]), "");
+    }
+
+    #[test]
+    fn operators_alone_find_the_account_of_the_directory() {
+        let people = [account("hansard", "directory by LDAP"), account("https://id.example", "directory by LDAP")];
+        assert_eq!(listed(&people, true, 0).len(), 2);
+        assert_eq!(listed(&people, false, 0), [person(&people[1], 0)]);
+    }
+}
