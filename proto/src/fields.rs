@@ -25,7 +25,7 @@ impl From<InvalidField> for Status {
     }
 }
 
-type Checked<T> = Result<T, InvalidField>;
+pub(crate) type Checked<T> = Result<T, InvalidField>;
 
 /// Builds the error for the field `name`.
 pub fn field(reason: &str, name: &str, message: impl Into<String>) -> InvalidField {
@@ -260,7 +260,8 @@ pub fn rooms(texts: &[String]) -> Checked<Vec<RoomId>> {
     texts.iter().map(|text| room(text)).collect()
 }
 
-fn items(name: &str, found: usize) -> Checked<()> {
+/// Checks the length of a list.
+pub fn items(name: &str, found: usize) -> Checked<()> {
     if found > MAX_PAGE {
         return Err(too_long(reason::TOO_MANY_ITEMS, name, found, MAX_PAGE, "items"));
     }

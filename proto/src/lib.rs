@@ -7,6 +7,7 @@ mod frame_ids;
 mod generated;
 
 pub mod any;
+pub mod audit_fields;
 pub mod convert;
 pub mod fields;
 pub mod hot;

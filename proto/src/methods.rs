@@ -94,44 +94,44 @@ macro_rules! with_methods {
             UpgradeClusterRequest: Any, Small, Router;
             RevokeTokenRequest: Any, Small, Router;
             MeasureClusterRequest: Any, Small, Router;
-            GetCheckpointsRequest: Any, Small, Router;
+            GetCheckpointsRequest: Any, Small, Shards;
             MeasureFilesRequest: Any, Small, Router;
-            GetBacklogRequest: Any, Small, Router;
+            GetBacklogRequest: Any, List, Shards;
 
             // AuditService
             SaveCaseRequest: Unrestricted, Small, Router;
-            ListCasesRequest: Unrestricted, LongList, Router;
+            ListCasesRequest: Unrestricted, LongList, Meta;
             AskScopeRequest: Unrestricted, Small, Router;
             EndScopeRequest: Unrestricted, Small, Router;
-            ListScopesRequest: Unrestricted, LongList, Router;
-            ListScopedRoomsRequest: Unrestricted, Page, Router;
-            ListTalkRequest: Unrestricted, Page, Router;
-            ListVersionsRequest: Unrestricted, Page, Router;
-            ListDeedsRequest: Unrestricted, LongList, Router;
+            ListScopesRequest: Unrestricted, LongList, Meta;
+            ListScopedRoomsRequest: Unrestricted, Page, Shards, texts;
+            ListTalkRequest: Unrestricted, Page, Room, texts;
+            ListVersionsRequest: Unrestricted, Page, Room, texts;
+            ListDeedsRequest: Unrestricted, LongList, Meta;
             PlaceHoldRequest: Unrestricted, Small, Router;
             LiftHoldRequest: Unrestricted, Small, Router;
-            ListHoldsRequest: Unrestricted, LongList, Router;
+            ListHoldsRequest: Unrestricted, LongList, Meta;
             SetRetentionRequest: Unrestricted, Small, Router;
             SetLeastTimeRequest: Unrestricted, Small, Router;
-            ListRetentionRequest: Unrestricted, LongList, Router;
+            ListRetentionRequest: Unrestricted, LongList, Meta;
             EraseMessagesRequest: Unrestricted, Small, Router;
             ErasePersonRequest: Unrestricted, Small, Router;
-            ListQuarantineRequest: Unrestricted, LongList, Router;
+            ListQuarantineRequest: Unrestricted, LongList, Shards;
             ReleaseFileRequest: Unrestricted, Small, Router;
             PublishNoticeRequest: Unrestricted, Small, Router;
-            GetNoticeRequest: Any, Small, Router, before_notice;
+            GetNoticeRequest: Any, LongList, Meta, before_notice;
             AcceptNoticeRequest: Any, Small, Router, before_notice;
-            ListAcceptancesRequest: Unrestricted, LongList, Router;
+            ListAcceptancesRequest: Unrestricted, LongList, Meta;
             SearchRecordRequest: Unrestricted, Search, Router;
             SaveCollectionRequest: Unrestricted, Small, Router;
-            ListCollectionsRequest: Unrestricted, LongList, Router;
+            ListCollectionsRequest: Unrestricted, LongList, Meta;
             CollectMessagesRequest: Unrestricted, Small, Router;
             ListCollectedRequest: Unrestricted, Page, Router;
             ExportMessagesRequest: Unrestricted, Page, Router;
-            ListRecordHashesRequest: Unrestricted, List, Router;
-            ListSignersRequest: Unrestricted, List, Router;
-            ListNamesRequest: Unrestricted, LongList, Router;
-            ListReviewsRequest: Unrestricted, Page, Router;
+            ListRecordHashesRequest: Unrestricted, List, Shards;
+            ListSignersRequest: Unrestricted, List, Meta;
+            ListNamesRequest: Unrestricted, LongList, Meta;
+            ListReviewsRequest: Unrestricted, Page, Shards, texts;
             DecideReviewRequest: Unrestricted, Small, Router;
 
             // OperatorService
@@ -139,10 +139,10 @@ macro_rules! with_methods {
             ReadmitPersonRequest: Operate, Small, Router;
             ListSentRequest: Operate, LongList, Router;
             RedactSentRequest: Operate, Small, Router;
-            ListStoppedRequest: Operate, List, Router;
+            ListStoppedRequest: Operate, List, Meta;
             ReleaseSendingRequest: Operate, Small, Router;
             SetReachRequest: Operate, Small, Router;
-            ListBusiestRequest: Operate, List, Router;
+            ListBusiestRequest: Operate, List, Shards;
             SetAccountEndRequest: Operate, Small, Router;
             InviteGuestRequest: Operate, Small, Router;
         }

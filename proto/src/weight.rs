@@ -61,7 +61,7 @@ pub fn answer_kib(call: &Call) -> u32 {
         Call::ScanPeople(_) | Call::ReadPeople(_) | Call::FindAccounts(_) | Call::ScanKeeping(_) => PEOPLE_KIB,
         // Reasons and notes stand in these, up to a thousand of them.
         Call::Quarantine(_) | Call::LookAtSent(_) | Call::CheckRooms(_) | Call::ReadPolicy(_) => PEOPLE_KIB,
-        Call::ReadNames(_) | Call::RehearseRooms(_) => PEOPLE_KIB,
+        Call::RehearseRooms(_) => PEOPLE_KIB,
         // Routers of the second feature level ask for a thousand people at once.
         Call::ReadNotes(wanted) => {
             let all = u32::try_from(wanted.people.len() * MAX_NOTES_BYTES / 1_024 + 1).unwrap_or(u32::MAX);
@@ -74,11 +74,9 @@ pub fn answer_kib(call: &Call) -> u32 {
         | Call::ScanMemberships(_)
         | Call::ScanActs(_)
         | Call::ScanStopped(_)
-        | Call::FindBusiest(_)
         | Call::ShareKeys(_)
         | Call::ReadCredentials(_)
         | Call::ReadHashes(_)
-        | Call::ReadBacklog(_)
         | Call::ReadSigners(_) => LISTING_KIB,
         // Answers of a few rows at most.
         Call::Propose(_)

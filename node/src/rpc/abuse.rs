@@ -5,7 +5,6 @@ use std::sync::Arc;
 use hansard_domain::{
     PersonId, Refusal, RoomId,
     level::SECOND_PEOPLE,
-    limits::MAX_PAGE,
     meta::{accounts::audit::scope_about, brake},
     read,
 };
@@ -23,13 +22,13 @@ use super::{
     people::replica,
     refusals, reply,
 };
-use crate::{error::invalid, shard::ShardHandle, state::Node};
+use crate::{shard::ShardHandle, state::Node};
 
 /// How far back an operator may look alone at where a person has posted, in microseconds: a day, plus an hour of slack
 /// for making the request.
-const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
+pub(super) const ALONE_SEES_US: i64 = 25 * 3_600 * 1_000_000;
 
-async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {
+pub(super) async fn only_operators(node: &Arc<Node>, who: Principal) -> Result<(), Status> {
     if who.operator {
         return Ok(());
     }
@@ -78,45 +77,18 @@ pub(super) async fn look_at_sent(
     Ok(wire::SentPage { rooms: rooms.collect(), next: next.map(bytes).unwrap_or_default() })
 }
 
-/// Who has written most in a shard's rooms since a time.
-pub(super) async fn busiest(
-    node: &Arc<Node>,
-    shard: &ShardHandle,
-    who: Principal,
-    wanted: &wire::FindBusiest,
-) -> Result<wire::Busiest, Status> {
-    only_operators(node, who).await?;
-    let (since_us, id) = (wanted.since_us, shard.id());
-    if since_us < node.member.seams.clock.now_us() - ALONE_SEES_US {
-        return Err(invalid("`since` is more than a day ago, and further back nobody's writing is counted"));
-    }
-    audit::note_look(node, who, format!("who has written most since {}", convert::timestamp(since_us))).await?;
-    let look = move |rows: &ShardRows| read::busiest(rows, id, since_us, MAX_PAGE).map(Ok);
-    let found = calls::read(shard, look).await?;
-    let people = found.people.into_iter().map(|(person, written)| wire::WrittenBy {
-        person: bytes(person),
-        messages: written.messages,
-        others: written.others,
-        bytes: written.bytes,
-    });
-    Ok(wire::Busiest { people: people.collect(), is_estimate: found.is_estimate })
-}
-
-/// Lists the people whose messages are being stopped.
+/// Lists the people whose messages are being stopped, and says whether there are more. `after` is looked at only once
+/// the caller is known to be an operator.
 pub(super) async fn stopped(
     node: &Arc<Node>,
     who: Principal,
-    wanted: &wire::ScanStopped,
-) -> Result<wire::StoppedPage, Status> {
+    after: Result<Option<PersonId>, impl Into<Status>>,
+    limit: usize,
+) -> Result<(Vec<(PersonId, brake::Stop)>, bool), Status> {
     only_operators(node, who).await?;
-    let after: Option<PersonId> = optional_id_of_bytes("after", &wanted.after)?;
-    let (limit, now_us) = (limit(wanted.limit), node.member.seams.clock.now_us());
+    let (after, now_us) = (after.map_err(Into::into)?, node.member.seams.clock.now_us());
     let look = move |rows: &ShardRows| brake::stops(rows, after, limit, now_us);
     let found = replica(node)?.read(look).await.map_err(reply::reading)?;
     audit::note_look(node, who, "whose messages are stopped".to_owned()).await?;
-    let view = |(person, stop): (PersonId, brake::Stop)| wire::StoppedView {
-        person: bytes(person),
-        row: stop.encode().into(),
-    };
-    Ok(wire::StoppedPage { stopped: found.items.into_iter().map(view).collect(), more: found.more })
+    Ok((found.items, found.more))
 }

@@ -1,12 +1,10 @@
-//! Auditors' looks at the record, and the calls of records officers.
+//! Records who accesses the record, and answers the calls of records officers.
 
 use std::sync::Arc;
 
-use bytes::Bytes;
 use hansard_domain::{
-    CollectionId, Kind, PersonId, Refusal, RequestId, RoomId,
+    CollectionId, Kind, PersonId, Refusal, RequestId,
     level::SECOND_PEOPLE,
-    limits::MAX_PAGE,
     meta::{
         MetaAction, MetaCommand, MetaOutcome,
         accounts::{
@@ -14,15 +12,12 @@ use hansard_domain::{
             audit::{self, AuditAction, Grant, Listed, Reach, RecordFilter, RetentionTarget},
         },
     },
-    read::{
-        self,
-        audit::{AuditedEntry, Presence, TalkRequest},
-    },
+    read,
 };
 use hansard_policy::{MetaPermit, decide_meta};
 use hansard_proto::{
     cluster::v1 as wire,
-    convert::{bytes, id_of_bytes, optional_id_of_bytes, timestamp},
+    convert::{id_of_bytes, optional_id_of_bytes},
     rpc::Status,
     status,
 };
@@ -31,9 +26,9 @@ use tokio::time::Instant;
 
 use super::{
     audit_search,
-    calls::{self, Principal, limit},
+    calls::{Principal, limit},
     people::replica,
-    refusals, reply, views,
+    refusals, reply,
 };
 use crate::{
     error::invalid,
@@ -42,11 +37,7 @@ use crate::{
     state::Node,
 };
 
-/// Seqs from this value up mean the end of a conversation. It is the largest integer that JavaScript represents safely.
-const TALKS_END: u64 = (1 << 53) - 1;
-
-/// Lists audit administration rows. Records officers see all of them, auditors see their own cases and scopes, and
-/// everyone sees the retention periods and the notice.
+/// Reads rows for a router that has just written one, or that walks a collection.
 pub(super) async fn scan(
     node: &Arc<Node>,
     principal: Principal,
@@ -59,8 +50,23 @@ pub(super) async fn scan(
         number => u16::try_from(number).ok().and_then(Kind::from_number),
     };
     let (case, person) = (wanted.case.clone(), optional_id_of_bytes("person", &wanted.person)?);
-    let mut filter = RecordFilter { case, person, kind, id: wanted.id.to_vec(), in_force_us: None };
-    let (after, limit, now_us) = (wanted.after.clone(), limit(wanted.limit), node.member.seams.clock.now_us());
+    let filter = RecordFilter { case, person, kind, id: wanted.id.to_vec(), in_force_us: None };
+    let (rows, next) = list(node, principal, listed, filter, wanted.after.to_vec(), limit(wanted.limit)).await?;
+    let row = |(id, row): (Vec<u8>, Vec<u8>)| wire::KeepingRow { id: id.into(), row: row.into() };
+    Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
+}
+
+/// Lists audit administration rows. Records officers see all of them, auditors see their own cases and scopes, and
+/// everyone sees the retention periods and the notice.
+pub(super) async fn list(
+    node: &Arc<Node>,
+    principal: Principal,
+    listed: Listed,
+    mut filter: RecordFilter,
+    after: Vec<u8>,
+    limit: usize,
+) -> Result<audit::Listing, Status> {
+    let now_us = node.member.seams.clock.now_us();
     let look = move |rows: &ShardRows| {
         let officer = principal.operator || audit::is_officer(rows, principal.person)?;
         match listed {
@@ -96,115 +102,7 @@ pub(super) async fn scan(
     if listed == Listed::Acceptances {
         note_look(node, principal, "who has accepted the notice".to_owned()).await?;
     }
-    let row = |(id, row): (Vec<u8>, Vec<u8>)| wire::KeepingRow { id: id.into(), row: row.into() };
-    Ok(wire::KeepingPage { rows: rows.into_iter().map(row).collect(), next: next.into() })
-}
-
-/// Returns what an auditor may see of this shard. The access is authorized and committed first; only then are the
-/// scopes read, and after them the shard.
-pub(super) async fn look(
-    node: &Arc<Node>,
-    shard: &ShardHandle,
-    principal: Principal,
-    wanted: &wire::LookAtShard,
-) -> Result<wire::LookPage, Status> {
-    let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
-    let room: Option<RoomId> = optional_id_of_bytes("room", &wanted.room)?;
-    audit_search::check_seqs(&wanted.seqs)?;
-    let what = said(wanted);
-    let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    check_vain(node, principal.person, &case, &reason).await?;
-    let reaches =
-        reaches(node, principal, request, AuditAction::Look { case, reason, room, what }, Grant::Reading).await?;
-    let Some(room) = room else { return rooms(shard, reaches, wanted).await };
-    if !wanted.seqs.is_empty() {
-        let seqs = wanted.seqs.clone();
-        let found = calls::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
-        return Ok(wire::LookPage { entries: found.into_iter().map(entry).collect(), ..wire::LookPage::default() });
-    }
-    if wanted.version_of > 0 {
-        let seq = wanted.version_of;
-        let found = calls::read(shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await?;
-        return Ok(wire::LookPage { entries: found.into_iter().map(entry).collect(), ..wire::LookPage::default() });
-    }
-    let request = TalkRequest {
-        after: wanted.after_seq,
-        before: wanted.before_seq,
-        limit: limit(wanted.limit),
-        at_us: if wanted.at_us == 0 { i64::MAX } else { wanted.at_us },
-        as_written: wanted.as_written,
-    };
-    let page = calls::read(shard, move |rows| read::audit::talk(rows, room, &reaches, &request)).await?;
-    let presence = match wanted.with_people {
-        true => presence(shard, room, page.head).await?,
-        false => Presence::default(),
-    };
-    let member = |(person, role): (PersonId, hansard_domain::Role)| wire::MemberView {
-        person: bytes(person),
-        role: role.number().into(),
-        since_seq: 0,
-    };
-    Ok(wire::LookPage {
-        entries: page.entries.into_iter().map(entry).collect(),
-        gaps: page.gaps.into_iter().map(Into::into).collect(),
-        from_seq: page.from,
-        to_seq: page.to,
-        head_seq: page.head,
-        people: presence.members().take(MAX_PAGE).map(member).collect(),
-        people_count: presence.members().count() as u64,
-        ..wire::LookPage::default()
-    })
-}
-
-/// Describes an auditor's access for its record entry.
-fn said(wanted: &wire::LookAtShard) -> String {
-    if wanted.room.is_empty() {
-        return "rooms in scope".to_owned();
-    }
-    if !wanted.seqs.is_empty() {
-        let seqs = wanted.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
-        return match wanted.file {
-            0 => format!("messages {seqs}"),
-            file => format!("file {file} of message {seqs}"),
-        };
-    }
-    if wanted.version_of > 0 {
-        return format!("versions of message {}", wanted.version_of);
-    }
-    let part = match wanted.before_seq {
-        0 => format!("from seq {} on", wanted.after_seq.saturating_add(1)),
-        TALKS_END.. => "up to its end".to_owned(),
-        before => format!("before seq {before}"),
-    };
-    let mut said = format!("talk {part}, {} at most", limit(wanted.limit));
-    if wanted.at_us != 0 {
-        said += &format!(", as of {}", timestamp(wanted.at_us));
-    }
-    if wanted.as_written {
-        said += ", as written, redacted texts too";
-    }
-    if wanted.with_people {
-        said += ", and who was there";
-    }
-    said
-}
-
-/// Rejects a caller who was refused too often in this minute and is still not authorized. These refusals are counted
-/// instead of getting a record entry each.
-async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
-    if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
-        return Ok(());
-    }
-    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
-    // Any replica of meta will do; its leader is rarely on this node.
-    let may = replica(node)?.read_applied(move |rows| audit::may_look(rows, person, &case, &reason, now_us)).await;
-    match may.map_err(reply::reading)? {
-        Ok(()) => Ok(()),
-        Err(refusal) => {
-            refusals::note(node, person, refusal).await;
-            Err(status::from_refusal(refusal))
-        }
-    }
+    Ok((rows, next))
 }
 
 /// Authorizes and commits an auditor's access, then returns what the auditor's scopes in that case cover. Only scopes
@@ -219,35 +117,6 @@ pub(super) async fn reaches(
     let case = look.case().to_owned();
     let time_us = commit(node, principal, request, look).await?;
     audit_search::reaches(node, principal.person, &case, time_us, wanted).await
-}
-
-fn entry((entry, state): AuditedEntry) -> wire::LookEntry {
-    wire::LookEntry { entry: Some(entry.into()), state: state as u32 }
-}
-
-async fn rooms(shard: &ShardHandle, reaches: Vec<Reach>, wanted: &wire::LookAtShard) -> Result<wire::LookPage, Status> {
-    let (after, limit) = (optional_id_of_bytes("after_room", &wanted.after_room)?, limit(wanted.limit));
-    let look = move |rows: &ShardRows| read::audit::rooms(rows, &reaches, after, limit).map(Ok);
-    let (found, next) = calls::read(shard, look).await?;
-    let room = |(room, pair): read::audit::RoomInScope| wire::LookRoom {
-        room: Some(views::room(room, false)),
-        pair: pair.into_iter().flatten().map(bytes).collect(),
-    };
-    let rooms = found.into_iter().map(room).collect();
-    Ok(wire::LookPage { rooms, next_room: next.map_or_else(Bytes::new, bytes), ..wire::LookPage::default() })
-}
-
-/// Reconstructs a room's membership over time. Each read scans a bounded number of entries.
-async fn presence(shard: &ShardHandle, room: RoomId, head: u64) -> Result<Presence, Status> {
-    let mut presence = Presence::default();
-    while presence.told < head {
-        let tell = move |rows: &ShardRows| {
-            presence.tell(rows, room, head)?;
-            Ok(presence)
-        };
-        presence = shard.read_applied(tell).await.map_err(reply::reading)?;
-    }
-    Ok(presence)
 }
 
 /// Commits an audit action through meta's leader, on whichever node that is, and returns the commit time.

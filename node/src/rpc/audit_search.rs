@@ -3,21 +3,19 @@
 
 use std::{sync::Arc, time::Duration};
 
-use bytes::Bytes;
 use hansard_domain::{
-    PersonId, Refusal, RequestId, RoomId, ShardId, Visibility,
-    limits::{MAX_COLLECTED_AT_ONCE, MAX_PAGE, MAX_PAGE_BYTES},
-    meta::accounts::audit::{self, AuditAction, Grant, Listed, Reach, RecordFilter},
+    PersonId, Refusal, RequestId, RoomId, Visibility,
+    limits::MAX_COLLECTED_AT_ONCE,
+    meta::accounts::audit::{self, AuditAction, Grant, Reach},
     read,
 };
-use hansard_evidence::Ledger;
 use hansard_proto::{
     cluster::v1 as wire,
     convert::{bytes, id_of_bytes},
     rpc::Status,
     status,
 };
-use hansard_storage::{ShardRows, StoreError};
+use hansard_storage::ShardRows;
 use tokio::time::Instant;
 use tonic::Code;
 
@@ -28,12 +26,6 @@ use super::{
     reply,
 };
 use crate::{error::invalid, shard::ShardHandle, state::Node};
-
-/// Hashes of one answer.
-const HASHES: usize = 1_000;
-
-/// The most pages of meta's record that one call scans, so that it returns quickly however long the record is.
-pub(super) const PAGES: usize = 20;
 
 /// Returns what an auditor's scopes in a case covered when the access was committed. Only scopes that grant `wanted`
 /// count.
@@ -138,63 +130,4 @@ fn direct_refused(why: Status) -> Status {
     let text = "this is a direct talk, which your scopes in this case do not export: a records officer can ask for one that does, by \
                 `hansard audit scope give --exports-direct`";
     status::new(Code::PermissionDenied, reason, text)
-}
-
-/// Returns hashes of complete subtrees of a shard's record, for proofs. They are useless without the entries.
-pub(super) async fn hashes(node: &Node, shard: &[u8], wanted: &wire::ReadHashes) -> Result<wire::Hashes, Status> {
-    let shard: ShardId = id_of_bytes("shard", shard)?;
-    let wire::ReadHashes { heights, indexes } = wanted.clone();
-    if heights.len() > HASHES || heights.len() != indexes.len() || heights.iter().any(|height| *height >= u64::BITS) {
-        return Err(invalid(format!("at most {HASHES} hashes of heights below 64 can be asked for at once")));
-    }
-    let replica = node.member.host.replica(shard).ok_or_else(|| reply::not_leader(None))?;
-    let size = replica.progress().record_size();
-    if heights.iter().zip(&indexes).any(|(height, index)| *index >= size >> height) {
-        return Err(invalid("the record has no such subtree: ask for those of a checkpoint"));
-    }
-    let look = move |rows: &ShardRows| {
-        let mut found = Vec::with_capacity(32 * heights.len());
-        for (height, index) in heights.into_iter().zip(indexes) {
-            found.extend(read::subtrees(rows, shard, height, index, 1)?.concat());
-        }
-        Ok(found)
-    };
-    let found = replica.read_applied(look).await.map_err(reply::reading)?;
-    Ok(wire::Hashes { hashes: found.into() })
-}
-
-/// Whether the caller administers the record or works on a case.
-pub(super) fn has_to_do_with_record(rows: &ShardRows, principal: Principal) -> Result<bool, StoreError> {
-    let own = RecordFilter { person: Some(principal.person), ..RecordFilter::default() };
-    Ok(principal.operator
-        || audit::is_officer(rows, principal.person)?
-        || !audit::list(rows, Listed::Cases, &own, &[], 1)?.0.is_empty())
-}
-
-/// Returns the entries of meta's record that name voters and signers, for the record's keepers and auditors.
-pub(super) async fn signers(
-    node: &Arc<Node>,
-    principal: Principal,
-    wanted: &wire::ReadSigners,
-) -> Result<wire::RecordEntries, Status> {
-    let from = wanted.from;
-    let look = move |rows: &ShardRows| {
-        if !has_to_do_with_record(rows, principal)? {
-            return Ok(Err(Refusal::NotOfficer));
-        }
-        let (mut next, mut found) = (from, Vec::new());
-        for _ in 0..PAGES {
-            let page = read::record(rows, ShardId::META, next, MAX_PAGE, MAX_PAGE_BYTES)?;
-            if page.is_empty() {
-                return Ok(Ok((found, 0)));
-            }
-            next += page.len() as u64;
-            let told = page.iter().filter(|entry| Ledger::is_told_by(entry.header.kind));
-            found.extend(told.map(|entry| Bytes::from(entry.encode())));
-        }
-        Ok(Ok((found, next)))
-    };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
-    let (entries, next) = found.map_err(status::from_refusal)?;
-    Ok(wire::RecordEntries { entries, next })
 }

@@ -21,8 +21,8 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, backlog, checkpoint, coordination, erasure, files, follower_reads, legacy,
-    name_history, operate, ownerless_bots, people, policy, quarantine,
+    abuse, accounts, audit, audit_search, coordination, erasure, files, follower_reads, legacy, looks, operate,
+    ownerless_bots, people, policy, quarantine,
     reads::{self, ReadContext},
     refusals, rehearsal, reply, reviews, status_view, views,
 };
@@ -184,7 +184,6 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
             return accounts::memberships(node, principal, wanted).await.map(Outcome::Memberships);
         }
         Call::ReadPolicy(wanted) => return policy::read_policy(node, principal, wanted).await.map(Outcome::Policy),
-        Call::ScanStopped(wanted) => return abuse::stopped(node, principal, wanted).await.map(Outcome::Stopped),
         Call::ScanActs(wanted) => return accounts::acts(node, principal, wanted).await.map(Outcome::Acts),
         Call::ScanKeeping(wanted) => return audit::scan(node, principal, wanted).await.map(Outcome::Keeping),
         Call::ReadNotes(wanted) => return accounts::notes(node, principal, wanted).await.map(Outcome::Notes),
@@ -196,14 +195,6 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         Call::SearchRecord(wanted) => {
             let within = Duration::from_millis(call.deadline_ms.into());
             return audit_search::search(node, principal, wanted, within).await.map(Outcome::Found);
-        }
-        Call::ReadHashes(wanted) => return audit_search::hashes(node, &call.shard, wanted).await.map(Outcome::Hashes),
-        Call::ReadSigners(wanted) => {
-            return audit_search::signers(node, principal, wanted).await.map(Outcome::RecordEntries);
-        }
-        Call::ReadNames(wanted) => return name_history::read(node, principal, wanted).await.map(Outcome::Names),
-        Call::ReadRecordCheckpoint(wanted) => {
-            return checkpoint::read(node, &call.shard, wanted).await.map(Outcome::RecordCheckpoint);
         }
         _ => {}
     }
@@ -263,18 +254,18 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
         Call::ReadHistory(wanted) => history(node, shard, principal, wanted).await.map(Outcome::History),
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),
         Call::CheckRooms(wanted) => policy::check_rooms(node, shard, principal, wanted).await.map(Outcome::SplitRooms),
-        Call::AskReview(wanted) => reviews::answer(node, shard, principal, wanted).await.map(Outcome::Reviews),
-        Call::LookAtShard(wanted) => audit::look(node, shard, principal, wanted).await.map(Outcome::Look),
+        Call::AskReview(wanted) => reviews::decide(node, shard, principal, wanted).await.map(Outcome::Reviews),
+        Call::LookAtShard(wanted) => looks::messages(node, shard, principal, wanted).await.map(Outcome::Look),
         Call::ExportMessages(wanted) => {
             audit_search::export(node, shard, principal, wanted).await.map(Outcome::RecordEntries)
         }
         Call::LookAtSent(wanted) => abuse::look_at_sent(node, shard, principal, wanted).await.map(Outcome::Sent),
-        Call::FindBusiest(wanted) => abuse::busiest(node, shard, principal, wanted).await.map(Outcome::Busiest),
         Call::FollowHolds(wanted) => audit::follow_holds(node, shard, wanted).await.map(Outcome::Done),
-        Call::Quarantine(wanted) => quarantine::answer(node, shard, principal, wanted).await.map(Outcome::Quarantine),
+        Call::Quarantine(wire::Quarantine { release: Some(wanted), .. }) => {
+            quarantine::release(node, shard, principal, wanted).await.map(Outcome::Quarantine)
+        }
         Call::EraseContents(wanted) => audit::erase(node, shard, principal, wanted).await.map(Outcome::Erased),
         Call::FindNextRoom(wanted) => erasure::next_room(node, shard, principal, wanted).await.map(Outcome::NextRoom),
-        Call::ReadBacklog(_) => backlog::read(node, shard, principal).await.map(Outcome::Backlog),
         Call::RehearseRooms(wanted) => rehearsal::run(node, shard, principal, wanted).await.map(Outcome::Rehearsal),
         _ => Err(crate::error::invalid("this call is not for a shard of rooms")),
     }

@@ -6,7 +6,7 @@ use hansard_domain::meta::accounts::voice_of;
 use hansard_domain::read::Quarantined;
 use hansard_domain::{Action, Content, FileState, Outcome, PersonId, Refusal, RoomId, Target, Verdict, read};
 use hansard_proto::cluster::v1 as wire;
-use hansard_proto::convert::{bytes, id_of_bytes};
+use hansard_proto::convert::id_of_bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_storage::ShardRows;
@@ -14,7 +14,7 @@ use tonic::Code;
 
 use super::{
     audit,
-    calls::{self, Principal, limit},
+    calls::{self, Principal},
     follower_reads,
     people::replica,
     refusals, reply,
@@ -24,30 +24,27 @@ use crate::{error::invalid, shard::ShardHandle, state::Node};
 /// Stands in place of the scanner's name in the verdict of a manually released file.
 const OFFICER: &str = "records officer";
 
-/// Releases a file, or lists them.
-pub(super) async fn answer(
+/// Lists a shard's files, and returns the key after which the next page begins.
+pub(super) async fn list(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
-    wanted: &wire::Quarantine,
-) -> Result<wire::QuarantinePage, Status> {
+    after: Vec<u8>,
+    limit: usize,
+) -> Result<(Vec<Quarantined>, Vec<u8>), Status> {
     audit::check_officer(node, principal).await?;
-    if let Some(wanted) = &wanted.release {
-        return release(node, shard, principal, wanted).await.map(|()| wire::QuarantinePage::default());
-    }
     audit::look_by_role(node, principal, "", "the files in quarantine".to_owned()).await?;
-    let (after, limit) = (wanted.after.clone(), limit(wanted.limit));
-    let look = move |rows: &ShardRows| read::quarantine(rows, &after, limit).map(Ok);
-    let (found, next) = calls::read(shard, look).await?;
-    Ok(wire::QuarantinePage { files: found.into_iter().map(shown).collect(), next: next.into() })
+    calls::read(shard, move |rows| read::quarantine(rows, &after, limit).map(Ok)).await
 }
 
-async fn release(
+/// Releases a file.
+pub(super) async fn release(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
     wanted: &wire::ReleaseFile,
-) -> Result<(), Status> {
+) -> Result<wire::QuarantinePage, Status> {
+    audit::check_officer(node, principal).await?;
     let request = id_of_bytes("request_id", &wanted.request_id)?;
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let (file, found) = (wanted.place as usize, wanted.reason.clone());
@@ -68,7 +65,7 @@ async fn release(
     let what = format!("releases file {file} of message {} in room {room}", wanted.seq);
     audit::look_by_role(node, principal, &wanted.reason, what).await?;
     match shard.judge_file(who, Some(request), action, &content).await.map_err(reply::proposing)? {
-        Outcome::Committed { .. } => Ok(()),
+        Outcome::Committed { .. } => Ok(wire::QuarantinePage::default()),
         Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
     }
 }
@@ -83,18 +80,4 @@ async fn has_sent(node: &Arc<Node>, shard: &ShardHandle, who: PersonId, release:
     follower_reads::catch_up(node, &meta).await?;
     let compare = move |rows: &ShardRows| Ok(voice_of(rows, author)? == voice_of(rows, who)?);
     meta.read_applied(compare).await.map_err(reply::reading)
-}
-
-fn shown(of: Quarantined) -> wire::QuarantinedFile {
-    let Quarantined { room, place, file, message, verdict } = of;
-    wire::QuarantinedFile {
-        room: bytes(room),
-        place: place as u32,
-        message: Some(message.into()),
-        verdict: Some(verdict.into()),
-        name: file.name,
-        bytes: file.bytes,
-        media_type: file.media_type,
-        sha256: file.sha256.to_vec().into(),
-    }
 }

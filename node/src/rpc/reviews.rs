@@ -13,7 +13,7 @@ use hansard_domain::{
 };
 use hansard_proto::{
     cluster::v1 as wire,
-    convert::{self, id_of_bytes},
+    convert::{self, audit::QueuedReview, id_of_bytes},
     rpc::Status,
     status,
 };
@@ -21,7 +21,8 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     audit,
-    calls::{self, Principal, limit},
+    calls::{self, Principal},
+    looks::PendingLook,
     people::replica,
     reply,
     search::id,
@@ -57,7 +58,8 @@ impl Reviewer {
     }
 }
 
-pub(super) async fn answer(
+/// Commits a reviewer's decision.
+pub(super) async fn decide(
     node: &Arc<Node>,
     shard: &ShardHandle,
     principal: Principal,
@@ -65,12 +67,7 @@ pub(super) async fn answer(
 ) -> Result<wire::ReviewPage, Status> {
     let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
     let (case, reason) = (wanted.case.clone(), wanted.reason.clone());
-    let Some(decide) = &wanted.decide else {
-        let what = if wanted.decided { "the review queue, what was decided" } else { "the review queue" }.to_owned();
-        let look = AuditAction::Look { case, reason, room: None, what };
-        let reaches = audit::reaches(node, principal, request, look, Grant::Reviews).await?;
-        return list(shard, replica(node)?.rows(), principal.person, reaches, wanted).await;
-    };
+    let decide = wanted.decide.as_ref().ok_or_else(|| invalid("there is no decision"))?;
     let (room, item) = (id_of_bytes::<RoomId>("room", &decide.room)?, decide.item);
     let (decision, said) = match decide.decision {
         1 => (Decision::Released, "releases"),
@@ -120,15 +117,17 @@ pub(super) async fn unsaid(
     Ok(wire::ListUnsaidResponse { done: true, leader: 0, items, next })
 }
 
-async fn list(
-    shard: &ShardHandle,
-    meta: ShardRows,
-    who: PersonId,
-    reaches: Vec<Reach>,
-    wanted: &wire::AskReview,
-) -> Result<wire::ReviewPage, Status> {
-    let (decided, after, limit) = (wanted.decided, wanted.after, limit(wanted.limit));
-    let look = move |rows: &ShardRows| {
+/// Lists what the reviewer sees of the queue, and the number after which the next page begins; 0 at the end.
+pub(super) async fn list(
+    look: PendingLook<'_>,
+    decided: bool,
+    after: u64,
+    limit: usize,
+) -> Result<(Vec<QueuedReview>, u64), Status> {
+    let what = if decided { "the review queue, what was decided" } else { "the review queue" };
+    let reaches = look.record(None, what.to_owned(), Grant::Reviews).await?;
+    let (meta, who) = (replica(look.node)?.rows(), look.who.person);
+    let read_queue = move |rows: &ShardRows| {
         let (reviewer, mut failed) = (Reviewer::new(meta, reaches, who)?, None);
         let (found, next) = read::reviews(rows, decided, after, limit, |item| {
             reviewer.sees(item).unwrap_or_else(|error| {
@@ -139,22 +138,17 @@ async fn list(
         if let Some(error) = failed {
             return Err(error);
         }
-        let mut page = wire::ReviewPage { next: next.unwrap_or(0), ..wire::ReviewPage::default() };
-        let (count, mut bytes) = (found.len(), 0);
+        let (count, mut bytes, mut page) = (found.len(), 0, Vec::new());
         for (number, item) in found {
             let content = read::reviewed_content(rows, &item)?.unwrap_or_default();
             let (room_name, peer) = read::addressed(rows, &item)?;
-            let peer = peer.map(convert::bytes).unwrap_or_default();
             bytes += content.len();
-            // The held text is already in `content`, so the row omits it.
-            let row = ReviewItem { held: "".into(), ..item }.encode().into();
-            page.items.push(wire::ReviewView { item: number, row, content, room_name, peer });
-            if bytes > MAX_PAGE_BYTES && page.items.len() < count {
-                page.next = number;
-                break;
+            page.push(QueuedReview { number, item, content, room_name, peer });
+            if bytes > MAX_PAGE_BYTES && page.len() < count {
+                return Ok(Ok((page, number)));
             }
         }
-        Ok(Ok(page))
+        Ok(Ok((page, next.unwrap_or(0))))
     };
-    calls::read(shard, look).await
+    calls::read(&look.shard, read_queue).await
 }

@@ -70,6 +70,11 @@ pub fn optional_id_of_bytes<T: WireId>(field: &'static str, bytes: &[u8]) -> Res
     id_of_bytes(field, bytes).map(Some)
 }
 
+/// Formats a person's id, or returns an empty string for the cluster itself.
+pub fn named(person: PersonId) -> String {
+    if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -3,7 +3,9 @@
 //! Clients see ids as text and times as timestamps; inside the cluster ids are bytes and times microseconds. What comes from
 //! the wire is checked here; [`ConvertError`] says which field is wrong, and becomes an `INVALID_ARGUMENT`.
 
+pub mod audit;
 mod cluster;
+mod deed;
 mod entry;
 mod gap;
 mod id;
@@ -13,11 +15,11 @@ mod role;
 mod time;
 
 pub use entry::{event, event_from_wire};
-pub use id::{WireId, bytes, id_of_bytes, id_of_text, optional_id_of_bytes, text};
+pub use id::{WireId, bytes, id_of_bytes, id_of_text, named, optional_id_of_bytes, text};
 pub use outcome::{outcome_of, proposed};
 pub use propose::{ENCODED_ACTIONS, action_of, propose, propose_encoded, spelled_out};
 pub use role::{role_of, role_of_number, visibility_of, visibility_of_number};
-pub use time::{duration, micros, timestamp};
+pub use time::{SECONDS, clamped_timestamp, duration, micros, optional_timestamp, timestamp};
 
 use tonic::Code;
 

@@ -1,10 +1,19 @@
 //! Times: timestamps for clients, microseconds UTC everywhere else.
 
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use super::ConvertError;
 
 const MICROS: i64 = 1_000_000;
+
+/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
+pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+
+/// Like [`timestamp`], for a time that a client has given: it is kept within [`SECONDS`].
+pub fn clamped_timestamp(time_us: i64) -> prost_types::Timestamp {
+    timestamp(time_us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
+}
 
 /// Microseconds since 1970 as a timestamp.
 pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
@@ -13,6 +22,11 @@ pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
         seconds: time_us.div_euclid(MICROS),
         nanos: i32::try_from(micros * 1_000).expect("less than a second"),
     }
+}
+
+/// Like [`clamped_timestamp`], where 0 means that there is no such time.
+pub fn optional_timestamp(time_us: i64) -> Option<prost_types::Timestamp> {
+    (time_us != 0).then(|| clamped_timestamp(time_us))
 }
 
 /// A timestamp as microseconds since 1970, rounded down.

@@ -2827,7 +2827,7 @@ pub struct NodeCall {
     /// What is asked.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 70, 71, 72, 73, 75, 76, 77, 78, 85, 86, 87, 88, 90"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -2944,9 +2944,6 @@ pub mod node_call {
         /// meta: whose messages are stopped.
         #[prost(message, tag = "67")]
         ScanStopped(super::ScanStopped),
-        /// Who has written most in this shard's rooms since a time, for an operator.
-        #[prost(message, tag = "79")]
-        FindBusiest(super::FindBusiest),
         /// Of any node: what an auditor looks for. Its entry is committed before anything is answered.
         #[prost(message, tag = "70")]
         SearchRecord(super::SearchRecord),
@@ -2971,12 +2968,6 @@ pub mod node_call {
         /// Of any node: the identity provider's keys, as routers know them.
         #[prost(message, tag = "78")]
         ShareKeys(super::ProviderKeys),
-        /// What waits for reviewers and workers in the shard.
-        #[prost(message, tag = "85")]
-        ReadBacklog(super::ReadBacklog),
-        /// The names that people have had, by meta's record.
-        #[prost(message, tag = "86")]
-        ReadNames(super::ReadNames),
         /// The next room of the shard in which somebody has done something.
         #[prost(message, tag = "87")]
         FindNextRoom(super::FindNextRoom),
@@ -3007,7 +2998,7 @@ pub struct NodeReply {
     /// How it went.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 79, 71, 72, 78, 75, 76, 77, 85, 86, 87, 88, 90"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -3112,9 +3103,6 @@ pub mod node_reply {
         /// To `scan_stopped`.
         #[prost(message, tag = "67")]
         Stopped(super::StoppedPage),
-        /// To `find_busiest`.
-        #[prost(message, tag = "79")]
-        Busiest(super::Busiest),
         /// To `export_messages` and `read_signers`.
         #[prost(message, tag = "71")]
         RecordEntries(super::RecordEntries),
@@ -3133,12 +3121,6 @@ pub mod node_reply {
         /// To `count_leavers`.
         #[prost(message, tag = "77")]
         Leavers(super::Leavers),
-        /// Of ReadBacklog.
-        #[prost(message, tag = "85")]
-        Backlog(super::Backlog),
-        /// Of ReadNames.
-        #[prost(message, tag = "86")]
-        Names(super::NamePage),
         /// Of FindNextRoom.
         #[prost(message, tag = "87")]
         NextRoom(super::NextRoom),
@@ -5331,69 +5313,6 @@ impl ::prost::Name for SentIn {
         "/hansard.cluster.v1.SentIn".into()
     }
 }
-/// Who has written most in this shard's rooms since a time. For operators alone.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct FindBusiest {
-    /// Since when, microseconds UTC.
-    #[prost(int64, tag = "1")]
-    pub since_us: i64,
-}
-impl ::prost::Name for FindBusiest {
-    const NAME: &'static str = "FindBusiest";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.FindBusiest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.FindBusiest".into()
-    }
-}
-/// See FindBusiest.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct Busiest {
-    /// Whoever wrote most first.
-    #[prost(message, repeated, tag = "1")]
-    pub people: ::prost::alloc::vec::Vec<WrittenBy>,
-    /// Some entries, spread evenly, stand for all.
-    #[prost(bool, tag = "2")]
-    pub is_estimate: bool,
-}
-impl ::prost::Name for Busiest {
-    const NAME: &'static str = "Busiest";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.Busiest".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.Busiest".into()
-    }
-}
-/// What somebody has written.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct WrittenBy {
-    /// Who.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub person: ::prost::bytes::Bytes,
-    /// Messages.
-    #[prost(uint64, tag = "2")]
-    pub messages: u64,
-    /// Other entries in rooms.
-    #[prost(uint64, tag = "3")]
-    pub others: u64,
-    /// Bytes of their contents.
-    #[prost(uint64, tag = "4")]
-    pub bytes: u64,
-}
-impl ::prost::Name for WrittenBy {
-    const NAME: &'static str = "WrittenBy";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.WrittenBy".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.WrittenBy".into()
-    }
-}
 /// Whose messages are stopped. For operators alone.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ScanStopped {
@@ -5854,6 +5773,9 @@ pub struct Read {
     /// The request.
     #[prost(bytes = "bytes", tag = "2")]
     pub request: ::prost::bytes::Bytes,
+    /// Drawn by the router for each read, 16 bytes: a look has one entry in the record, however often it is sent.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub request_id: ::prost::bytes::Bytes,
 }
 impl ::prost::Name for Read {
     const NAME: &'static str = "Read";
@@ -6680,148 +6602,6 @@ impl ::prost::Name for QuarantinedFile {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.QuarantinedFile".into()
-    }
-}
-/// For operators and records officers: what waits in a shard.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReadBacklog {}
-impl ::prost::Name for ReadBacklog {
-    const NAME: &'static str = "ReadBacklog";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.ReadBacklog".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.ReadBacklog".into()
-    }
-}
-/// See ReadBacklog.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct Backlog {
-    /// What nobody sees before a reviewer has let it pass.
-    #[prost(message, optional, tag = "1")]
-    pub held: ::core::option::Option<QueuedReviews>,
-    /// What has passed, and waits for reviewers.
-    #[prost(message, optional, tag = "2")]
-    pub passed: ::core::option::Option<QueuedReviews>,
-    /// One for each cursor that the shard keeps.
-    #[prost(message, repeated, tag = "3")]
-    pub cursors: ::prost::alloc::vec::Vec<CursorBacklog>,
-}
-impl ::prost::Name for Backlog {
-    const NAME: &'static str = "Backlog";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.Backlog".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.Backlog".into()
-    }
-}
-/// A part of the review queue.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct QueuedReviews {
-    /// How many wait.
-    #[prost(uint64, tag = "1")]
-    pub count: u64,
-    /// When the oldest was written, microseconds UTC; 0 if there is none.
-    #[prost(int64, tag = "2")]
-    pub oldest_us: i64,
-}
-impl ::prost::Name for QueuedReviews {
-    const NAME: &'static str = "QueuedReviews";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.QueuedReviews".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.QueuedReviews".into()
-    }
-}
-/// How a worker stands with one record.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct CursorBacklog {
-    /// The worker's name.
-    #[prost(string, tag = "1")]
-    pub worker: ::prost::alloc::string::String,
-    /// For how long it has had something to do and not moved, microseconds.
-    #[prost(int64, tag = "2")]
-    pub still_us: i64,
-    /// When it moved last, microseconds UTC.
-    #[prost(int64, tag = "3")]
-    pub moved_us: i64,
-}
-impl ::prost::Name for CursorBacklog {
-    const NAME: &'static str = "CursorBacklog";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.CursorBacklog".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.CursorBacklog".into()
-    }
-}
-/// The names that people have had.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct ReadNames {
-    /// The people.
-    #[prost(bytes = "bytes", repeated, tag = "1")]
-    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
-    /// The first entry of meta's record that is looked at.
-    #[prost(uint64, tag = "2")]
-    pub from: u64,
-}
-impl ::prost::Name for ReadNames {
-    const NAME: &'static str = "ReadNames";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.ReadNames".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.ReadNames".into()
-    }
-}
-/// See ReadNames.
-#[derive(Clone, PartialEq, ::prost::Message)]
-pub struct NamePage {
-    /// The oldest first.
-    #[prost(message, repeated, tag = "1")]
-    pub names: ::prost::alloc::vec::Vec<GivenName>,
-    /// Where to go on; 0 at the record's end.
-    #[prost(uint64, tag = "2")]
-    pub next: u64,
-}
-impl ::prost::Name for NamePage {
-    const NAME: &'static str = "NamePage";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.NamePage".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.NamePage".into()
-    }
-}
-/// Somebody got a name.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
-pub struct GivenName {
-    /// Who.
-    #[prost(bytes = "bytes", tag = "1")]
-    pub person: ::prost::bytes::Bytes,
-    /// Which.
-    #[prost(string, tag = "2")]
-    pub name: ::prost::alloc::string::String,
-    /// When, microseconds UTC.
-    #[prost(int64, tag = "3")]
-    pub time_us: i64,
-}
-impl ::prost::Name for GivenName {
-    const NAME: &'static str = "GivenName";
-    const PACKAGE: &'static str = "hansard.cluster.v1";
-    fn full_name() -> ::prost::alloc::string::String {
-        "hansard.cluster.v1.GivenName".into()
-    }
-    fn type_url() -> ::prost::alloc::string::String {
-        "/hansard.cluster.v1.GivenName".into()
     }
 }
 /// For records officers, who erase there: the next room in which somebody has done something.

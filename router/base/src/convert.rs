@@ -1,21 +1,11 @@
 //! Converts the cluster's internal wire types into those that clients see.
 
-use std::ops::RangeInclusive;
-
 use bytes::Bytes;
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::cluster::v1 as edge;
-pub use hansard_proto::convert::duration;
+pub use hansard_proto::convert::{SECONDS, clamped_timestamp as timestamp, duration};
 use hansard_proto::v1;
 use prost_types::{Duration, Timestamp};
-
-/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
-pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
-
-/// A timestamp from microseconds UTC, as [`timestamp_s`] makes one from seconds.
-pub fn timestamp(us: i64) -> Timestamp {
-    hansard_proto::convert::timestamp(us.clamp(SECONDS.start() * 1_000_000, SECONDS.end() * 1_000_000))
-}
 
 /// A timestamp from seconds UTC, clamped to the valid range because tokens and clients may send any value.
 pub fn timestamp_s(seconds: i64) -> Timestamp {

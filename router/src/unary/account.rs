@@ -7,6 +7,7 @@ use hansard_domain::meta::accounts::{
 };
 use hansard_domain::meta::book::{BookAction, Zone};
 use hansard_domain::{CredentialId, PersonId, Refusal, RequestId};
+use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -19,7 +20,6 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use tonic::Code;
 
-use super::audit::time_us;
 use super::{Cx, people, policy, views};
 
 /// Longest e-mail address, bytes.

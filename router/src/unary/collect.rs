@@ -8,12 +8,12 @@ use hansard_domain::limits::{
     MAX_CASE_BYTES, MAX_COLLECTED_AT_ONCE, MAX_NAME_BYTES, MAX_REASON_BYTES, MAX_TAG_BYTES, MAX_TAGS,
 };
 use hansard_domain::meta::accounts::AccountAction;
-use hansard_domain::meta::accounts::audit::{AuditAction, Collected, Collection, Listed, MessageAt};
+use hansard_domain::meta::accounts::audit::{AuditAction, Collected, Listed, MessageAt};
 use hansard_domain::{CollectionId, Refusal, RequestId, RoomId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::convert::bytes;
+use hansard_proto::convert::{audit::collection, bytes, optional_timestamp};
 use hansard_proto::fields;
 use hansard_proto::{status, v1};
 use hansard_router_base::directory::Target;
@@ -21,7 +21,7 @@ use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, too_long, wrong_answer};
 
 use super::Cx;
-use super::audit::{one, scan, time};
+use super::audit::{one, scan};
 use super::audit_reads::{because, entry, look};
 
 /// Rooms that are looked at at once.
@@ -29,12 +29,6 @@ const AT_ONCE: usize = 8;
 
 /// The messages of a page, by their rooms.
 type ByRoom = BTreeMap<RoomId, Vec<u64>>;
-
-fn shown(row: &[u8]) -> Result<v1::Collection, Fault> {
-    let Collection { case, name, note, made_by, made_us, messages } =
-        Collection::decode(row).map_err(|_| wrong_answer())?;
-    Ok(v1::Collection { case, name, note, messages, made_by: made_by.to_string(), made: time(made_us) })
-}
 
 fn name(field_name: &str, text: &str) -> Result<String, Fault> {
     if text.is_empty() {
@@ -90,8 +84,7 @@ async fn in_scope(
 }
 
 async fn found(cx: &Cx<'_>, case: &str, name: &str) -> Result<Option<v1::Collection>, Fault> {
-    let row = one(cx, Listed::Collections, CollectionId::derive(case, name).as_bytes()).await?;
-    shown(&row.row).map(Some)
+    one(cx, Listed::Collections, CollectionId::derive(case, name).as_bytes(), collection).await.map(Some)
 }
 
 pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveCollectionRequest) -> Result<v1::SaveCollectionResponse, Fault> {
@@ -101,14 +94,6 @@ pub(super) async fn save(cx: &Cx<'_>, asked: v1::SaveCollectionRequest) -> Resul
     let save = AuditAction::SaveCollection { case: case.clone(), name: name.clone(), note };
     cx.change(request, &AccountAction::Audit(save)).await?;
     Ok(v1::SaveCollectionResponse { collection: found(cx, &case, &name).await? })
-}
-
-pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListCollectionsRequest) -> Result<v1::ListCollectionsResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
-    let wanted = wire::ScanKeeping { limit, case: asked.case, ..wire::ScanKeeping::default() };
-    let (rows, next_page_token) = scan(cx, Listed::Collections, wanted, &asked.page_token).await?;
-    let collections = rows.iter().map(|row| shown(&row.row)).collect::<Result<_, _>>()?;
-    Ok(v1::ListCollectionsResponse { collections, next_page_token })
 }
 
 pub(super) async fn collect(
@@ -157,12 +142,8 @@ async fn inside(
     };
     let id = CollectionId::derive(case, name).as_bytes().to_vec().into();
     let wanted = wire::ScanKeeping { id, limit, ..wire::ScanKeeping::default() };
-    let (rows, next) = scan(cx, Listed::Collected, wanted, token).await?;
-    let message = |row: wire::KeepingRow| {
-        let at = MessageAt::of_key(&row.id).ok_or_else(wrong_answer)?;
-        Ok((at, Collected::decode(&row.row).map_err(|_| wrong_answer())?))
-    };
-    Ok((rows.into_iter().map(message).collect::<Result<_, Fault>>()?, next))
+    let message = |key: &[u8], row: &[u8]| MessageAt::of_key(key).zip(Collected::decode(row).ok());
+    scan(cx, Listed::Collected, wanted, token, message).await
 }
 
 pub(super) async fn list_collected(
@@ -179,7 +160,7 @@ pub(super) async fn list_collected(
         note: said.note,
         tags: said.tags,
         collected_by: said.by.to_string(),
-        collected: time(said.time_us),
+        collected: optional_timestamp(said.time_us),
     };
     Ok(v1::ListCollectedResponse { messages: page.into_iter().map(message).collect(), next_page_token })
 }

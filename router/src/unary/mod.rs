@@ -25,6 +25,7 @@ mod reviews;
 mod rooms;
 mod search;
 mod views;
+mod walk;
 
 use bytes::Bytes;
 pub use cluster::shown as shown_status;
@@ -167,7 +168,8 @@ async fn admitted(cx: &Cx<'_>, path: &str) -> Result<&'static Method, Status> {
 impl Cx<'_> {
     /// Has a node answer a public request.
     async fn read<M: Unary>(&self, target: Target, request: &M) -> Result<M::Response, Fault> {
-        let read = Read { method: M::PATH.to_owned(), request: request.encode_to_vec().into() };
+        let request_id = Bytes::copy_from_slice(&self.edge.entropy.id());
+        let read = Read { method: M::PATH.to_owned(), request: request.encode_to_vec().into(), request_id };
         let response = match self.ask(target, Call::Read(read.clone())).await {
             Ok(Outcome::Response(response)) => response,
             Ok(_) => return Err(wrong_answer()),

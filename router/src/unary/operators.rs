@@ -3,14 +3,15 @@
 use std::collections::HashMap;
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_domain::RoomId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes};
-use hansard_domain::meta::brake::{BrakeAction, LEAVERS, Stop};
-use hansard_domain::{PersonId, RoomId};
+use hansard_domain::meta::brake::BrakeAction;
+use hansard_proto::audit_fields::time_us;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
-use hansard_proto::convert::bytes;
+use hansard_proto::convert::{bytes, timestamp};
 use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
@@ -18,7 +19,6 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::{convert, reason};
 
 use super::Cx;
-use super::audit::time_us;
 use super::page::PageCursor;
 
 /// Rooms that one call looks at.
@@ -103,32 +103,6 @@ async fn sent(cx: &Cx<'_>, wanted: wire::LookAtSent, page_token: &str) -> Result
     Ok((rooms.collect(), if last { String::new() } else { next.write() }))
 }
 
-pub(super) async fn list_stopped(cx: &Cx<'_>, asked: v1::ListStoppedRequest) -> Result<v1::ListStoppedResponse, Fault> {
-    cx.only_operators()?;
-    let after = match asked.page_token.as_str() {
-        "" => bytes::Bytes::new(),
-        token => bytes(fields::person("page_token", token)?),
-    };
-    let wanted = wire::ScanStopped { after, limit: u32::try_from(MAX_PAGE).unwrap_or(u32::MAX) };
-    let Outcome::Stopped(page) = cx.ask(Target::Meta, Call::ScanStopped(wanted)).await? else {
-        return Err(wrong_answer());
-    };
-    let last = page.stopped.last().filter(|_| page.more).map(|view| convert::person_text(&view.person));
-    let shown = |view: &wire::StoppedView| {
-        let stop = Stop::decode(&view.row).map_err(|_| wrong_answer())?;
-        Ok::<_, Fault>(v1::StoppedSending {
-            person: convert::person_text(&view.person),
-            since: Some(convert::timestamp(stop.since_us)),
-            until: Some(convert::timestamp(stop.ends_us())),
-            leavers: stop.what == LEAVERS,
-            host: stop.host,
-            talks: stop.talks,
-        })
-    };
-    let stopped = page.stopped.iter().map(shown).collect::<Result<_, _>>()?;
-    Ok(v1::ListStoppedResponse { stopped, next_page_token: last.unwrap_or_default() })
-}
-
 pub(super) async fn release(
     cx: &Cx<'_>,
     asked: v1::ReleaseSendingRequest,
@@ -166,21 +140,15 @@ pub(super) async fn list_busiest(cx: &Cx<'_>, asked: v1::ListBusiestRequest) -> 
         0 => cx.edge.clock.now_us() - BUSY_US,
         since_us => since_us,
     };
-    let ask = |shard| async move {
-        let call = Call::FindBusiest(wire::FindBusiest { since_us });
-        match cx.ask(Target::Ordinal(shard), call).await? {
-            Outcome::Busiest(found) => Ok(found),
-            _ => Err(wrong_answer()),
-        }
-    };
-    let asked = stream::iter((0..cx.edge.directory.shards()).map(ask)).buffered(AT_ONCE);
-    let found: Vec<wire::Busiest> = asked.try_collect().await?;
-    let estimated = found.iter().any(|found| found.is_estimate);
-    let mut people: HashMap<PersonId, v1::BusyPerson> = HashMap::new();
+    // Somebody may be among the busiest of all without being so in any one shard.
+    let request = v1::ListBusiestRequest { since: Some(timestamp(since_us)), limit: MAX_PAGE as u32 };
+    let reads = (0..cx.edge.directory.shards()).map(|shard| cx.read(Target::Ordinal(shard), &request));
+    let found: Vec<_> = stream::iter(reads).buffered(AT_ONCE).try_collect().await?;
+    let estimated = found.iter().any(|found| found.estimated);
+    let mut people: HashMap<&str, v1::BusyPerson> = HashMap::new();
     for written in found.iter().flat_map(|found| &found.people) {
-        let person = convert::person(&written.person).ok_or_else(wrong_answer)?;
-        let busy = people.entry(person).or_default();
-        busy.person = person.to_string();
+        let busy = people.entry(&written.person).or_default();
+        busy.person.clone_from(&written.person);
         busy.messages += written.messages;
         busy.others += written.others;
         busy.bytes += written.bytes;

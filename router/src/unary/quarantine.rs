@@ -1,6 +1,5 @@
 //! Quarantined files, for records officers.
 
-use data_encoding::HEXLOWER;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -8,75 +7,31 @@ use hansard_proto::convert::bytes;
 use hansard_proto::fields;
 use hansard_proto::v1;
 use hansard_router_base::directory::Target;
+use hansard_router_base::reason;
 use hansard_router_base::refuse::{Fault, field, wrong_answer};
-use hansard_router_base::{convert, reason};
 
 use super::Cx;
+use super::walk::Walk;
 
 /// Bytes of the reason why a file is released: it stands where a scanner says what it found.
 const REASON: usize = 500;
 
-async fn ask(cx: &Cx<'_>, target: Target, wanted: wire::Quarantine) -> Result<wire::QuarantinePage, Fault> {
+pub(super) async fn ask(cx: &Cx<'_>, target: Target, wanted: wire::Quarantine) -> Result<wire::QuarantinePage, Fault> {
     match cx.ask(target, Call::Quarantine(wanted)).await? {
         Outcome::Quarantine(page) => Ok(page),
         _ => Err(wrong_answer()),
     }
 }
 
+/// The reads of all shards share one entry of the record, so their number needs no bound.
 pub(super) async fn list(cx: &Cx<'_>, asked: v1::ListQuarantineRequest) -> Result<v1::ListQuarantineResponse, Fault> {
-    let limit = fields::page_size(asked.page_size)?;
-    let (mut shard, mut after) = place(&asked.page_token)?;
-    let (shards, mut files) = (cx.edge.directory.shards(), Vec::new());
-    while shard < shards {
-        let left = limit.saturating_sub(files.len() as u32);
-        if left == 0 {
-            let next_page_token = format!("{shard}.{}", HEXLOWER.encode(&after));
-            return Ok(v1::ListQuarantineResponse { files, next_page_token });
-        }
-        let wanted = wire::Quarantine { after: after.into(), limit: left, release: None };
-        let page = ask(cx, Target::Ordinal(shard), wanted).await?;
-        for file in page.files {
-            files.push(shown(file)?);
-        }
-        after = page.next.to_vec();
-        shard += usize::from(after.is_empty());
-    }
-    Ok(v1::ListQuarantineResponse { files, next_page_token: String::new() })
-}
-
-/// The shard and the key after which a page begins.
-fn place(token: &str) -> Result<(usize, Vec<u8>), Fault> {
-    if token.is_empty() {
-        return Ok((0, Vec::new()));
-    }
-    let read = token
-        .split_once('.')
-        .and_then(|(shard, after)| Some((shard.parse().ok()?, HEXLOWER.decode(after.as_bytes()).ok()?)));
-    read.ok_or_else(|| Fault::from(fields::bad_page_token()))
-}
-
-fn shown(of: wire::QuarantinedFile) -> Result<v1::QuarantinedFile, Fault> {
-    let room = convert::room(&of.room).ok_or_else(wrong_answer)?;
-    let message = convert::event(room, &of.message.ok_or_else(wrong_answer)?);
-    let judged = convert::event(room, &of.verdict.ok_or_else(wrong_answer)?);
-    // The verdict may have been erased in the meantime.
-    let verdict = judged.file_verdict.unwrap_or_default();
-    Ok(v1::QuarantinedFile {
-        room: room.to_string(),
-        seq: message.seq,
-        file: of.place,
-        what: Some(v1::File {
-            name: of.name,
-            bytes: of.bytes,
-            media_type: of.media_type,
-            sha256: HEXLOWER.encode(&of.sha256),
-            state: verdict.state,
-        }),
-        sender: message.sender,
-        sent: message.time,
-        verdict: Some(verdict),
-        judged: judged.time,
-    })
+    let read = |shard, page_size, page_token| {
+        let request = v1::ListQuarantineRequest { page_size, page_token };
+        async move { cx.read(shard, &request).await.map(|page| (page.files, page.next_page_token)) }
+    };
+    let walk = Walk { shards: cx.edge.directory.shards(), reads: usize::MAX, first_token: "" };
+    let (files, next_page_token) = walk.page(asked.page_size, &asked.page_token, read).await?;
+    Ok(v1::ListQuarantineResponse { files, next_page_token })
 }
 
 pub(super) async fn release(cx: &Cx<'_>, asked: v1::ReleaseFileRequest) -> Result<v1::ReleaseFileResponse, Fault> {

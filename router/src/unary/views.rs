@@ -1,16 +1,13 @@
 //! Converts people, credentials, groups and acts into what clients see.
 
-use hansard_domain::PersonId;
 use hansard_domain::meta::accounts::audit::RetentionTarget;
 use hansard_domain::meta::accounts::{Account, Act, ActState, Attribute, Credential, CredentialKind, Deed, DigestWish};
 use hansard_proto::cluster::v1 as wire;
+use hansard_proto::convert::{audit::keep, named, optional_timestamp};
 use hansard_proto::v1;
 use hansard_router_base::convert;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::refuse::{Fault, wrong_answer};
-
-use super::audit::time;
-use super::retention::keep;
 
 /// A person as the caller sees them. A future absence is visible only to the person themselves.
 pub(super) fn to(who: &Principal, person: &wire::PersonView, now_us: i64) -> v1::Person {
@@ -156,11 +153,8 @@ fn deed(deed: Deed) -> v1::deed::Deed {
             v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of, group, keep, strict })
         }
         Deed::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
-        Deed::BelieveTime { time_us } => v1::deed::Deed::BelieveTime(v1::BelieveTime { time: time(time_us) }),
+        Deed::BelieveTime { time_us } => {
+            v1::deed::Deed::BelieveTime(v1::BelieveTime { time: optional_timestamp(time_us) })
+        }
     }
-}
-
-/// Formats a person's id, or returns an empty string for the cluster itself.
-pub(super) fn named(person: PersonId) -> String {
-    if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
 }

@@ -1,6 +1,7 @@
 //! Answers the calls by which routers of the releases up to 0.2 read what is now read by public requests. This folder
 //! goes with the release after 0.3.
 
+mod audit;
 mod rooms;
 
 use hansard_proto::{
@@ -20,6 +21,15 @@ pub(super) async fn answer(cx: &ReadContext<'_>, call: &Call) -> Result<Option<O
         Call::ReadThread(wanted) => Outcome::Thread(rooms::thread(cx, wanted).await?),
         Call::ReadPins(wanted) => Outcome::Pins(rooms::pins(cx, wanted).await?),
         Call::ReadMentions(wanted) => Outcome::Mentions(rooms::mentions(cx, wanted).await?),
+        Call::ScanStopped(wanted) => Outcome::Stopped(audit::stopped(cx, wanted).await?),
+        Call::ReadSigners(wanted) => Outcome::RecordEntries(audit::signers(cx, wanted).await?),
+        Call::ReadHashes(wanted) => Outcome::Hashes(audit::hashes(cx, wanted).await?),
+        Call::ReadRecordCheckpoint(wanted) => Outcome::RecordCheckpoint(audit::checkpoint(cx, wanted).await?),
+        Call::LookAtShard(wanted) if wanted.seqs.is_empty() => Outcome::Look(audit::look(cx, wanted).await?),
+        Call::AskReview(wanted) if wanted.decide.is_none() => Outcome::Reviews(audit::reviews(cx, wanted).await?),
+        Call::Quarantine(wanted) if wanted.release.is_none() => {
+            Outcome::Quarantine(audit::quarantine(cx, wanted).await?)
+        }
         _ => return Ok(None),
     }))
 }

@@ -1,6 +1,12 @@
 //! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
 
+mod audit;
+mod backlog;
+mod looks;
 mod messages;
+mod name_history;
+mod operators;
+mod proofs;
 mod rooms;
 
 use std::sync::Arc;

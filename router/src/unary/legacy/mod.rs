@@ -1,6 +1,8 @@
 //! Asks nodes of the releases up to 0.2, which answer no public requests: each is translated into the call that they
 //! know, and their view into the public response. This folder goes with the release after 0.3.
 
+mod audit;
+mod looks;
 mod rooms;
 
 use bytes::Bytes;
@@ -14,14 +16,15 @@ use prost::Message;
 
 use super::Cx;
 
+/// A look names `[request_id]`: a newer node may have recorded it under that id before it lost the lead.
 macro_rules! translated {
-    ($($request:ident => $translate:path,)*) => {
+    ($($request:ident => $translate:path $([$more:ident])?,)*) => {
         /// Returns the public response of one shard.
         pub(super) async fn read(cx: &Cx<'_>, target: Target, read: Read) -> Result<Bytes, Fault> {
             match read.method.as_str() {
                 $(v1::$request::PATH => {
                     let request = v1::$request::decode(read.request).map_err(|_| wrong_answer())?;
-                    Ok($translate(cx, target, request).await?.encode_to_vec().into())
+                    Ok($translate(cx, target, request $(, read.$more)?).await?.encode_to_vec().into())
                 })*
                 // What these releases did not have begins with a later feature level.
                 _ => Err(Fault::There(status::from_refusal(Refusal::LevelTooLow))),
@@ -38,4 +41,21 @@ translated! {
     ListThreadRequest => rooms::thread,
     ListPinsRequest => rooms::pins,
     ListMentionsRequest => rooms::mentions,
+    ListCasesRequest => audit::cases,
+    ListScopesRequest => audit::scopes,
+    ListDeedsRequest => audit::deeds,
+    ListHoldsRequest => audit::holds,
+    ListRetentionRequest => audit::retention,
+    ListAcceptancesRequest => audit::acceptances,
+    ListCollectionsRequest => audit::collections,
+    GetNoticeRequest => audit::notice,
+    ListStoppedRequest => audit::stopped,
+    ListSignersRequest => audit::signers,
+    ListRecordHashesRequest => audit::hashes,
+    GetCheckpointsRequest => audit::checkpoint,
+    ListQuarantineRequest => looks::quarantine,
+    ListScopedRoomsRequest => looks::rooms [request_id],
+    ListTalkRequest => looks::talk [request_id],
+    ListVersionsRequest => looks::versions [request_id],
+    ListReviewsRequest => looks::reviews [request_id],
 }

@@ -1,0 +1,175 @@
+//! Auditors' looks at a shard. Each is authorized and committed first; only then are the scopes read, and after them
+//! the shard.
+
+use std::sync::Arc;
+
+use hansard_domain::{
+    PersonId, RequestId, RoomId,
+    meta::accounts::audit::{AuditAction, Grant, Reach, may_look},
+    read::{
+        self,
+        audit::{AuditedEntry, Presence, RoomInScope, TalkPage, TalkRequest},
+    },
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{id_of_bytes, timestamp},
+    rpc::Status,
+    status,
+};
+use hansard_storage::ShardRows;
+use tokio::time::Instant;
+
+use super::{
+    audit, audit_search,
+    calls::{self, Principal},
+    people::replica,
+    refusals, reply,
+};
+use crate::{shard::ShardHandle, state::Node};
+
+/// Seqs from this value up mean the end of a conversation. It is the largest integer that JavaScript represents safely.
+const TALKS_END: u64 = (1 << 53) - 1;
+
+/// An auditor's look that is not recorded yet.
+pub(super) struct PendingLook<'a> {
+    pub(super) node: &'a Arc<Node>,
+    pub(super) shard: ShardHandle,
+    pub(super) who: Principal,
+    /// The same for all tries of one call, which therefore share one entry.
+    pub(super) request: RequestId,
+    pub(super) case: String,
+    pub(super) reason: String,
+}
+
+impl<'a> PendingLook<'a> {
+    /// The look that a router's call asks for.
+    pub(super) fn of_call(
+        node: &'a Arc<Node>,
+        shard: ShardHandle,
+        who: Principal,
+        wanted: &wire::LookAtShard,
+    ) -> Result<Self, Status> {
+        let request = id_of_bytes("request_id", &wanted.request_id)?;
+        Ok(Self { node, shard, who, request, case: wanted.case.clone(), reason: wanted.reason.clone() })
+    }
+
+    /// Commits the look, and returns what the auditor's scopes with this grant cover.
+    pub(super) async fn record(&self, room: Option<RoomId>, what: String, grant: Grant) -> Result<Vec<Reach>, Status> {
+        let look = AuditAction::Look { case: self.case.clone(), reason: self.reason.clone(), room, what };
+        audit::reaches(self.node, self.who, self.request, look, grant).await
+    }
+
+    async fn record_reading(&self, room: Option<RoomId>, what: String) -> Result<Vec<Reach>, Status> {
+        check_vain(self.node, self.who.person, &self.case, &self.reason).await?;
+        self.record(room, what, Grant::Reading).await
+    }
+
+    /// The rooms in scope, and the room after which the next page begins.
+    pub(super) async fn rooms(
+        self,
+        after: Option<RoomId>,
+        limit: usize,
+    ) -> Result<(Vec<RoomInScope>, Option<RoomId>), Status> {
+        let reaches = self.record_reading(None, "rooms in scope".to_owned()).await?;
+        calls::read(&self.shard, move |rows| read::audit::rooms(rows, &reaches, after, limit).map(Ok)).await
+    }
+
+    /// All versions of a message.
+    pub(super) async fn versions(self, room: RoomId, seq: u64) -> Result<Vec<AuditedEntry>, Status> {
+        let reaches = self.record_reading(Some(room), format!("versions of message {seq}")).await?;
+        calls::read(&self.shard, move |rows| read::audit::shown_versions(rows, room, &reaches, seq)).await
+    }
+
+    /// A page of a conversation, and who was there if that is wanted. A request whose `at_us` is 0 is for the present.
+    pub(super) async fn talk(
+        self,
+        room: RoomId,
+        mut request: TalkRequest,
+        with_people: bool,
+    ) -> Result<(TalkPage, Presence), Status> {
+        let reaches = self.record_reading(Some(room), talk_words(&request, with_people)).await?;
+        if request.at_us == 0 {
+            request.at_us = i64::MAX;
+        }
+        let page = calls::read(&self.shard, move |rows| read::audit::talk(rows, room, &reaches, &request)).await?;
+        let presence = if with_people { presence(&self.shard, room, page.head).await? } else { Presence::default() };
+        Ok((page, presence))
+    }
+}
+
+/// Looks at single messages, for a collection or for the download of a file.
+pub(super) async fn messages(
+    node: &Arc<Node>,
+    shard: &ShardHandle,
+    who: Principal,
+    wanted: &wire::LookAtShard,
+) -> Result<wire::LookPage, Status> {
+    let (look, room) = (PendingLook::of_call(node, shard.clone(), who, wanted)?, id_of_bytes("room", &wanted.room)?);
+    audit_search::check_seqs(&wanted.seqs)?;
+    let named = wanted.seqs.iter().map(u64::to_string).collect::<Vec<_>>().join(", ");
+    let what = match wanted.file {
+        0 => format!("messages {named}"),
+        file => format!("file {file} of message {named}"),
+    };
+    let (reaches, seqs) = (look.record_reading(Some(room), what).await?, wanted.seqs.clone());
+    let found = calls::read(shard, move |rows| read::audit::written(rows, room, &reaches, &seqs).map(Ok)).await?;
+    Ok(page_of(found))
+}
+
+/// These entries as the answer to a router's call.
+pub(super) fn page_of(entries: Vec<AuditedEntry>) -> wire::LookPage {
+    let entry = |(entry, state): AuditedEntry| wire::LookEntry { entry: Some(entry.into()), state: state as u32 };
+    wire::LookPage { entries: entries.into_iter().map(entry).collect(), ..wire::LookPage::default() }
+}
+
+/// Describes a look at a conversation for its entry in the record.
+fn talk_words(request: &TalkRequest, with_people: bool) -> String {
+    let part = match request.before {
+        0 => format!("from seq {} on", request.after.saturating_add(1)),
+        TALKS_END.. => "up to its end".to_owned(),
+        before => format!("before seq {before}"),
+    };
+    let mut said = format!("talk {part}, {} at most", request.limit);
+    if request.at_us != 0 {
+        said += &format!(", as of {}", timestamp(request.at_us));
+    }
+    if request.as_written {
+        said += ", as written, redacted texts too";
+    }
+    if with_people {
+        said += ", and who was there";
+    }
+    said
+}
+
+/// Rejects a caller who was refused too often in this minute and is still not authorized. These refusals are counted
+/// instead of getting a record entry each.
+async fn check_vain(node: &Arc<Node>, person: PersonId, case: &str, reason: &str) -> Result<(), Status> {
+    if !node.throttles.refused_looks.is_over_limit(person, Instant::now()) {
+        return Ok(());
+    }
+    let (case, reason, now_us) = (case.to_owned(), reason.to_owned(), node.member.seams.clock.now_us());
+    // Any replica of meta will do; its leader is rarely on this node.
+    let may = replica(node)?.read_applied(move |rows| may_look(rows, person, &case, &reason, now_us)).await;
+    match may.map_err(reply::reading)? {
+        Ok(()) => Ok(()),
+        Err(refusal) => {
+            refusals::note(node, person, refusal).await;
+            Err(status::from_refusal(refusal))
+        }
+    }
+}
+
+/// Reconstructs a room's membership over time. Each read scans a bounded number of entries.
+async fn presence(shard: &ShardHandle, room: RoomId, head: u64) -> Result<Presence, Status> {
+    let mut presence = Presence::default();
+    while presence.told < head {
+        let tell = move |rows: &ShardRows| {
+            presence.tell(rows, room, head)?;
+            Ok(presence)
+        };
+        presence = shard.read_applied(tell).await.map_err(reply::reading)?;
+    }
+    Ok(presence)
+}

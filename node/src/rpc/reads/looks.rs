@@ -1,0 +1,107 @@
+//! The reads that are recorded as looks. Each validates its request first: an invalid one is no look.
+
+use hansard_domain::{
+    RoomId,
+    limits::MAX_PAGE,
+    read::{
+        Quarantined,
+        audit::{AuditedEntry, RoomInScope, TalkRequest},
+    },
+};
+use hansard_proto::{
+    audit_fields::{self, index_of_token, key_of_token, token_of_index, token_of_key},
+    cluster::v1::node_call::Call,
+    convert::{audit as shown, id_of_bytes, named, timestamp},
+    fields,
+    rpc::Status,
+    v1,
+};
+
+use super::{Read, ReadContext, audit::unreadable, event};
+use crate::{
+    error::invalid,
+    rpc::{looks::PendingLook, quarantine, reviews},
+};
+
+fn look<'a>(cx: &ReadContext<'a>, asked: Option<v1::Look>) -> Result<PendingLook<'a>, Status> {
+    let v1::Look { case, reason } = audit_fields::look(asked)?;
+    let Some(Call::Read(read)) = &cx.call.call else { return Err(invalid("a look needs a request id")) };
+    let request = id_of_bytes("request_id", &read.request_id)?;
+    Ok(PendingLook { node: cx.node, shard: cx.shard()?, who: cx.who, request, case, reason })
+}
+
+fn entries(room: RoomId, found: &[AuditedEntry]) -> Vec<v1::TalkEntry> {
+    found.iter().map(|(entry, state)| shown::talk_entry(event(room, entry), *state as u32)).collect()
+}
+
+impl Read for v1::ListTalkRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListTalkResponse, Status> {
+        let (room, limit) = (fields::room(&self.room)?, fields::page_size(self.page_size)? as usize);
+        let (after, before, as_written) = (self.after_seq, self.before_seq, self.as_written);
+        fields::one_way(after, before)?;
+        let request = TalkRequest { after, before, limit, at_us: audit_fields::time_us("at", self.at)?, as_written };
+        let (page, presence) = look(cx, self.look)?.talk(room, request, self.with_people).await?;
+        let people = presence
+            .members()
+            .map(|(person, role)| v1::Participant { person: named(person), role: role.number().into() });
+        Ok(v1::ListTalkResponse {
+            entries: entries(room, &page.entries),
+            gaps: page.gaps.into_iter().map(|gap| (room, gap).into()).collect(),
+            from_seq: page.from,
+            to_seq: page.to,
+            head_seq: page.head,
+            people: people.take(MAX_PAGE).collect(),
+            people_count: presence.members().count() as u64,
+        })
+    }
+}
+
+impl Read for v1::ListVersionsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListVersionsResponse, Status> {
+        let (room, seq) = (fields::room(&self.room)?, fields::seq("seq", self.seq)?);
+        let found = look(cx, self.look)?.versions(room, seq).await?;
+        Ok(v1::ListVersionsResponse { entries: entries(room, &found) })
+    }
+}
+
+impl Read for v1::ListScopedRoomsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListScopedRoomsResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token(&self.page_token)?);
+        let (found, next) = look(cx, self.look)?.rooms(after, size).await?;
+        let room = |(view, pair): RoomInScope| v1::ScopedRoom {
+            room: view.room.to_string(),
+            name: view.name,
+            visibility: view.visibility.number().into(),
+            pair: pair.into_iter().flatten().map(named).collect(),
+            members: view.members,
+            created: Some(timestamp(view.created_us)),
+            head_seq: view.head,
+        };
+        let next_page_token = next.map(|room| room.to_string()).unwrap_or_default();
+        Ok(v1::ListScopedRoomsResponse { rooms: found.into_iter().map(room).collect(), next_page_token })
+    }
+}
+
+impl Read for v1::ListReviewsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListReviewsResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, index_of_token(&self.page_token)?);
+        let (found, next) = reviews::list(look(cx, self.look)?, self.decided, after, size).await?;
+        let items = found.into_iter().map(shown::review).collect::<Option<_>>().ok_or_else(unreadable)?;
+        Ok(v1::ListReviewsResponse { items, next_page_token: token_of_index(next) })
+    }
+}
+
+impl Read for v1::ListQuarantineRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListQuarantineResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, key_of_token(&self.page_token)?);
+        let (found, next) = quarantine::list(cx.node, &cx.shard()?, cx.who, after, size).await?;
+        let file = |Quarantined { room, place, file, message, verdict }| {
+            let file = shown::file(file, v1::FileState::Unspecified);
+            shown::quarantined(place as u32, file, event(room, &message), event(room, &verdict))
+        };
+        Ok(v1::ListQuarantineResponse {
+            files: found.into_iter().map(file).collect(),
+            next_page_token: token_of_key(&next),
+        })
+    }
+}

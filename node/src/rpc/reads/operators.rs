@@ -1,0 +1,42 @@
+//! The reads of `OperatorService`.
+
+use hansard_domain::{limits::MAX_PAGE, read};
+use hansard_proto::{audit_fields, convert, fields, rpc::Status, v1};
+
+use super::{Read, ReadContext, next_token};
+use crate::{
+    error::invalid,
+    rpc::{abuse, audit, calls::limit},
+};
+
+impl Read for v1::ListStoppedRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListStoppedResponse, Status> {
+        let after = (!self.page_token.is_empty()).then(|| fields::person("page_token", &self.page_token)).transpose();
+        let (found, more) = abuse::stopped(cx.node, cx.who, after, MAX_PAGE).await?;
+        let stopped: Vec<_> = found.iter().map(|(person, stop)| convert::audit::stopped(*person, stop)).collect();
+        let next_page_token = next_token(&stopped, more, |stopped| stopped.person.clone());
+        Ok(v1::ListStoppedResponse { stopped, next_page_token })
+    }
+}
+
+/// The router always says `since`, so that all shards record the same look.
+impl Read for v1::ListBusiestRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListBusiestResponse, Status> {
+        let id = cx.shard()?.id();
+        abuse::only_operators(cx.node, cx.who).await?;
+        let (since_us, limit) = (audit_fields::time_us("since", self.since)?, limit(self.limit));
+        if since_us < cx.node.member.seams.clock.now_us() - abuse::ALONE_SEES_US {
+            return Err(invalid("`since` is more than a day ago, and further back nobody's writing is counted"));
+        }
+        audit::note_look(cx.node, cx.who, format!("who has written most since {}", convert::timestamp(since_us)))
+            .await?;
+        let found = cx.rows(move |rows| read::busiest(rows, id, since_us, limit)).await?;
+        let people = found.people.into_iter().map(|(person, written)| v1::BusyPerson {
+            person: person.to_string(),
+            messages: written.messages,
+            others: written.others,
+            bytes: written.bytes,
+        });
+        Ok(v1::ListBusiestResponse { people: people.collect(), since: self.since, estimated: found.is_estimate })
+    }
+}

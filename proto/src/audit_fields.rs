@@ -1,0 +1,84 @@
+//! Validates the fields that only auditors, records officers and operators send. See [`crate::fields`].
+
+use data_encoding::HEXLOWER;
+use hansard_domain::limits::{MAX_CASE_BYTES, MAX_SHARDS};
+use hansard_domain::meta::accounts::audit::{AuditAction, RecordFilter};
+use hansard_domain::{Kind, ShardId};
+
+use crate::fields::{self, Checked, field};
+use crate::{reason, v1};
+
+/// Validates an optional time, and returns it in microseconds UTC; 0 if there is none.
+pub fn time_us(name: &str, at: Option<prost_types::Timestamp>) -> Checked<i64> {
+    let Some(at) = at else { return Ok(0) };
+    let us = at.seconds.checked_mul(1_000_000).and_then(|us| us.checked_add(i64::from(at.nanos) / 1_000));
+    let bad = || field(reason::INVALID_ARGUMENT, name, format!("`{name}` is no time that can be"));
+    us.filter(|us| *us > 0).ok_or_else(bad)
+}
+
+/// The case and the reason of an auditor's look, neither of which may be missing.
+pub fn look(look: Option<v1::Look>) -> Checked<v1::Look> {
+    let look = look.unwrap_or_default();
+    for (name, value, what) in [
+        ("look.case", &look.case, "the number of the case that it is for"),
+        ("look.reason", &look.reason, "why you look"),
+    ] {
+        if value.trim().is_empty() {
+            let text = format!("`{name}` is missing: every look says {what}");
+            return Err(field(reason::INVALID_ARGUMENT, name, text));
+        }
+    }
+    fields::line("look.case", &look.case, MAX_CASE_BYTES)?;
+    fields::why(&look.reason)?;
+    Ok(look)
+}
+
+/// A shard's id, in the field `name`.
+pub fn shard(name: &str, text: &str) -> Checked<ShardId> {
+    text.parse().map_err(|_| unknown_shard(name))
+}
+
+/// The error for a field that names no shard.
+pub fn unknown_shard(name: &str) -> fields::InvalidField {
+    field(reason::BAD_ID, name, "`shard` must be a shard's id; GetClusterStatus lists them")
+}
+
+/// The shards and sizes of the checkpoints that the caller has.
+pub fn known_checkpoints(known: &[v1::KnownCheckpoint]) -> Checked<Vec<(ShardId, u64)>> {
+    if known.len() > MAX_SHARDS + 1 {
+        return Err(field(reason::INVALID_ARGUMENT, "known", "`known` has more checkpoints than a cluster has shards"));
+    }
+    known.iter().map(|known| Ok((shard("known", &known.shard)?, known.size))).collect()
+}
+
+/// Which deeds are wanted.
+pub fn deeds(asked: &v1::ListDeedsRequest) -> Checked<RecordFilter> {
+    let kind = |name: &str| {
+        let acts = [Kind::ActAsked, Kind::ActConfirmed, Kind::ActRefused, Kind::ResetMailed];
+        let found = AuditAction::EXAMPLES.iter().map(AuditAction::kind).chain(acts).find(|kind| kind.name() == name);
+        found.ok_or_else(|| field(reason::INVALID_ARGUMENT, "kind", "`kind` is none that is listed here"))
+    };
+    let kind = (!asked.kind.is_empty()).then(|| kind(&asked.kind)).transpose()?;
+    let person = (!asked.person.is_empty()).then(|| fields::person("person", &asked.person)).transpose()?;
+    Ok(RecordFilter { case: asked.case.clone(), person, kind, ..RecordFilter::default() })
+}
+
+/// Reads a page token that is the key of a row; the empty key is the beginning.
+pub fn key_of_token(token: &str) -> Checked<Vec<u8>> {
+    HEXLOWER.decode(token.as_bytes()).map_err(|_| fields::bad_page_token())
+}
+
+/// The inverse of [`key_of_token`].
+pub fn token_of_key(key: &[u8]) -> String {
+    HEXLOWER.encode(key)
+}
+
+/// Reads a page token that is a place in a record or a queue; 0 is the beginning.
+pub fn index_of_token(token: &str) -> Checked<u64> {
+    Ok(fields::page_token(token)?.unwrap_or(0))
+}
+
+/// The inverse of [`index_of_token`].
+pub fn token_of_index(index: u64) -> String {
+    if index == 0 { String::new() } else { index.to_string() }
+}

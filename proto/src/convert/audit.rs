@@ -1,0 +1,220 @@
+//! What auditors, records officers and operators are shown. Rows of `meta` are converted from their key and value, and
+//! `None` means that one cannot be read.
+
+use bytes::Bytes;
+use data_encoding::HEXLOWER;
+use hansard_domain::meta::accounts::audit::{
+    Acceptance, Case, Collection, Extent, Grant, Hold, Notice, RetentionTarget, Scope, read_least,
+};
+use hansard_domain::meta::brake::{LEAVERS, Stop};
+use hansard_domain::{Content, ContentState, File, HoldId, PersonId, ReviewItem, ScopeId};
+
+pub use super::deed::deed;
+use super::{clamped_timestamp, named, optional_timestamp};
+use crate::v1;
+
+/// One of this module's conversions of a row of `meta`.
+pub type ShowRow<T> = fn(&[u8], &[u8]) -> Option<T>;
+
+/// A case.
+pub fn case(_key: &[u8], row: &[u8]) -> Option<v1::Case> {
+    let case = Case::decode(row).ok()?;
+    Some(v1::Case {
+        number: case.number,
+        title: case.title,
+        people: case.people.iter().map(ToString::to_string).collect(),
+        opened_by: named(case.opened_by),
+        opened: optional_timestamp(case.opened_us),
+        closed: optional_timestamp(case.closed_us),
+    })
+}
+
+/// An auditor's scope.
+pub fn scope(key: &[u8], row: &[u8]) -> Option<v1::AuditScope> {
+    let scope = Scope::decode(row).ok()?;
+    Some(v1::AuditScope {
+        id: ScopeId::from_slice(key).ok()?.to_string(),
+        case: scope.case,
+        auditor: scope.auditor.to_string(),
+        extent: Some(extent(&scope.extent)),
+        ends: optional_timestamp(scope.ends_us),
+        state: scope.state as i32,
+        asked_by: scope.asked_by.to_string(),
+        asked: optional_timestamp(scope.asked_us),
+        exports_direct: scope.grant == Grant::DirectExports,
+        reviews_alone: scope.grant == Grant::Reviews,
+        figures_alone: scope.grant == Grant::Figures,
+    })
+}
+
+/// A legal hold.
+pub fn hold(key: &[u8], row: &[u8]) -> Option<v1::Hold> {
+    let hold = Hold::decode(row).ok()?;
+    Some(v1::Hold {
+        id: HoldId::from_slice(key).ok()?.to_string(),
+        case: hold.case,
+        reason: hold.reason,
+        extent: Some(extent(&hold.extent)),
+        placed_by: named(hold.placed_by),
+        placed: optional_timestamp(hold.placed_us),
+        lifted: optional_timestamp(hold.lifted_us),
+    })
+}
+
+fn extent(extent: &Extent) -> v1::Extent {
+    v1::Extent {
+        people: extent.people.iter().map(ToString::to_string).collect(),
+        groups: extent.groups.iter().map(ToString::to_string).collect(),
+        rooms: extent.rooms.iter().map(ToString::to_string).collect(),
+        from: optional_timestamp(extent.from_us),
+        until: optional_timestamp(extent.until_us),
+        words: extent.words.clone(),
+    }
+}
+
+/// A collection of messages.
+pub fn collection(_key: &[u8], row: &[u8]) -> Option<v1::Collection> {
+    let Collection { case, name, note, made_by, made_us, messages } = Collection::decode(row).ok()?;
+    Some(v1::Collection { case, name, note, messages, made_by: made_by.to_string(), made: optional_timestamp(made_us) })
+}
+
+/// A version of the notice.
+pub fn notice(key: &[u8], row: &[u8]) -> Option<v1::Notice> {
+    let notice = Notice::decode(row).ok()?;
+    Some(v1::Notice {
+        version: u64::from_be_bytes(*key.last_chunk()?),
+        text: notice.text,
+        address: notice.address,
+        published_by: notice.published_by.to_string(),
+        published: optional_timestamp(notice.published_us),
+        programs_until: optional_timestamp(notice.programs_until_us),
+    })
+}
+
+/// Somebody's acceptance of the notice.
+pub fn acceptance(key: &[u8], row: &[u8]) -> Option<v1::Acceptance> {
+    let (person, accepted) = (PersonId::from_slice(key.get(1..)?).ok()?, Acceptance::decode(row).ok()?);
+    Some(v1::Acceptance {
+        person: person.to_string(),
+        version: accepted.version,
+        time: optional_timestamp(accepted.time_us),
+    })
+}
+
+/// For how long contents may be kept.
+pub fn retention(key: &[u8], row: &[u8]) -> Option<v1::Retention> {
+    let (of, seconds) = RetentionTarget::read(key, row)?;
+    let of = match of {
+        RetentionTarget::Everything => v1::retention::Of::Everything(true),
+        RetentionTarget::Room(room) => v1::retention::Of::Room(room.to_string()),
+        RetentionTarget::Group(group) => v1::retention::Of::Group(group.to_string()),
+    };
+    Some(v1::Retention { of: Some(of), keep: keep(seconds) })
+}
+
+/// For how long contents must be kept.
+pub fn least_time(key: &[u8], row: &[u8]) -> Option<v1::LeastTime> {
+    let (of, least) = read_least(key, row)?;
+    let of = match of {
+        RetentionTarget::Room(room) => Some(v1::least_time::Of::Room(room.to_string())),
+        RetentionTarget::Group(group) => Some(v1::least_time::Of::Group(group.to_string())),
+        RetentionTarget::Everything => None,
+    };
+    Some(v1::LeastTime { of, keep: keep(least.seconds), strict: least.strict })
+}
+
+/// Converts a retention period. `None` means that messages are kept for ever.
+pub fn keep(seconds: u64) -> Option<prost_types::Duration> {
+    let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
+    Some(prost_types::Duration { seconds, nanos: 0 })
+}
+
+/// Somebody whose messages are stopped.
+pub fn stopped(person: PersonId, stop: &Stop) -> v1::StoppedSending {
+    v1::StoppedSending {
+        person: named(person),
+        since: Some(clamped_timestamp(stop.since_us)),
+        until: Some(clamped_timestamp(stop.ends_us())),
+        leavers: stop.what == LEAVERS,
+        host: stop.host.clone(),
+        talks: stop.talks,
+    }
+}
+
+/// An entry as auditors see it. `state` is the number of a [`ContentState`].
+pub fn talk_entry(event: v1::Event, state: u32) -> v1::TalkEntry {
+    let state = match state {
+        number if number == ContentState::Edited as u32 => v1::ContentState::Edited,
+        number if number == ContentState::Redacted as u32 => v1::ContentState::Redacted,
+        _ => v1::ContentState::Shown,
+    };
+    v1::TalkEntry { event: Some(event), state: state.into() }
+}
+
+/// A quarantined file. `place` is its place in `message`; its state is taken from `judged`, the entry of the verdict.
+pub fn quarantined(place: u32, file: v1::File, message: v1::Event, judged: v1::Event) -> v1::QuarantinedFile {
+    // The verdict may have been erased in the meantime.
+    let verdict = judged.file_verdict.unwrap_or_default();
+    v1::QuarantinedFile {
+        room: message.room,
+        seq: message.seq,
+        file: place,
+        what: Some(v1::File { state: verdict.state, ..file }),
+        sender: message.sender,
+        sent: message.time,
+        verdict: Some(verdict),
+        judged: judged.time,
+    }
+}
+
+/// A file of a message.
+pub fn file(file: File, state: v1::FileState) -> v1::File {
+    let File { name, bytes, media_type, sha256, .. } = file;
+    v1::File { name, bytes, media_type, sha256: HEXLOWER.encode(&sha256), state: state.into() }
+}
+
+/// An item of the review queue, with what a reviewer needs to judge it.
+#[derive(Debug)]
+pub struct QueuedReview {
+    /// Its number in the shard's queue.
+    pub number: u64,
+    /// Its row.
+    pub item: ReviewItem,
+    /// What was written, encoded; empty if it is erased.
+    pub content: Bytes,
+    /// Empty for a direct talk.
+    pub room_name: String,
+    /// The other person of a direct talk.
+    pub peer: Option<PersonId>,
+}
+
+/// An item of the review queue.
+pub fn review(QueuedReview { number, item, content, room_name, peer }: QueuedReview) -> Option<v1::ReviewItem> {
+    let content = Content::decode(&content).ok()?;
+    let room = item.action.place().unwrap_or_default();
+    // Files of a message that has already been posted get their verdict in its room.
+    let state = if item.seq == 0 { v1::FileState::Waiting } else { v1::FileState::Unspecified };
+    let files = content.attached().into_iter().map(|attached| file(attached, state)).collect();
+    let text = [content.text, content.name, content.reason, content.reaction].into_iter().flatten().next();
+    let decided = item.decided;
+    Some(v1::ReviewItem {
+        id: format!("{room}.{number}"),
+        reason: item.why as i32,
+        rules: item.rules.lines().map(str::to_owned).collect(),
+        room: room.to_string(),
+        writer: item.writer.to_string(),
+        written: Some(clamped_timestamp(item.written_us)),
+        kind: item.action.kind().map_or("", |kind| kind.name()).to_owned(),
+        seq: item.seq,
+        target_seq: item.action.target().unwrap_or(0),
+        text: text.unwrap_or_default(),
+        topic: content.topic.unwrap_or_default(),
+        decision: decided.as_ref().map_or(0, |decided| decided.decision as i32),
+        decided_by: decided.as_ref().map(|decided| decided.by.to_string()).unwrap_or_default(),
+        decided: decided.as_ref().map(|decided| clamped_timestamp(decided.time_us)),
+        note: decided.map(|decided| decided.note).unwrap_or_default(),
+        files,
+        room_name,
+        peer: peer.map(named).unwrap_or_default(),
+    })
+}

@@ -1,0 +1,114 @@
+//! Says in words what was done with the record.
+
+use bytes::Bytes;
+use hansard_domain::meta::accounts::audit::{AuditAction, LeastTime, RecordDeed, RetentionTarget};
+use hansard_domain::meta::accounts::{AccountAction, Attribute, Deed};
+use hansard_domain::meta::book::Zone;
+use hansard_domain::{ErasureId, read::RecordEntry};
+
+use super::{clamped_timestamp, named, optional_timestamp};
+use crate::v1;
+
+/// A row of the list of deeds; `None` if it cannot be read.
+pub fn deed(_key: &[u8], row: &[u8]) -> Option<v1::RecordDeed> {
+    let RecordDeed { case, act, entry } = RecordDeed::decode(&Bytes::copy_from_slice(row)).ok()?;
+    let action = entry.content().and_then(|content| AuditAction::from_content(entry.header.kind, &content).ok());
+    let (reason, room, what) = match &action {
+        Some(AuditAction::Look { reason, room, what, .. } | AuditAction::Export { reason, room, what, .. }) => {
+            (reason.clone(), *room, what.clone())
+        }
+        Some(AuditAction::NoteErasure { ground, room, what, .. }) => (ground.clone(), *room, what.clone()),
+        Some(AuditAction::PlaceHold { reason, hold, .. }) => (reason.clone(), None, format!("hold {hold}")),
+        Some(AuditAction::SaveCase { title, closed, .. }) => {
+            (String::new(), None, if *closed { format!("closed: {title}") } else { title.clone() })
+        }
+        Some(AuditAction::AskScope { scope, auditor, .. }) => {
+            (String::new(), None, format!("scope {scope} for {auditor}"))
+        }
+        Some(AuditAction::EndScope { scope }) => (String::new(), None, format!("scope {scope}")),
+        Some(AuditAction::SetRetention { of, rule }) => (String::new(), None, retention_words(*of, *rule)),
+        Some(AuditAction::SetLeast { of, least }) => (String::new(), None, least_words(*of, *least)),
+        Some(AuditAction::AskErasure { ground, room, person, what, .. }) => {
+            let id = ErasureId::derive(*room, *person, what);
+            let what = person.map_or_else(|| format!("messages {what}"), |person| format!("all of {person}"));
+            (ground.clone(), Some(*room), format!("early erasure {id}: {what}"))
+        }
+        Some(AuditAction::PublishNotice { address, .. }) => (String::new(), None, address.clone()),
+        Some(AuditAction::AcceptNotice { version }) => (String::new(), None, format!("version {version}")),
+        Some(AuditAction::SaveCollection { name, note, .. }) => (note.clone(), None, format!("collection {name}")),
+        Some(AuditAction::Collect { name, messages, out, note, .. }) => {
+            let how = if *out { "out of" } else { "into" };
+            (note.clone(), None, format!("{} messages {how} collection {name}", messages.len()))
+        }
+        None => (String::new(), None, act.map(act_words).or_else(|| account_words(&entry)).unwrap_or_default()),
+    };
+    Some(v1::RecordDeed {
+        index: entry.header.index,
+        time: optional_timestamp(entry.header.time_us),
+        kind: entry.header.kind.name().to_owned(),
+        person: named(entry.header.actor),
+        case,
+        reason,
+        room: room.map(|room| room.to_string()).unwrap_or_default(),
+        what,
+    })
+}
+
+/// What an operator or a directory has done to somebody's account.
+fn account_words(entry: &RecordEntry) -> Option<String> {
+    let action = AccountAction::from_content(entry.header.kind, &entry.content()?).ok()?;
+    if let AccountAction::LinkSubject { person, subject, .. } = action {
+        return Some(format!("{person} signs in as {subject}, too"));
+    }
+    let AccountAction::ChangeAccount { person, changes, .. } = action else { return None };
+    Some(if changes.has(Attribute::Cut) {
+        format!("cut off {person}")
+    } else if changes.has(Attribute::Inactive) {
+        format!("locked out {person}")
+    } else if changes.speaks_of(Attribute::Inactive) {
+        format!("let {person} in again")
+    } else if changes.speaks_of(Attribute::Ends) {
+        let ends = changes.number(Attribute::Ends).map(clamped_timestamp);
+        format!("let the account of {person} end {}", ends.map_or("never".to_owned(), |ends| format!("at {ends}")))
+    } else {
+        let zone = changes.number(Attribute::Zone).and_then(Zone::from_number).unwrap_or_default();
+        format!("moved {person} to the zone {}", zone.name())
+    })
+}
+
+/// What an act of two people does to the record.
+fn act_words(act: Deed) -> String {
+    match act {
+        Deed::GiveScope(scope) => format!("scope {scope}"),
+        Deed::LiftHold(hold) => format!("the end of hold {hold}"),
+        Deed::KeepLess { of, rule } => retention_words(of, rule),
+        Deed::SetLeast { of, least } => least_words(of, least),
+        Deed::EraseEarly(erasure) => format!("early erasure {erasure}"),
+        Deed::ResetPassword(person) => format!("a link for another password of {person}"),
+        Deed::LockOut(person) => format!("locking out {person}, whom the directory has switched off"),
+        Deed::ChangeSignIns(directory) => format!("{directory} changes for a day by what names people sign in"),
+        Deed::SetOperator { .. }
+        | Deed::SetOfficer { .. }
+        | Deed::PutUpBook { .. }
+        | Deed::BelieveTime { .. }
+        | Deed::EndTokens(_) => String::new(),
+    }
+}
+
+fn least_words(of: RetentionTarget, least: Option<LeastTime>) -> String {
+    let strict = if least.is_some_and(|least| least.strict) { ", strictly" } else { "" };
+    format!("at least: {}{strict}", retention_words(of, least.map(|least| least.seconds)))
+}
+
+fn retention_words(of: RetentionTarget, rule: Option<u64>) -> String {
+    let of = match of {
+        RetentionTarget::Everything => "everything".to_owned(),
+        RetentionTarget::Room(room) => format!("room {room}"),
+        RetentionTarget::Group(group) => format!("group {group}"),
+    };
+    match rule {
+        None => format!("{of}: no rule"),
+        Some(0) => format!("{of}: for ever"),
+        Some(seconds) => format!("{of}: {seconds} s"),
+    }
+}
