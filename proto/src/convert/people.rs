@@ -8,7 +8,8 @@ use hansard_domain::meta::accounts::{
 use hansard_domain::meta::book::{Ask, Pair};
 use hansard_domain::{CredentialId, PersonId};
 
-use super::{clamped_timestamp, timestamp_s};
+use super::audit::keep;
+use super::{clamped_timestamp, named, optional_timestamp, timestamp_s};
 use crate::v1;
 
 /// A person as the caller sees them. A future absence is visible only to the person themselves.
@@ -131,7 +132,7 @@ pub fn contact((pair, contact): &Pair) -> v1::Contact {
         other,
         room,
         since: Some(clamped_timestamp(contact.since_us)),
-        until: time(contact.until_us),
+        until: optional_timestamp(contact.until_us),
         by: contact.by.to_string(),
     }
 }
@@ -155,14 +156,14 @@ pub fn act(number: u64, act: Act) -> v1::Act {
         id: number.to_string(),
         what: Some(v1::Deed { deed: Some(deed(act.deed)) }),
         asked_by: named(act.asked_by),
-        asked: time(act.asked_us),
-        alone_at: time(act.alone_us),
+        asked: optional_timestamp(act.asked_us),
+        alone_at: optional_timestamp(act.alone_us),
         state: match act.state {
             ActState::Used => ActState::Done as i32,
             state => state as i32,
         },
         ended_by: named(act.ended_by),
-        ended: time(act.ended_us),
+        ended: optional_timestamp(act.ended_us),
     }
 }
 
@@ -200,24 +201,10 @@ fn deed(deed: Deed) -> v1::deed::Deed {
             v1::deed::Deed::KeepAtLeast(v1::KeepAtLeast { of, group, keep, strict })
         }
         Deed::EraseEarly(erasure) => v1::deed::Deed::EraseEarly(erasure.to_string()),
-        Deed::BelieveTime { time_us } => v1::deed::Deed::BelieveTime(v1::BelieveTime { time: time(time_us) }),
+        Deed::BelieveTime { time_us } => {
+            v1::deed::Deed::BelieveTime(v1::BelieveTime { time: optional_timestamp(time_us) })
+        }
     }
-}
-
-/// Formats a person's id, or returns an empty string for the cluster itself.
-pub fn named(person: PersonId) -> String {
-    if person == PersonId::SYSTEM { String::new() } else { person.to_string() }
-}
-
-/// Converts a retention period. `None` means that messages are kept for ever.
-pub fn keep(seconds: u64) -> Option<prost_types::Duration> {
-    let seconds = i64::try_from(seconds).ok().filter(|seconds| *seconds > 0)?;
-    Some(prost_types::Duration { seconds, nanos: 0 })
-}
-
-/// A time in which 0 stands for none.
-fn time(us: i64) -> Option<prost_types::Timestamp> {
-    (us != 0).then(|| clamped_timestamp(us))
 }
 
 #[cfg(test)]

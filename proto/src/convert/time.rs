@@ -7,6 +7,14 @@ use super::ConvertError;
 
 const MICROS: i64 = 1_000_000;
 
+/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
+pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
+
+/// Like [`timestamp`], for a time that a client has given: it is kept within [`SECONDS`].
+pub fn clamped_timestamp(time_us: i64) -> prost_types::Timestamp {
+    timestamp(time_us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
+}
+
 /// Microseconds since 1970 as a timestamp.
 pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
     let micros = time_us.rem_euclid(MICROS);
@@ -16,17 +24,14 @@ pub fn timestamp(time_us: i64) -> prost_types::Timestamp {
     }
 }
 
-/// The seconds that a timestamp can have, and JSON can say: the years 1 to 9999.
-pub const SECONDS: RangeInclusive<i64> = -62_135_596_800..=253_402_300_799;
-
-/// A timestamp from microseconds UTC, as [`timestamp_s`] makes one from seconds.
-pub fn clamped_timestamp(us: i64) -> prost_types::Timestamp {
-    timestamp(us.clamp(SECONDS.start() * MICROS, SECONDS.end() * MICROS))
-}
-
 /// A timestamp from seconds UTC, clamped to the valid range because tokens and clients may send any value.
 pub fn timestamp_s(seconds: i64) -> prost_types::Timestamp {
     prost_types::Timestamp { seconds: seconds.clamp(*SECONDS.start(), *SECONDS.end()), nanos: 0 }
+}
+
+/// Like [`clamped_timestamp`], where 0 means that there is no such time.
+pub fn optional_timestamp(time_us: i64) -> Option<prost_types::Timestamp> {
+    (time_us != 0).then(|| clamped_timestamp(time_us))
 }
 
 /// A timestamp as microseconds since 1970, rounded down.

@@ -1,10 +1,16 @@
 //! Answers public requests where the rows are. A read is its row in the table of methods, and an `impl Read` here.
 
 pub(super) mod accounts;
+mod audit;
+mod backlog;
 pub(super) mod contacts;
+mod looks;
 mod messages;
+mod name_history;
+mod operators;
 mod people;
 mod policy;
+mod proofs;
 mod rooms;
 
 use std::sync::Arc;
