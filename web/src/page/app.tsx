@@ -9,6 +9,7 @@ import { isOutdated } from './release.ts';
 import { RoomPage } from './room/room-page.tsx';
 import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
+import { reminding } from './saved.ts';
 import { canSearch } from './server.ts';
 import { link, me, question, roomOf, rooms, roomsKnown, unsent } from './session.ts';
 import { shortcuts } from './shortcuts.ts';
@@ -24,12 +25,14 @@ import { t } from './words.ts';
 
 const Browse = lazy(async () => (await import('./more.ts')).Browse);
 const Mentions = lazy(async () => (await import('./more.ts')).Mentions);
+const SavedPage = lazy(async () => (await import('./more.ts')).SavedPage);
 const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
 const Cluster = lazy(async () => (await import('./operate/operate.tsx')).Cluster);
 const Contacts = lazy(async () => (await import('./operate/operate.tsx')).Contacts);
 const PartedDialog = lazy(async () => (await import('./more.ts')).PartedDialog, true);
 const QuestionDialog = lazy(async () => (await import('./more.ts')).QuestionDialog, true);
+const RemindDialog = lazy(async () => (await import('./more.ts')).RemindDialog, true);
 const ShortcutsDialog = lazy(async () => (await import('./more.ts')).ShortcutsDialog, true);
 const Notice = lazy(async () => (await import('./more.ts')).Notice);
 const Record = lazy(async () => (await import('./record/record.tsx')).Record);
@@ -58,6 +61,7 @@ export function App(): VNode {
       <AbsenceDialog />
       {parted.value && <PartedDialog />}
       {question.value && <QuestionDialog />}
+      {reminding.value && <RemindDialog place={reminding.value} />}
       {shortcuts.value && <ShortcutsDialog />}
       <Toast />
     </div>
@@ -83,6 +87,8 @@ function Content(): VNode {
       return <Browse />;
     case 'mentions':
       return <Mentions />;
+    case 'saved':
+      return <SavedPage />;
     case 'search':
       return <Search />;
     case 'settings':

@@ -5,6 +5,7 @@ export { Join } from './join.tsx';
 export { Mentions } from './mentions.tsx';
 export { Notice } from './notice.tsx';
 export { QuestionDialog } from './question-dialog.tsx';
+export { RemindDialog, SavedPage } from './saved-page.tsx';
 export { Search } from './search/search.tsx';
 export { Settings } from './settings/settings.tsx';
 export { ShortcutsDialog } from './shortcuts-dialog.tsx';

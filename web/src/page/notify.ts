@@ -12,6 +12,7 @@ import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
 import { call, learnPeople, me, notifyBy, personOf, roomOf } from './session.ts';
 import { nameOf } from './ui/name.ts';
+import { t } from './words.ts';
 
 const LONGEST = 160;
 
@@ -19,10 +20,17 @@ export const canNotify = 'Notification' in window;
 
 notifyBy(notify, takeBack);
 
+const mayNotify = (): boolean => canNotify && preferences.peek().notify && Notification.permission === 'granted';
+
+/** The reader has chosen its time, so neither quiet hours nor being busy hold it back. By its tag, those of several tabs are one. */
+export function notifyOfReminder(body: string, tag: string): void {
+  if (mayNotify()) void raise(t('reminder'), { body, tag, icon: '/icon.svg', data: '/saved' });
+}
+
 function notify(events: EventJson[]): void {
-  const { notify, quietFrom, quietTo } = preferences.peek();
+  const { quietFrom, quietTo } = preferences.peek();
   const isBusy = reachOf(personOf(me.peek()).peek(), undefined).word === 'busy';
-  if (!canNotify || !notify || Notification.permission !== 'granted' || isBusy || isQuiet(quietFrom, quietTo)) return;
+  if (!mayNotify() || isBusy || isQuiet(quietFrom, quietTo)) return;
   for (const event of events) void consider(event);
 }
 
@@ -67,22 +75,26 @@ async function show(event: EventJson): Promise<void> {
   const room = roomOf(id).peek();
   const who = nameOf(personOf(sender).peek());
   const title = room && !room.peer ? `${who} · ${titleOf(room)}` : who;
-  const path = `/rooms/${id}`;
   const options = {
     body: (plainText(event.text ?? '') || (event.files ?? []).map(({ name }) => name).join(', ')).slice(0, LONGEST),
     // One of a room takes the place of the last one, and makes a sign as that did.
     tag: id,
     renotify: true,
     icon: '/icon.svg',
-    data: path,
+    data: `/rooms/${id}`,
   };
+  await raise(title, options);
+}
+
+/** `data`: where a click on it leads. */
+async function raise(title: string, options: NotificationOptions & { tag: string; data: string }): Promise<void> {
   const registration = await navigator.serviceWorker?.getRegistration();
   if (registration?.active) return registration.showNotification(title, options);
   const notification = new Notification(title, options);
-  shown.set(id, notification);
+  shown.set(options.tag, notification);
   notification.onclick = () => {
     window.focus();
-    go(path);
+    go(options.data);
     notification.close();
   };
 }
@@ -91,11 +103,11 @@ async function show(event: EventJson): Promise<void> {
 const shown = new Map<string, Notification>();
 
 /** What was read, here or on another device, needs no sign any more. */
-async function takeBack(room: string): Promise<void> {
-  shown.get(room)?.close();
-  shown.delete(room);
+export async function takeBack(tag: string): Promise<void> {
+  shown.get(tag)?.close();
+  shown.delete(tag);
   const registration = await navigator.serviceWorker?.getRegistration();
-  for (const notification of (await registration?.getNotifications({ tag: room })) ?? []) notification.close();
+  for (const notification of (await registration?.getNotifications({ tag })) ?? []) notification.close();
 }
 
 // Somebody clicked on a notification of the service worker's.

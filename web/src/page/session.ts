@@ -76,6 +76,10 @@ export const erased = signal<readonly EventJson[]>([]);
 export const isErased = (room = '', seq = ''): boolean =>
   erased.value.some(event => event.room === room && event.goneSeqs?.includes(seq));
 
+/** These ascend whenever the saved messages, or the account's settings, are to be read anew. */
+export const savedChanges = signal(0);
+export const settingsChanges = signal(0);
+
 /** Who types, by room. */
 export const typing = signal<ReadonlyMap<string, readonly string[]>>(new Map());
 
@@ -210,6 +214,8 @@ function hearNews(news: News): void {
     if (news.rooms) hearRooms(news.rooms);
     for (const id of news.gone ?? []) roomOf(id).value = undefined;
     if (news.gone) roomList.value++;
+    if (news.savedChanged) savedChanges.value++;
+    if (news.settingsChanged) settingsChanges.value++;
     if (news.unsent) kept.value = news.unsent;
     if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));
     for (const [person, presence] of news.presence ?? []) {

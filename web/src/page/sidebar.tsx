@@ -6,6 +6,7 @@ import {
   ArrowDown,
   ArrowUp,
   AtSign,
+  Bookmark,
   BookText,
   ChevronDown,
   ChevronRight,
@@ -35,6 +36,7 @@ import { reachOf } from './people.tsx';
 import { prefer, preferences, toggle } from './preferences.ts';
 import { RoomIcon, titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
+import { due } from './saved.ts';
 import { canSearch, canTalk, hasContacts, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
 import { hasNews, me, personOf, roomOf, rooms, signOut, unreadMentions, unsent } from './session.ts';
 import { StatusMenu } from './status-menu.tsx';
@@ -78,6 +80,7 @@ export function Sidebar(): VNode {
       <div class="room-lists">
         <nav ref={nav} aria-label={t('rooms')} onKeyDown={event => focusNext(event, nav.current, 'a')}>
           {canTalk.value && <MentionsLink />}
+          {canTalk.value && <SavedLink />}
           {first.length > 0 && (
             <>
               <header class="section-head">
@@ -232,12 +235,35 @@ function MentionsLink(): VNode {
   );
 }
 
+function SavedLink(): VNode {
+  const count = due.value.length;
+  return (
+    <a
+      href="/saved"
+      class={count ? 'room-link unread' : 'room-link'}
+      aria-current={route()[0] === 'saved' ? 'page' : undefined}
+    >
+      <Icon of={Bookmark} size={16} />
+      <span class="name">{t('saved-messages')}</span>
+      {count > 0 && <Badge count={count} word="due" />}
+    </a>
+  );
+}
+
 /** `isQuiet`: it was said to nobody in particular. */
-function Badge({ count, isQuiet }: { count: number; isQuiet?: boolean }): VNode {
+function Badge({
+  count,
+  isQuiet,
+  word = 'unread',
+}: {
+  count: number;
+  isQuiet?: boolean;
+  word?: 'unread' | 'due';
+}): VNode {
   return (
     <span class={isQuiet ? 'badge quiet' : 'badge'}>
       {count > MOST_SHOWN ? `${MOST_SHOWN}+` : count}
-      <span class="unseen"> {t('unread')}</span>
+      <span class="unseen"> {t(word)}</span>
     </span>
   );
 }

@@ -126,7 +126,7 @@ function soon(): [label: string, time: Date][] {
 }
 
 /** A moment as the browser's field has it: local, to the minute. */
-function localValue(moment: string): string {
+export function localValue(moment: string): string {
   const date = new Date(moment);
   return new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }

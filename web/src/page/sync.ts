@@ -2,7 +2,7 @@
 import { effect, untracked } from '@preact/signals';
 import { prefer, preferAs, preferences, shared } from './preferences.ts';
 import { account, hasAccounts, readAccount } from './server.ts';
-import { me, request } from './session.ts';
+import { me, request, settingsChanges } from './session.ts';
 
 const KEY = 'web';
 
@@ -23,10 +23,17 @@ effect(() => {
 });
 
 effect(() => {
+  if (settingsChanges.value) void readAccount();
+});
+
+effect(() => {
   const there = parse(account.value.settings)[KEY];
   if (!there) return;
-  kept = JSON.stringify(there);
-  untracked(() => kept !== JSON.stringify(shared()) && prefer(there));
+  untracked(() => {
+    if (JSON.stringify(there) !== JSON.stringify(shared())) prefer(there);
+    // In this page's own spelling: else two releases that order the fields differently would answer each other for ever.
+    kept = JSON.stringify(shared());
+  });
 });
 
 effect(() => {

@@ -182,6 +182,7 @@ export class Rooms {
     if (frame.event) this.hearEvent(frame.event);
     else if (frame.gap) this.hearGap(frame.gap);
     else if (frame.readMark) void this.hearMark(frame.readMark.room ?? '', Number(frame.readMark.seq));
+    else if (frame.ownChange?.state === 'OWN_STATE_ROOM_NOTIFY') void this.reread(frame.ownChange.room ?? '');
     else if (frame.unfollowed?.status) void this.refresh();
   }
 

@@ -188,6 +188,7 @@ export class Session {
       routers: this.routers,
       rooms: this.rooms.list(),
       listed: this.listed,
+      savedChanged: true,
       unsent: this.outbox.list(),
       presence: [...this.presence] as News['presence'] & object,
     });
@@ -213,6 +214,8 @@ export class Session {
         const { room, seq } = body as { room: string; seq: string };
         this.rooms.readUpTo(room, Number(seq));
       }
+      // Routers tell the person's other sessions only, and all tabs share this one.
+      if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       page.port.post({ answer: id, fault: error.fault });
@@ -244,6 +247,8 @@ export class Session {
     this.refresh();
     await this.outbox.load(person);
     this.become('up');
+    // Pages are not told of a short break, in which a change may have gone by.
+    this.tell({ savedChanged: true });
   }
 
   /** Somebody else is here now, or nobody: what waits is not theirs to say. */
@@ -300,6 +305,10 @@ export class Session {
       const told = { availability, until: answerAt ? Date.parse(answerAt) : 0 };
       this.presence.set(person, told);
       this.tell({ presence: [[person, told]] });
+    } else if (frame.ownChange?.state === 'OWN_STATE_SAVED') {
+      this.tell({ savedChanged: true });
+    } else if (frame.ownChange?.state === 'OWN_STATE_SETTINGS') {
+      this.tell({ settingsChanged: true });
     } else {
       this.rooms.hear(frame);
     }

@@ -97,6 +97,10 @@ export interface News {
   reset?: string[];
   /** Messages that this page shall notify of, as the one of all pages that does. */
   notify?: EventJson[];
+  /** The saved messages are to be read anew. */
+  savedChanged?: true;
+  /** The account's settings are, as another device has changed them. */
+  settingsChanged?: true;
 }
 
 export type ToWorker =

@@ -210,6 +210,36 @@ notify-choice = { $notify ->
 event-pinned = { $who } hat eine Nachricht angeheftet
 event-unpinned = { $who } hat eine Nachricht abgelöst
 
+## Gemerktes
+saved-messages = Gemerkt
+save-for-later = Merken
+saved-for-later = Nachricht gemerkt
+unsave = Nicht mehr merken
+unsaved = Nicht mehr gemerkt
+no-saved = Nichts ist gemerkt
+no-saved-text = Wählen Sie im Menü einer Nachricht „Merken“ oder „Erinnern …“, dann steht sie hier. Nur Sie sehen diese Liste.
+saved-gone = Diese Nachricht ist nicht mehr verfügbar.
+saved-unread = Ihre gemerkten Nachrichten ließen sich nicht laden
+remind = Erinnern
+remind-me = Erinnern …
+reminder = Erinnerung
+reminder-at = Erinnerung: { $time }
+change-reminder = Erinnerung ändern
+clear-reminder = Erinnerung löschen
+due = fällig
+due-since = Fällig: { $time }
+reminders-due = { $due ->
+        [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gemerkt“.
+       *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gemerkt“.
+    }
+in-an-hour = In einer Stunde
+this-evening = Heute Abend
+tomorrow = Morgen
+next-monday = Nächsten Montag
+other-time = Oder wählen Sie Datum und Uhrzeit
+time-missing = Geben Sie Datum und Uhrzeit an.
+time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
+
 ## Suche
 search = Suche
 search-label = Nachrichten durchsuchen
@@ -458,6 +488,8 @@ refused-last-owner = Sonst gehörte der Raum niemandem mehr. Übergeben Sie ihn 
 refused-too-many-members = Der Raum ist voll.
 refused-too-many-reactions = Mehr verschiedene Reaktionen gibt es hier nicht. Nehmen Sie eine davon.
 refused-too-many-pins = Hier sind schon 100 Nachrichten angeheftet. Nehmen Sie zuerst eine weg.
+refused-too-many-saved = Sie haben sich in diesem Raum schon 200 Nachrichten gemerkt. Nehmen Sie zuerst eine weg.
+refused-level-too-low = Das geht erst, wenn alle Server aktualisiert sind.
 refused-too-many-today = Mehr Räume und Einladungen gibt es heute nicht. Morgen geht es weiter.
 refused-text-too-long = Der Text ist zu lang.
 refused-rate-limited = Das waren zu viele Anfragen. Warten Sie ein wenig.

@@ -210,6 +210,36 @@ notify-choice = { $notify ->
 event-pinned = { $who } pinned a message
 event-unpinned = { $who } unpinned a message
 
+## Saved messages
+saved-messages = Saved
+save-for-later = Save for later
+saved-for-later = Saved for later
+unsave = Remove from saved
+unsaved = Removed from saved
+no-saved = Nothing is saved
+no-saved-text = Choose “Save for later” or “Remind me…” in a message's menu, and it is listed here. Only you see this list.
+saved-gone = This message is no longer available.
+saved-unread = Your saved messages could not be loaded
+remind = Remind me
+remind-me = Remind me…
+reminder = Reminder
+reminder-at = Reminder: { $time }
+change-reminder = Change reminder
+clear-reminder = Clear reminder
+due = due
+due-since = Due: { $time }
+reminders-due = { $due ->
+        [one] A reminder is due. You find it under “Saved”.
+       *[other] { $due } reminders are due. You find them under “Saved”.
+    }
+in-an-hour = In 1 hour
+this-evening = This evening
+tomorrow = Tomorrow
+next-monday = Next Monday
+other-time = Or choose a date and time
+time-missing = Enter a date and a time.
+time-past = That time has passed. Choose one in the future.
+
 ## Search
 search = Search
 search-label = Search messages

@@ -20,6 +20,7 @@ import { People } from './people.ts';
 import { pictures } from './pictures.ts';
 import { erasure, notice, record } from './record.ts';
 import { reviews } from './reviews.ts';
+import { saved } from './saved.ts';
 import { search } from './search.ts';
 import { signIn } from './sign-in.ts';
 import { talk } from './talk.ts';
@@ -55,6 +56,7 @@ describe('in the browser', () => {
       clocks(world);
       notifications(world);
       threads(world);
+      saved(world);
       files(world);
       search(world);
       accounts(world);

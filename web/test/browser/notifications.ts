@@ -11,7 +11,7 @@ interface Told {
 }
 declare const told: Told[];
 
-function catchNotifications(): void {
+export function catchNotifications(): void {
   localStorage.setItem('hansard.preferences', JSON.stringify({ notify: true }));
   const told: Told[] = [];
   class Notification {

@@ -1,18 +1,33 @@
 // What can be done with a message: shown beside it while the pointer or the focus is there.
 
 import { signal } from '@preact/signals';
-import { Ellipsis, History, Link, MessageSquareReply, Pencil, Pin, SmilePlus, Trash2 } from 'lucide';
+import {
+  AlarmClock,
+  Bookmark,
+  BookmarkX,
+  Ellipsis,
+  History,
+  Link,
+  MessageSquareReply,
+  Pencil,
+  Pin,
+  SmilePlus,
+  Trash2,
+} from 'lucide';
 import type { VNode } from 'preact';
 import { useLayoutEffect, useRef } from 'preact/hooks';
+import { dayAndTimeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
+import { type Place, reminding, type Saved, save, savedAt, unsave } from '../saved.ts';
 import { canTalk } from '../server.ts';
 import { me, roomOf } from '../session.ts';
 import { EmojiPicker } from '../ui/emoji-picker.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { focusNext, isTouch } from '../ui/keys.ts';
 import { MenuItem, Popup } from '../ui/popup.tsx';
+import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
-import { copyLink, edit, pin, react, remove, showThread, showVersions } from './actions.ts';
+import { copyLink, edit, pin, react, remove, showThread, showVersions, tell } from './actions.ts';
 
 const QUICK = ['👍', '✅', '👀'];
 
@@ -59,8 +74,26 @@ interface ToolsProps {
   isInThread: boolean;
 }
 
-export function Tools({ entry, isInThread }: ToolsProps): VNode | null {
-  return near.value === (isInThread ? -entry.seq : entry.seq) ? <Near entry={entry} isInThread={isInThread} /> : null;
+const placeOf = ({ event, seq }: Entry): Place => ({ room: event.room ?? '', seq: String(seq) });
+
+export function Tools({ entry, isInThread }: ToolsProps): VNode {
+  const kept = savedAt(placeOf(entry));
+  return (
+    <>
+      {kept && <SavedMark kept={kept} />}
+      {near.value === (isInThread ? -entry.seq : entry.seq) && <Near entry={entry} isInThread={isInThread} />}
+    </>
+  );
+}
+
+/** Stays when the pointer has gone. */
+function SavedMark({ kept: { remindAt } }: { kept: Saved }): VNode {
+  return (
+    <p class="saved-mark">
+      <Icon of={Bookmark} size={12} />
+      {remindAt ? t('reminder-at', { time: dayAndTimeOf(remindAt) }) : t('saved-messages')}
+    </p>
+  );
 }
 
 function Near({ entry, isInThread }: ToolsProps): VNode {
@@ -73,6 +106,12 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
     if (isTouch()) toolbar.current?.scrollIntoView({ block: 'nearest' });
   }, []);
   const own = (emoji: string): boolean => entry.reactions.some(({ reaction, own }) => own && reaction === emoji);
+  const place = placeOf(entry);
+  const remind = (): void => {
+    // The dialog gives the focus back to where it was, and these buttons may be gone by then.
+    toolbar.current?.closest<HTMLElement>('[data-seq]')?.focus({ preventScroll: true });
+    reminding.value = place;
+  };
   return (
     <div ref={toolbar} class="tools" role="toolbar" aria-label={t('tools')} onKeyDown={walk}>
       {!room?.closed && (
@@ -139,6 +178,28 @@ function Near({ entry, isInThread }: ToolsProps): VNode {
                 <MenuItem icon={<Icon of={Pin} />} onClick={then(() => pin(entry, false))}>
                   {t('pin')}
                 </MenuItem>
+              )}
+              {canTalk.value && (
+                <>
+                  {savedAt(place) ? (
+                    <MenuItem
+                      icon={<Icon of={BookmarkX} />}
+                      onClick={then(() => unsave(place).then(() => say(t('unsaved')), tell))}
+                    >
+                      {t('unsave')}
+                    </MenuItem>
+                  ) : (
+                    <MenuItem
+                      icon={<Icon of={Bookmark} />}
+                      onClick={then(() => save(place).then(() => say(t('saved-for-later')), tell))}
+                    >
+                      {t('save-for-later')}
+                    </MenuItem>
+                  )}
+                  <MenuItem icon={<Icon of={AlarmClock} />} onClick={then(remind)}>
+                    {t('remind-me')}
+                  </MenuItem>
+                </>
               )}
               <MenuItem icon={<Icon of={Link} />} onClick={then(() => copyLink(entry))}>
                 {t('copy-link')}

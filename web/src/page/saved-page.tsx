@@ -1,0 +1,189 @@
+// What the reader keeps for later, over all rooms, and the choice of a reminder's time.
+import { AlarmClock, AlarmClockOff, BookmarkX } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import { dayAndTimeOf, timeOf } from '../model/time.ts';
+import { clusterNow } from '../shared/clock.ts';
+import { Excerpt } from './panel/pins.tsx';
+import { tell } from './room/actions.ts';
+import { messageOf } from './room/open-room.ts';
+import { titleOf } from './room/title.tsx';
+import {
+  due,
+  keyOf,
+  type Place,
+  readSaved,
+  reminding,
+  type Saved,
+  save,
+  saved,
+  savedAt,
+  savedFault,
+  unsave,
+} from './saved.ts';
+import { roomOf, rooms } from './session.ts';
+import { localValue } from './status-menu.tsx';
+import { Dialog } from './ui/dialog.tsx';
+import { Icon } from './ui/icon.tsx';
+import { Page } from './ui/page.tsx';
+import { Empty, Loading } from './ui/states.tsx';
+import { say } from './ui/toast.tsx';
+import { t } from './words.ts';
+
+const HOUR_MS = 3_600_000;
+const MORNING = 9;
+const EVENING = 18;
+
+export function SavedPage(): VNode {
+  // Messages may have been changed since they were read, and they come and go with their rooms.
+  useEffect(() => void readSaved(), [rooms.value.length]);
+  const first = new Set(due.value.map(keyOf));
+  const all = saved.value && [...due.value, ...saved.value.filter(one => !first.has(keyOf(one)))];
+  return (
+    <Page title={t('saved-messages')}>
+      {savedFault.value && (
+        <Empty title={t('saved-unread')} text={savedFault.value}>
+          <button type="button" class="button" onClick={() => void readSaved()}>
+            {t('try-again')}
+          </button>
+        </Empty>
+      )}
+      {all?.length ? (
+        <ul class="excerpts">
+          {all.map(one => (
+            <Item key={keyOf(one)} one={one} isDue={first.has(keyOf(one))} />
+          ))}
+        </ul>
+      ) : (
+        !savedFault.value && (all ? <Empty title={t('no-saved')} text={t('no-saved-text')} /> : <Loading />)
+      )}
+    </Page>
+  );
+}
+
+function Item({ one, isDue }: { one: Saved; isDue: boolean }): VNode {
+  const { room, event, remindAt } = one;
+  const known = roomOf(room).value;
+  const where = known && (known.peer ? t('direct-talk') : titleOf(known));
+  const clear = ({ currentTarget }: MouseEvent): void => {
+    // This button is about to go.
+    ((currentTarget as Element).previousElementSibling as HTMLElement | null)?.focus();
+    save(one).catch(tell);
+  };
+  const remove = ({ currentTarget }: MouseEvent): void => {
+    const item = (currentTarget as Element).closest('li');
+    (item?.nextElementSibling ?? item?.previousElementSibling)?.querySelector<HTMLElement>('a, button')?.focus();
+    unsave(one).then(() => say(t('unsaved')), tell);
+  };
+  const footer = (
+    <footer class="saved-tools">
+      {remindAt > 0 && (
+        <p class={isDue ? 'due' : 'quiet'}>
+          <Icon of={AlarmClock} size={14} /> {t(isDue ? 'due-since' : 'reminder-at', { time: dayAndTimeOf(remindAt) })}
+        </p>
+      )}
+      {event && (
+        <button type="button" class="link" onClick={() => (reminding.value = one)}>
+          <Icon of={AlarmClock} size={14} /> {t(remindAt ? 'change-reminder' : 'remind-me')}
+        </button>
+      )}
+      {event && remindAt > 0 && (
+        <button type="button" class="link" onClick={clear}>
+          <Icon of={AlarmClockOff} size={14} /> {t('clear-reminder')}
+        </button>
+      )}
+      <button type="button" class="link" onClick={remove}>
+        <Icon of={BookmarkX} size={14} /> {t('unsave')}
+      </button>
+    </footer>
+  );
+  return event ? (
+    <Excerpt event={{ ...event, room }} where={where} isNew={isDue}>
+      {footer}
+    </Excerpt>
+  ) : (
+    <li class={isDue ? 'gone new' : 'gone'}>
+      {where && <small>{where}</small>}
+      <p class="deleted">{t('saved-gone')}</p>
+      {footer}
+    </li>
+  );
+}
+
+/** What people mostly mean, on their own clock. */
+function usualTimes(): [word: string, time: Date][] {
+  const now = new Date(clusterNow());
+  const at = (days: number, hour: number): Date =>
+    new Date(now.getFullYear(), now.getMonth(), now.getDate() + days, hour);
+  const toMonday = (8 - now.getDay()) % 7 || 7;
+  const times: [string, Date][] = [['in-an-hour', new Date(now.getTime() + HOUR_MS)]];
+  if (now.getHours() < EVENING - 1) times.push(['this-evening', at(0, EVENING)]);
+  times.push(['tomorrow', at(1, MORNING)]);
+  // On a Sunday that is tomorrow.
+  if (toMonday > 1) times.push(['next-monday', at(toMonday, MORNING)]);
+  return times;
+}
+
+export function RemindDialog({ place }: { place: Place }): VNode {
+  const [fault, setFault] = useState('');
+  const [isBusy, setBusy] = useState(false);
+  const [suggested] = useState(() => {
+    const set = savedAt(place)?.remindAt ?? 0;
+    return localValue(new Date(set > clusterNow() ? set : clusterNow() + HOUR_MS).toISOString());
+  });
+  const close = (): void => {
+    // An answer may come when this one is closed, and that of another message is open.
+    if (reminding.peek() === place) reminding.value = undefined;
+  };
+  const remind = async (time: Date | undefined): Promise<void> => {
+    if (isBusy) return;
+    if (!time || Number.isNaN(time.getTime())) return setFault(t('time-missing'));
+    if (time.getTime() <= clusterNow()) return setFault(t('time-past'));
+    setFault('');
+    setBusy(true);
+    try {
+      await save(place, time);
+      close();
+      say(t('reminder-at', { time: dayAndTimeOf(time.getTime()) }));
+    } catch (error) {
+      setFault(messageOf(error));
+      setBusy(false);
+    }
+  };
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    void remind(new Date(String(new FormData(event.currentTarget as HTMLFormElement).get('time'))));
+  };
+  // The dialog may have been open for a while.
+  const choose = (word: string): void => void remind(new Map(usualTimes()).get(word) ?? new Date(0));
+  return (
+    <Dialog title={t('reminder')} onClose={close}>
+      <form class="fields" onSubmit={submit} noValidate>
+        <div class="usual-times">
+          {usualTimes().map(([word, time], at) => (
+            <button key={word} type="button" class="button" autofocus={at === 0} onClick={() => choose(word)}>
+              {t(word)} <small>{timeOf(time.getTime())}</small>
+            </button>
+          ))}
+        </div>
+        <label>
+          {t('other-time')}
+          <input type="datetime-local" name="time" max="9999-12-30T00:00" defaultValue={suggested} />
+        </label>
+        {fault && (
+          <p class="fault" role="alert">
+            {fault}
+          </p>
+        )}
+        <footer>
+          <button type="button" class="button" onClick={close}>
+            {t('cancel')}
+          </button>
+          <button type="submit" class="button primary" disabled={isBusy}>
+            {t('remind')}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}

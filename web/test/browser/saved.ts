@@ -1,0 +1,146 @@
+// Saved messages and their reminders. Each test has a person of its own, as the list is over all rooms.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Locator, Page } from 'playwright-core';
+import type { Cluster } from './cluster.ts';
+import { catchNotifications } from './notifications.ts';
+import { canMention, hears, type People, PHONE } from './people.ts';
+
+const DAY_MS = 86_400_000;
+
+declare const told: { body: string; isClosed: boolean }[];
+declare const announced: string[];
+
+/** A toast goes by itself, perhaps before a test on a busy machine has looked. */
+function catchToasts(): void {
+  const announced: string[] = [];
+  const note = (): void => {
+    const text = document.querySelector('.toast[role=status]')?.textContent;
+    if (text && text !== announced.at(-1)) announced.push(text);
+  };
+  new MutationObserver(note).observe(document, { subtree: true, childList: true, characterData: true });
+  Object.assign(window, { announced });
+}
+
+const link = (page: Page): Locator => page.locator('.room-link[href="/saved"]');
+const item = (page: Page, hasText: string): Locator => page.locator('.excerpts > li', { hasText });
+const button = (within: Page | Locator, name: string): Locator => within.getByRole('button', { name });
+
+export function saved(world: () => { cluster: Cluster; people: People }): void {
+  test('what is saved by keyboard shows in another tab and on a phone, where a finger changes and removes it', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('later', ['sina', 'bob']);
+    await cluster.say('bob', room, 'Sign the lease');
+    const phone = await people.sit('sina', { path: '/saved', router: 1, ...PHONE });
+    await phone.getByText('Nothing is saved').waitFor();
+    const desk = await people.sit('sina', { path: `/rooms/${room}` });
+    await hears(desk, 'Sign the lease');
+    await canMention(desk);
+    const tab = await desk.context().newPage();
+    await tab.addInitScript(token => sessionStorage.setItem('hansard.token', token), cluster.token('sina'));
+    await tab.goto('/saved');
+    await tab.getByText('Nothing is saved').waitFor();
+
+    const press = async (key: string, selector: string, hasText = ''): Promise<void> => {
+      await desk.keyboard.press(key);
+      await desk.locator(`${selector}:focus`, { hasText }).waitFor();
+    };
+    const openMenu = async (): Promise<void> => {
+      await press('Enter', '.tools button');
+      await press('End', '.tools [aria-label=More]');
+      await press('Enter', '[role=menuitem]', 'Pin');
+    };
+    await desk.bringToFront();
+    await desk.locator('textarea:focus').waitFor();
+    await press('Shift+Tab', '.message', 'Sign the lease');
+    await openMenu();
+    await press('ArrowDown', '[role=menuitem]', 'Save for later');
+    await press('Enter', '.tools [aria-label=More]');
+    await desk.locator('.saved-mark', { hasText: 'Saved' }).waitFor();
+    await item(phone, 'Sign the lease').getByText('later').waitFor();
+    await item(tab, 'Sign the lease').waitFor();
+    await tab.close();
+
+    await press('Escape', '.message');
+    await openMenu();
+    await press('ArrowDown', '[role=menuitem]', 'Remove from saved');
+    await press('ArrowDown', '[role=menuitem]', 'Remind me');
+    await press('Enter', 'dialog button', 'In 1 hour');
+    await press('Enter', '.message');
+    await desk.locator('.saved-mark', { hasText: 'Reminder:' }).waitFor();
+
+    await button(phone, 'Change reminder').tap();
+    const time = phone.getByLabel('Or choose a date and time');
+    await time.fill('2020-01-01T09:00');
+    await button(phone, 'Remind me').tap();
+    await phone.getByRole('alert').getByText('That time has passed').waitFor();
+    await time.fill('2099-07-01T09:30');
+    await button(phone, 'Remind me').tap();
+    await desk.locator('.saved-mark', { hasText: /1 July.*9:30/ }).waitFor();
+    const { messages } = await cluster.call<{ messages: { remindAt: string }[] }>('sina', 'MessageService/ListSaved');
+    assert.equal(Date.parse(messages[0]?.remindAt ?? ''), Date.parse('2099-07-01T07:30:00Z'), 'the time is local');
+
+    await button(phone, 'Remove from saved').tap();
+    await phone.getByText('Nothing is saved').waitFor();
+    await desk.locator('.saved-mark').waitFor({ state: 'detached' });
+    await desk.context().close();
+
+    await phone.goto(`/rooms/${room}`);
+    await canMention(phone);
+    await phone.locator('.message[data-seq] .text', { hasText: 'Sign the lease' }).tap();
+    await phone.getByRole('button', { name: 'More', exact: true }).tap();
+    await phone.getByRole('menuitem', { name: 'Save for later' }).tap();
+    await phone.locator('.saved-mark').waitFor();
+    await phone.context().close();
+  });
+
+  test('a reminder of a saved message is there on return, and one that comes due weeks later is announced', async () => {
+    const { cluster, people } = world();
+    const room = await cluster.room('reminders', ['bob', 'remy']);
+    const left = await cluster.room('left behind', ['bob', 'remy'], { visibility: 'VISIBILITY_PRIVATE' });
+    const keep = async (room: string, text: string, days?: number): Promise<void> => {
+      const seq = String(await cluster.say('bob', room, text));
+      const remindAt = days && new Date(Date.now() + days * DAY_MS).toISOString();
+      await cluster.call('remy', 'MessageService/SaveMessage', { room, seq, remindAt });
+    };
+    await keep(room, 'Pay the rent', -1);
+    // Further off than a timer can wait.
+    await keep(room, 'Renew the permit', 40);
+    await keep(left, 'Out of reach');
+    await cluster.call('remy', 'RoomService/LeaveRoom', { room: left });
+
+    const remy = await people.sit('remy', {
+      path: `/rooms/${room}`,
+      serviceWorkers: 'block',
+      prepare: async page => {
+        await page.addInitScript(catchNotifications);
+        await page.addInitScript(catchToasts);
+        await page.clock.install();
+      },
+    });
+    // With this the page has learnt the cluster's time, so its clock can be put forward.
+    await button(remy, 'Attach files').waitFor();
+    await link(remy).getByText('1 due').click();
+    await remy.locator('.excerpts > li.new:first-child', { hasText: 'Pay the rent' }).getByText('Due:').waitFor();
+    await item(remy, 'Renew the permit').getByText('Reminder:').waitFor();
+    await button(item(remy, 'no longer available'), 'Remove from saved').click();
+    await item(remy, 'no longer available').waitFor({ state: 'detached' });
+    await remy.waitForFunction(() => announced.includes('Removed from saved'));
+    await button(item(remy, 'Pay the rent'), 'Clear reminder').click();
+    await link(remy).locator('.badge').waitFor({ state: 'detached' });
+    assert.deepEqual(await remy.evaluate(() => told), []);
+
+    // As when a laptop wakes: the time is another one, and no timer has run meanwhile.
+    await remy.clock.setSystemTime(Date.now() + 41 * DAY_MS);
+    await remy.clock.fastForward(60_000);
+    await remy.locator('.excerpts > li.new:first-child', { hasText: 'Renew the permit' }).waitFor();
+    await link(remy).getByText('1 due').waitFor();
+    await remy.waitForFunction(() => announced.some(text => text.startsWith('A reminder is due')));
+    await remy.waitForFunction(() => told.length === 1 && told[0]?.body.startsWith('A reminder is due'));
+    await button(item(remy, 'Renew the permit'), 'Remove from saved').click();
+    await remy.waitForFunction(() => told[0]?.isClosed);
+    await item(remy, 'Pay the rent').getByRole('link').click();
+    await remy.locator('.message.sought', { hasText: 'Pay the rent' }).waitFor();
+    await remy.context().close();
+  });
+}
