@@ -1,6 +1,6 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
-const CACHE = 'hansard-' + "bb9755a7b40f";
-const FILES = ["/","/icon.svg","/assets/common-C8s4ZVhg.js","/assets/common-De1FpD_x.js","/assets/files-CkJX0Lec.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-ogRjaaID.js","/assets/opening-BgM6M3Ml.css","/assets/words-de-DUBgddbb.js","/assets/words-en-D_xzC_0O.js","/assets/worker-Dp7UO3bF.js"];
+const CACHE = 'hansard-' + "e34407695425";
+const FILES = ["/","/icon.svg","/assets/common-BDThK72S.js","/assets/common-CWTfUVjx.js","/assets/files-MqgbVpsn.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-XWZ5OtTD.js","/assets/opening-BpLE7Fx2.css","/assets/words-de-CXq22AXl.js","/assets/words-en-8-y_VxCk.js","/assets/worker-BlThR-X3.js"];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };
