@@ -3,17 +3,20 @@
 use std::time::SystemTime;
 
 use clap::Args;
-use hansard_client::v1::{RoomFilter, SavedMessage};
+use hansard_client::v1::{Event, RoomFilter, SavedMessage};
 use prost_types::Timestamp;
 
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::{room_id, rooms, titles};
-use crate::output::{Output, render};
+use crate::output::{Output, print, render};
 use crate::parse::{duration, timestamp};
 
 /// The most that a page may hold.
 const PAGE: i32 = 1_000;
+
+/// Characters of a message that the table shows.
+const EXCERPT: usize = 100;
 
 /// `save ROOM SEQ`
 #[derive(Debug, Args)]
@@ -54,7 +57,12 @@ pub(crate) async fn save(args: &SaveArgs) -> anyhow::Result<()> {
     if args.remove {
         return Ok(client.unsave(&room, args.seq).await?);
     }
-    Ok(client.save(&room, args.seq, args.remind).await?)
+    client.save(&room, args.seq, args.remind).await?;
+    match args.remind {
+        _ if args.options.output == Output::Json => Ok(()),
+        Some(at) => print::line(&format!("saved, with a reminder at {}", render::zoned_time(at.seconds))),
+        None => print::line("saved, without a reminder"),
+    }
 }
 
 /// Prints the caller's saved messages.
@@ -75,12 +83,22 @@ pub(crate) async fn list(options: &ConnectArgs) -> anyhow::Result<()> {
     let now_s = Timestamp::from(SystemTime::now()).seconds;
     let rows = all.into_iter().map(|SavedMessage { room, seq, event, remind_at, .. }| {
         let (from, text) = match event {
-            Some(event) => (names.show(&event.sender).to_owned(), event.text),
+            Some(event) => (names.show(&event.sender).to_owned(), excerpt(&event)),
             None => (String::new(), "(not available to you any more)".to_owned()),
         };
         let due = |at: Timestamp| if at.seconds <= now_s { ", due" } else { "" };
         let reminder = remind_at.map(|at| format!("{}{}", render::local_time(at.seconds), due(at)));
-        vec![titles.get(&room).cloned().unwrap_or(room), seq.to_string(), from, text, reminder.unwrap_or_default()]
+        vec![titles.get(&room).cloned().unwrap_or(room), seq.to_string(), reminder.unwrap_or_default(), from, text]
     });
-    render::table(&["room", "seq", "from", "text", "reminder"], rows)
+    render::table(&["room", "seq", "reminder", "from", "text"], rows)
+}
+
+/// The beginning of a message, and the names of its files.
+fn excerpt(event: &Event) -> String {
+    let mut text: String = event.text.chars().take(EXCERPT).collect();
+    if text.len() < event.text.len() {
+        text.push('…');
+    }
+    event.files.iter().for_each(|file| text += &format!(" [{}]", file.name));
+    if text.is_empty() { "(redacted)".to_owned() } else { text.trim_start().to_owned() }
 }

@@ -108,7 +108,7 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("go on after a restore", Action::Resume { room: ROOM, kept: 9, seq: 10 }, none(), nothing),
         ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
         ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
-        ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5 }, none(), nothing),
+        ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),
     ]
 }
 

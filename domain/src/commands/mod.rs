@@ -117,7 +117,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::SetNotify { notify, .. }, _) => Ok(notify::apply(stage, allowed, (room, actor), notify)),
         (Action::Save { target, remind_us, .. }, _) => save::add(stage, allowed, room, target, remind_us),
         (Action::Unsave { seq, .. }, _) => save::remove(stage, allowed, room, seq),
-        (Action::ClaimReminder { person, seq, .. }, _) => save::claim(stage, allowed, room, person, seq),
+        (Action::ClaimReminder { person, seq, end, .. }, _) => save::claim(stage, allowed, (person, room), seq, end),
         (Action::Resume { kept, seq, .. }, _) => Ok(restore::resume(stage, allowed, room, kept, seq)),
         (action, _) => unreachable!("{action:?} is done in no room, or without the person whom it is about"),
     }

@@ -30,7 +30,8 @@ pub(crate) fn record(stage: &mut Stage<'_>, command: &Command, refusal: Refusal)
     let fill = |header: &mut Header| {
         header.room = command.action.room();
         header.person = command.action.person();
-        header.target = command.action.target();
+        // What somebody has wanted to save is theirs alone, too.
+        header.target = command.action.target().filter(|_| !matches!(command.action, Action::Save { .. }));
         let (first_us, last_us) = (header.time_us, header.time_us);
         let (action, reason) = (command.action.number(), refusal.number());
         header.refused = Some(RefusedCount { action, reason, count: 1, first_us, last_us });

@@ -2,16 +2,19 @@
 //! else learns what a person has saved.
 
 use super::{Allowed, Done};
-use crate::base::ids::PersonId;
+use crate::base::ids::{PersonId, RoomId};
 use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
 use crate::limits::MAX_SAVED;
 use crate::proposal::outcome::Outcome;
-use crate::read::saved::{Bookmark, Reminder, decode, encode};
+use crate::read::saved::{Bookmark, decode, encode, reminder_key};
 use crate::stage::{RoomAt, Stage};
 use crate::store::dyn_rows::ReadFailed;
 use crate::store::keys;
 use crate::store::rows::{Table, expect_intact};
+
+/// How long a worker holds a reminder, microseconds. One that it has not ended by then is sent again.
+const CLAIM_US: i64 = 10 * 60 * 1_000_000;
 
 pub(super) fn add(
     stage: &mut Stage<'_>,
@@ -20,69 +23,80 @@ pub(super) fn add(
     seq: u64,
     remind_us: i64,
 ) -> Result<Done, ReadFailed> {
-    let (mut bookmarks, remind_us) = (load(stage, allowed.command.actor, room)?, remind_us.max(0));
-    let before_us = match bookmarks.iter().position(|bookmark| bookmark.seq == seq) {
-        Some(at) => std::mem::replace(&mut bookmarks[at].remind_us, remind_us),
-        None if bookmarks.len() >= MAX_SAVED => return Ok(Done::Refused(Refusal::TooManySaved)),
+    let (list, remind_us) = (SavedList::load(stage, allowed.command.actor, room)?, remind_us.max(0));
+    let bookmark = match list.get(seq) {
+        // A reminder that keeps its time is not sent anew.
+        Some(before) if before.remind_us == remind_us => before,
+        Some(before) => Bookmark { remind_us, send_us: remind_us, ..before },
+        None if list.bookmarks.len() >= MAX_SAVED => return Ok(Done::Refused(Refusal::TooManySaved)),
         None => {
             // Pages go on by this time, so no two of a room may share it.
-            let after_last_us = bookmarks.last().map_or(0, |last| last.saved_us.saturating_add(1));
-            bookmarks.push(Bookmark { seq, saved_us: allowed.command.stamp_us.max(after_last_us), remind_us });
-            0
+            let after_last_us = list.bookmarks.last().map_or(0, |last| last.saved_us.saturating_add(1));
+            Bookmark { seq, saved_us: allowed.command.stamp_us.max(after_last_us), remind_us, send_us: remind_us }
         }
     };
-    Ok(store(stage, allowed, room, &bookmarks, seq, [before_us, remind_us]))
+    list.set(stage, seq, Some(bookmark));
+    Ok(Done::New(committed(allowed, seq, false), Fingerprint::Nothing))
 }
 
 pub(super) fn remove(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, seq: u64) -> Result<Done, ReadFailed> {
-    let mut bookmarks = load(stage, allowed.command.actor, room)?;
-    let at = bookmarks.iter().position(|bookmark| bookmark.seq == seq);
-    let before_us = at.map_or(0, |at| bookmarks.remove(at).remind_us);
-    Ok(store(stage, allowed, room, &bookmarks, seq, [before_us, 0]))
+    SavedList::load(stage, allowed.command.actor, room)?.set(stage, seq, None);
+    Ok(Done::New(committed(allowed, seq, false), Fingerprint::Nothing))
 }
 
-/// The outcome counts as repeated if another worker was first, or the person has put the reminder off or ended it.
+/// The outcome counts as repeated if another worker was first, or the person has changed the reminder meanwhile.
 pub(super) fn claim(
     stage: &mut Stage<'_>,
     allowed: &Allowed<'_>,
-    room: RoomAt,
-    person: PersonId,
+    (person, room): (PersonId, RoomAt),
     seq: u64,
+    end: bool,
 ) -> Result<Done, ReadFailed> {
-    let time_us = allowed.command.stamp_us;
-    let bookmark = load(stage, person, room)?.into_iter().find(|bookmark| bookmark.seq == seq);
-    let remind_us = bookmark.map_or(0, |bookmark| bookmark.remind_us);
-    let key = Reminder { remind_us, person, room: room.id(), seq }.key();
-    let is_won = remind_us <= time_us && stage.get(Table::Reminder, &key)?.is_some();
-    if is_won {
-        stage.put(Table::Reminder, &key, None);
+    let (list, now_us) = (SavedList::load(stage, person, room)?, allowed.command.stamp_us);
+    let applies = |of: &Bookmark| if end { of.send_us > of.remind_us } else { (1..=now_us).contains(&of.send_us) };
+    let Some(bookmark) = list.get(seq).filter(applies) else { return Ok(Done::Already(committed(allowed, seq, true))) };
+    let send_us = if end { 0 } else { now_us.saturating_add(CLAIM_US) };
+    list.set(stage, seq, Some(Bookmark { send_us, ..bookmark }));
+    Ok(Done::Already(committed(allowed, seq, false)))
+}
+
+fn committed(allowed: &Allowed<'_>, seq: u64, repeated: bool) -> Outcome {
+    Outcome::Committed { seq, time_us: allowed.command.stamp_us, repeated }
+}
+
+/// What a person has saved of one room.
+struct SavedList {
+    person: PersonId,
+    room: RoomId,
+    bookmarks: Vec<Bookmark>,
+}
+
+impl SavedList {
+    fn load(stage: &Stage<'_>, person: PersonId, room: RoomAt) -> Result<Self, ReadFailed> {
+        let row = stage.get(Table::Saved, &keys::person_room(person, room.id()))?;
+        let bookmarks = row.map(|row| expect_intact(decode(&row), Table::Saved)).unwrap_or_default();
+        Ok(Self { person, room: room.id(), bookmarks })
     }
-    Ok(Done::Already(Outcome::Committed { seq, time_us, repeated: !is_won }))
-}
 
-fn load(stage: &Stage<'_>, person: PersonId, room: RoomAt) -> Result<Vec<Bookmark>, ReadFailed> {
-    let row = stage.get(Table::Saved, &keys::person_room(person, room.id()))?;
-    Ok(row.map(|row| expect_intact(decode(&row), Table::Saved)).unwrap_or_default())
-}
+    fn get(&self, seq: u64) -> Option<Bookmark> {
+        self.bookmarks.iter().copied().find(|bookmark| bookmark.seq == seq)
+    }
 
-/// Writes the row, and moves the message's reminder from one time to the other. One that keeps its time is left alone,
-/// so that it is not sent twice.
-fn store(
-    stage: &mut Stage<'_>,
-    allowed: &Allowed<'_>,
-    room: RoomAt,
-    bookmarks: &[Bookmark],
-    seq: u64,
-    [from_us, to_us]: [i64; 2],
-) -> Done {
-    let (person, room) = (allowed.command.actor, room.id());
-    stage.put(Table::Saved, &keys::person_room(person, room), (!bookmarks.is_empty()).then(|| encode(bookmarks)));
-    for (remind_us, row) in [(from_us, None), (to_us, Some(vec![1]))] {
-        if remind_us > 0 && from_us != to_us {
-            stage.put(Table::Reminder, &Reminder { remind_us, person, room, seq }.key(), row);
+    /// Replaces, adds or removes a message's bookmark, and keeps the index of reminders in step.
+    fn set(mut self, stage: &mut Stage<'_>, seq: u64, after: Option<Bookmark>) {
+        let key = |bookmark: &Bookmark| reminder_key(self.person, self.room, bookmark);
+        if let Some(before) = self.get(seq).filter(|before| before.send_us > 0) {
+            stage.put(Table::Reminder, &key(&before), None);
         }
+        if let Some(after) = after.filter(|after| after.send_us > 0) {
+            stage.put(Table::Reminder, &key(&after), Some(after.remind_us.to_be_bytes().to_vec()));
+        }
+        self.bookmarks.retain(|bookmark| bookmark.seq != seq);
+        self.bookmarks.extend(after);
+        self.bookmarks.sort_by_key(|bookmark| bookmark.saved_us);
+        let row = (!self.bookmarks.is_empty()).then(|| encode(&self.bookmarks));
+        stage.put(Table::Saved, &keys::person_room(self.person, self.room), row);
     }
-    Done::New(Outcome::Committed { seq, time_us: allowed.command.stamp_us, repeated: false }, Fingerprint::Nothing)
 }
 
 #[cfg(test)]
@@ -131,6 +145,8 @@ mod tests {
         assert_eq!((listed(&world, ANN), world.shard.record_size()), (vec![], size));
         assert_eq!(run(&mut world, CID, save(3, 0)), Err(Refusal::RoomUnknown));
         assert_eq!(run(&mut world, BOB, save(2, 0)), Err(Refusal::TargetUnknown));
+        let Ok(refusals) = crate::read::record(&world.rows, world.shard.id(), size, 10, usize::MAX);
+        assert_eq!(refusals.iter().map(|entry| entry.header.target).collect::<Vec<_>>(), [None, None]);
     }
 
     #[test]
@@ -144,22 +160,29 @@ mod tests {
     }
 
     #[test]
-    fn a_reminder_is_claimed_once_for_each_time_that_is_chosen() {
-        let mut world = world();
-        let claim = |world: &mut World, drawn, stamp_us| {
-            let action = Action::ClaimReminder { room: ROOM, person: BOB, seq: 3 };
-            let claim =
-                Command { level: LEVEL, stamp_us, ..command(drawn, PersonId::SYSTEM, action, &Content::default()) };
-            matches!(world.apply(vec![claim])[0], Outcome::Committed { repeated: false, .. })
+    fn one_worker_at_a_time_holds_a_reminder_until_it_is_sent() {
+        let (mut world, mut drawn) = (world(), 500..);
+        let mut claim = |world: &mut World, stamp_us, end| {
+            let action = Action::ClaimReminder { room: ROOM, person: BOB, seq: 3, end };
+            let claim = command(drawn.next().unwrap(), PersonId::SYSTEM, action, &Content::default());
+            let outcome = world.apply(vec![Command { level: LEVEL, stamp_us, ..claim }])[0];
+            matches!(outcome, Outcome::Committed { repeated: false, .. })
         };
         run(&mut world, BOB, save(3, 50)).unwrap();
         run(&mut world, BOB, save(3, 255)).unwrap();
         assert_eq!((due(&world, 254), due(&world, 255)), (vec![], vec![3]));
-        assert_eq!([(500, 50), (501, 255), (502, 255)].map(|(id, at)| claim(&mut world, id, at)), [false, true, false]);
+        assert_eq!([50, 255, 256].map(|at| claim(&mut world, at, false)), [false, true, false]);
+        // The worker has died, or the mail server has put it off.
+        assert_eq!((due(&world, 254 + CLAIM_US), due(&world, 255 + CLAIM_US)), (vec![], vec![3]));
+        assert!(claim(&mut world, 255 + CLAIM_US, false) && claim(&mut world, 256 + CLAIM_US, true));
         run(&mut world, BOB, save(3, 255)).unwrap();
-        assert_eq!((due(&world, 300), listed(&world, BOB)), (vec![], vec![(3, 255, true)]));
+        assert_eq!((due(&world, i64::MAX), listed(&world, BOB)), (vec![], vec![(3, 255, true)]));
+        // A reminder that is set while the one before is being sent is not ended with it.
         run(&mut world, BOB, save(3, 300)).unwrap();
-        assert_eq!(due(&world, 300), [3]);
+        assert!(claim(&mut world, 300, false));
+        run(&mut world, BOB, save(3, 400)).unwrap();
+        assert!(!claim(&mut world, 301, true));
+        assert_eq!(due(&world, i64::MAX), [3]);
     }
 
     // Promise retries-are-safe.
@@ -202,9 +225,9 @@ mod tests {
     // Promise rolling-upgrades.
     #[test]
     fn the_formats_stay() {
-        let row = encode(&[Bookmark { seq: 3, saved_us: 1, remind_us: 2 }]);
-        assert_eq!(row, [&[1, 3][..], &1_i64.to_be_bytes(), &2_i64.to_be_bytes()].concat());
-        let key = Reminder { remind_us: 2, person: BOB, room: ROOM, seq: 3 }.key();
-        assert_eq!(key, [&2_i64.to_be_bytes()[..], BOB.as_bytes(), ROOM.as_bytes(), &3_u64.to_be_bytes()].concat());
+        let bookmark = Bookmark { seq: 3, saved_us: 1, remind_us: 2, send_us: 4 };
+        assert_eq!(encode(&[bookmark]), [&[1, 3][..], &[1, 2, 4].map(i64::to_be_bytes).concat()].concat());
+        let key = [&4_i64.to_be_bytes()[..], BOB.as_bytes(), ROOM.as_bytes(), &3_u64.to_be_bytes()].concat();
+        assert_eq!(reminder_key(BOB, ROOM, &bookmark), key);
     }
 }

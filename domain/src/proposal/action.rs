@@ -313,12 +313,14 @@ actions! {
         seq: u64,
     } makes nothing as UNSAVE, takes NOTHING, since 3;
 
-    /// A worker is about to send a reminder that is due, which no other may then send.
+    /// A worker is about to send a reminder that is due, which no other may send for a while.
     ClaimReminder(room) {
         /// Whose it is.
         person: PersonId,
         /// The message's seq.
         seq: u64,
+        /// The worker is done with the reminder that it has claimed.
+        end: bool,
     } makes nothing as CLAIM_REMINDER, takes NOTHING, since 3;
 
     /// Forgets by which requests something was marked as read before [`LIGHT_MARKS`](crate::level::LIGHT_MARKS), a part

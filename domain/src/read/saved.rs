@@ -1,7 +1,7 @@
 //! The messages that a person keeps for later, and their reminders.
 //!
-//! A row of [`Table::Saved`] is version u8 and, for each message in the order of saving, its seq as a varint, when it was
-//! saved and when to remind, both i64.
+//! A row of [`Table::Saved`] is version u8 and, for each message in the order of saving, its seq as a varint and its
+//! three times as i64.
 
 use super::current;
 use crate::base::ids::{PersonId, RoomId};
@@ -28,6 +28,8 @@ pub struct Bookmark {
     pub saved_us: i64,
     /// When to remind the person, microseconds UTC; 0 for never.
     pub remind_us: i64,
+    /// From when a worker may send the reminder: `remind_us` at first, later while one holds it, and 0 once it is sent.
+    pub send_us: i64,
 }
 
 pub(crate) fn encode(bookmarks: &[Bookmark]) -> Vec<u8> {
@@ -36,6 +38,7 @@ pub(crate) fn encode(bookmarks: &[Bookmark]) -> Vec<u8> {
         out.put_varint(bookmark.seq);
         out.put_i64(bookmark.saved_us);
         out.put_i64(bookmark.remind_us);
+        out.put_i64(bookmark.send_us);
     }
     out
 }
@@ -43,7 +46,9 @@ pub(crate) fn encode(bookmarks: &[Bookmark]) -> Vec<u8> {
 pub(crate) fn decode(bytes: &[u8]) -> Result<Vec<Bookmark>, CodecError> {
     let mut r = Reader::new(bytes, "row of saved messages");
     r.version(VERSION)?;
-    r.items(MAX_SAVED, |r| Ok(Bookmark { seq: r.varint()?, saved_us: r.i64()?, remind_us: r.i64()? }))
+    r.items(MAX_SAVED, |r| {
+        Ok(Bookmark { seq: r.varint()?, saved_us: r.i64()?, remind_us: r.i64()?, send_us: r.i64()? })
+    })
 }
 
 /// A saved message as its person sees it.
@@ -90,42 +95,39 @@ pub fn saved<R: Rows>(
     Ok(Listing { more: items.len() < newest.len(), items })
 }
 
-/// A reminder that no worker has claimed; its fields are its key in [`Table::Reminder`].
+/// A reminder that waits for a worker.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Reminder {
-    /// When it is due, microseconds UTC; above 0.
-    pub remind_us: i64,
     /// Whose it is.
     pub person: PersonId,
     /// The message's room.
     pub room: RoomId,
     /// The message's seq.
     pub seq: u64,
+    /// The time that the person has chosen, microseconds UTC.
+    pub remind_us: i64,
 }
 
-impl Reminder {
-    pub(crate) fn key(&self) -> Vec<u8> {
-        let place = keys::person_room(self.person, self.room);
-        [&self.remind_us.to_be_bytes()[..], &place, &self.seq.to_be_bytes()].concat()
-    }
-
-    fn from_key(key: &[u8]) -> Option<Self> {
-        let (time, rest) = key.split_first_chunk()?;
-        let (person, rest) = rest.split_first_chunk()?;
-        Some(Self {
-            remind_us: i64::from_be_bytes(*time),
-            person: PersonId::from_bytes(*person),
-            room: RoomId::from_bytes(*rest.first_chunk()?),
-            seq: keys::last_seq(key),
-        })
-    }
+/// The key in [`Table::Reminder`], whose rows hold `remind_us` big-endian.
+pub(crate) fn reminder_key(person: PersonId, room: RoomId, bookmark: &Bookmark) -> Vec<u8> {
+    [&bookmark.send_us.to_be_bytes()[..], &keys::person_room(person, room), &bookmark.seq.to_be_bytes()].concat()
 }
 
-/// The reminders that are due by now and unclaimed, the oldest first, at most a page of them.
+fn reminder(key: &[u8], row: &[u8]) -> Option<Reminder> {
+    let (person, rest) = key.get(8..)?.split_first_chunk()?;
+    Some(Reminder {
+        person: PersonId::from_bytes(*person),
+        room: RoomId::from_bytes(*rest.first_chunk()?),
+        seq: keys::last_seq(key),
+        remind_us: i64::from_be_bytes(*row.first_chunk()?),
+    })
+}
+
+/// The reminders that a worker may send by now, those that have waited longest first, at most a page of them.
 pub fn due_reminders<R: Rows>(rows: &R, now_us: i64) -> Result<Vec<Reminder>, R::Error> {
     let mut due = Vec::new();
-    rows.scan(Table::Reminder, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, _| {
-        due.extend(Reminder::from_key(key));
+    rows.scan(Table::Reminder, &[], &keys::end_of(&now_us.max(0).to_be_bytes()), false, &mut |key, row| {
+        due.extend(reminder(key, row));
         due.len() < MAX_PAGE
     })?;
     Ok(due)

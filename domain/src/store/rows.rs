@@ -184,7 +184,7 @@ tables! {
     Stopped = 82,
     /// person, room -> the messages that the person keeps for later.
     Saved = 83,
-    /// time, person, room, seq of a message -> nothing: the reminders that no worker has claimed.
+    /// time, person, room, seq of a message -> the time that was chosen: when a worker may next send a reminder.
     Reminder = 84,
 }
 

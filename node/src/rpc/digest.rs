@@ -11,7 +11,10 @@ use hansard_domain::{
         self as domain, MetaAction, MetaOutcome,
         accounts::{self, AccountAction, Attribute, NotesKind},
     },
-    read::{self, saved::due_reminders},
+    read::{
+        self,
+        saved::{Reminder, due_reminders},
+    },
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -177,7 +180,7 @@ pub(super) async fn reminded(
     }
 }
 
-/// Claims a person's due reminders in a shard. Those whose claim fails stay for the next call.
+/// Claims a person's due reminders in a shard, or ends claimed ones. Those for which that fails come again.
 pub(super) async fn claim_reminders(
     node: &Arc<Node>,
     wanted: &wire::ClaimRemindersRequest,
@@ -192,10 +195,19 @@ pub(super) async fn claim_reminders(
         Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
         Err(error) => return Err(refused(reply::reading(error))),
     };
+    let end = !wanted.end.is_empty();
+    if end {
+        let named = wanted.end.iter().take(MAX_PAGE).map(|&wire::ClaimedReminder { ref room, seq, remind_us }| {
+            Ok(Reminder { person, room: id_of_bytes("room", room)?, seq, remind_us })
+        });
+        due = named.collect::<Result<_, _>>().map_err(wrong)?;
+    }
     due.retain(|reminder| reminder.person == person);
-    let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder))).await;
+    let claims = join_all(due.iter().map(|reminder| shard.claim_reminder(*reminder, end))).await;
     let won = due.iter().zip(claims).filter(|(_, claim)| matches!(claim, Ok(true)));
-    Ok(wire::ClaimRemindersResponse { done: true, leader: 0, due_us: won.map(|(due, _)| due.remind_us).collect() })
+    let claimed =
+        won.map(|(due, _)| wire::ClaimedReminder { room: bytes(due.room), seq: due.seq, remind_us: due.remind_us });
+    Ok(wire::ClaimRemindersResponse { done: true, leader: 0, claimed: claimed.collect() })
 }
 
 /// Creates the password reset link if an operator's reset is pending, and returns the addressee to mail it to.

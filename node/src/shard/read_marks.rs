@@ -13,10 +13,10 @@ use super::handle::ShardHandle;
 const STEPS: usize = 20;
 
 impl ShardHandle {
-    /// Claims a reminder for the worker that asks. Returns false if another one was first.
-    pub(crate) async fn claim_reminder(&self, reminder: Reminder) -> Result<bool, ProposeError> {
+    /// Claims a reminder for the worker that asks, or ends one that it holds. Returns false if another one was first.
+    pub(crate) async fn claim_reminder(&self, reminder: Reminder, end: bool) -> Result<bool, ProposeError> {
         let Reminder { person, room, seq, .. } = reminder;
-        let claim = Action::ClaimReminder { room, person, seq };
+        let claim = Action::ClaimReminder { room, person, seq, end };
         let outcome = self.put_own(self.own(claim, &Content::default(), RuleId::ClusterKeepsItself)).await?;
         Ok(matches!(outcome, Outcome::Committed { repeated: false, .. }))
     }

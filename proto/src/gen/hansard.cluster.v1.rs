@@ -7578,7 +7578,7 @@ impl ::prost::Name for ListRemindedResponse {
     }
 }
 /// See ClaimReminders.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClaimRemindersRequest {
     /// The shard, 16 bytes.
     #[prost(bytes = "bytes", tag = "1")]
@@ -7586,6 +7586,9 @@ pub struct ClaimRemindersRequest {
     /// Whose, 16 bytes.
     #[prost(bytes = "bytes", tag = "2")]
     pub person: ::prost::bytes::Bytes,
+    /// If there are any, these are ended, and none is claimed. At most 1,000.
+    #[prost(message, repeated, tag = "3")]
+    pub end: ::prost::alloc::vec::Vec<ClaimedReminder>,
 }
 impl ::prost::Name for ClaimRemindersRequest {
     const NAME: &'static str = "ClaimRemindersRequest";
@@ -7597,8 +7600,31 @@ impl ::prost::Name for ClaimRemindersRequest {
         "/hansard.cluster.v1.ClaimRemindersRequest".into()
     }
 }
-/// See ClaimReminders.
+/// A reminder that a worker has claimed.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ClaimedReminder {
+    /// The message's room, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub room: ::prost::bytes::Bytes,
+    /// The message's seq.
+    #[prost(uint64, tag = "2")]
+    pub seq: u64,
+    /// The time that the person has chosen, microseconds UTC.
+    #[prost(int64, tag = "3")]
+    pub remind_us: i64,
+}
+impl ::prost::Name for ClaimedReminder {
+    const NAME: &'static str = "ClaimedReminder";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ClaimedReminder".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ClaimedReminder".into()
+    }
+}
+/// See ClaimReminders.
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct ClaimRemindersResponse {
     /// Whether the answerer leads the shard.
     #[prost(bool, tag = "1")]
@@ -7606,9 +7632,9 @@ pub struct ClaimRemindersResponse {
     /// Otherwise who leads it; 0 if nobody is known.
     #[prost(uint64, tag = "2")]
     pub leader: u64,
-    /// When those were due that this call has claimed, microseconds UTC.
-    #[prost(int64, repeated, tag = "3")]
-    pub due_us: ::prost::alloc::vec::Vec<i64>,
+    /// Those that this call has claimed.
+    #[prost(message, repeated, tag = "3")]
+    pub claimed: ::prost::alloc::vec::Vec<ClaimedReminder>,
 }
 impl ::prost::Name for ClaimRemindersResponse {
     const NAME: &'static str = "ClaimRemindersResponse";
@@ -8690,7 +8716,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Who has a reminder of a saved message in a shard that is due, and that no worker has claimed.
+        /// Who has a reminder of a saved message in a shard that is due, and that no worker holds.
         pub async fn list_reminded(
             &mut self,
             request: impl tonic::IntoRequest<super::ListRemindedRequest>,
@@ -8717,7 +8743,7 @@ pub mod record_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
-        /// Claims a person's due reminders in a shard, before they are sent: of two workers one gets each.
+        /// Claims a person's due reminders in a shard for ten minutes, before they are sent: of two workers one gets each. Or ends them, once they are.
         pub async fn claim_reminders(
             &mut self,
             request: impl tonic::IntoRequest<super::ClaimRemindersRequest>,
@@ -9033,7 +9059,7 @@ pub mod record_service_server {
             tonic::Response<super::NoteDigestResponse>,
             tonic::Status,
         >;
-        /// Who has a reminder of a saved message in a shard that is due, and that no worker has claimed.
+        /// Who has a reminder of a saved message in a shard that is due, and that no worker holds.
         async fn list_reminded(
             &self,
             request: tonic::Request<super::ListRemindedRequest>,
@@ -9041,7 +9067,7 @@ pub mod record_service_server {
             tonic::Response<super::ListRemindedResponse>,
             tonic::Status,
         >;
-        /// Claims a person's due reminders in a shard, before they are sent: of two workers one gets each.
+        /// Claims a person's due reminders in a shard for ten minutes, before they are sent: of two workers one gets each. Or ends them, once they are.
         async fn claim_reminders(
             &self,
             request: tonic::Request<super::ClaimRemindersRequest>,

@@ -1,4 +1,6 @@
 //! Sends the reminders that people have set for saved messages. An e-mail names neither the message nor its room.
+//!
+//! A worker claims a reminder for some minutes and ends it once the mail server has it, so it keeps nothing itself.
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -7,37 +9,23 @@ use std::time::Duration;
 use hansard_domain::ShardId;
 use hansard_domain::limits::MAX_PAGE;
 use hansard_proto::cluster::v1 as wire;
-use lettre::Message;
 
 use crate::addressee::Addressee;
 use crate::config::DigestError;
 use crate::letter::compose_reminder;
 use crate::mailer::SendOutcome;
-use crate::rounds::{AGAIN_US, Digest, TRIES};
+use crate::rounds::Digest;
 
 /// How late a reminder comes at most while all is well.
 const EVERY: Duration = Duration::from_secs(20);
 /// A reminder that has been due for longer is not sent any more, as when the worker is set up late; microseconds.
 const STALE_US: i64 = 24 * 3_600 * 1_000_000;
-/// E-mails that are kept for another try; more are lost.
-const DEFERRED: usize = 10_000;
-
-/// An e-mail whose reminders are claimed.
-struct Outgoing {
-    letter: Message,
-    tries: u32,
-    not_before_us: i64,
-}
 
 impl Digest {
     /// Sends reminders as they become due, for ever.
     pub(crate) async fn reminders(&self) -> Infallible {
-        let mut deferred: Vec<Outgoing> = Vec::new();
         loop {
-            for outgoing in std::mem::take(&mut deferred) {
-                self.hand_over(outgoing, &mut deferred).await;
-            }
-            if let Err(error) = self.remind(&mut deferred).await {
+            if let Err(error) = self.remind().await {
                 tracing::warn!(%error, "reminders wait");
             }
             tokio::time::sleep(EVERY.min(self.config.every)).await;
@@ -45,7 +33,7 @@ impl Digest {
     }
 
     /// Sends one e-mail to each person for all their reminders that are due.
-    async fn remind(&self, deferred: &mut Vec<Outgoing>) -> Result<(), DigestError> {
+    async fn remind(&self) -> Result<(), DigestError> {
         let mut shards_of: BTreeMap<bytes::Bytes, Vec<ShardId>> = BTreeMap::new();
         for shard in self.record.shards().await?.into_iter().filter(|shard| *shard != ShardId::META) {
             // A shard without a leader holds up only its own reminders.
@@ -60,53 +48,36 @@ impl Digest {
                 let (Some(shards), Some(who)) = (shards_of.get(&person.person), Addressee::read(person)) else {
                     continue;
                 };
-                // A claim is final, so a server that is away is found out before.
-                if let Err(error) = self.mailer.check().await {
-                    self.counters.failed.inc();
-                    return Err(error);
-                }
-                let count = self.claim(&who, shards).await;
-                let link = format!("{}/saved", self.config.link.trim_end_matches('/'));
-                let letter = compose_reminder(&self.from, &who, count, &link).filter(|_| count > 0 && !who.wish.off);
-                if let Some(letter) = letter {
-                    self.hand_over(Outgoing { letter, tries: 0, not_before_us: 0 }, deferred).await;
-                }
+                self.remind_one(&who, shards).await?;
             }
         }
         Ok(())
     }
 
-    /// Claims a person's due reminders, and counts those that are worth an e-mail.
-    async fn claim(&self, who: &Addressee, shards: &[ShardId]) -> usize {
-        let (mut count, since_us) = (0, self.clock.now_us() - STALE_US);
+    async fn remind_one(&self, who: &Addressee, shards: &[ShardId]) -> Result<(), DigestError> {
+        // A server that is away is found out first, so that the reminders go as soon as it is back.
+        if let Err(error) = self.mailer.check().await {
+            self.counters.failed.inc();
+            return Err(error);
+        }
+        let mut claims = Vec::new();
         for shard in shards {
-            match self.record.claim_reminders(*shard, who.person).await {
-                Ok(due_us) => count += due_us.into_iter().filter(|due_us| *due_us > since_us).count(),
-                Err(error) => tracing::warn!(%error, %shard, "the reminders of a shard wait"),
+            claims.push((*shard, self.record.claim_reminders(*shard, who.person, Vec::new()).await?));
+        }
+        let since_us = self.clock.now_us() - STALE_US;
+        let count = claims.iter().flat_map(|(_, claimed)| claimed).filter(|of| of.remind_us > since_us).count();
+        let link = format!("{}/saved", self.config.link.trim_end_matches('/'));
+        if let Some(letter) = compose_reminder(&self.from, who, count, &link).filter(|_| count > 0 && !who.wish.off) {
+            if let SendOutcome::NotTaken(why) | SendOutcome::Unknown(why) = self.mailer.send(letter).await {
+                self.counters.failed.inc();
+                tracing::warn!(person = %who.person, why, "a reminder did not go out, and is tried again");
+                return Ok(());
             }
+            self.counters.sent.inc();
         }
-        count
-    }
-
-    /// Hands an e-mail to the server if its time has come, and keeps it while the server puts it off.
-    async fn hand_over(&self, outgoing: Outgoing, deferred: &mut Vec<Outgoing>) {
-        let now_us = self.clock.now_us();
-        if outgoing.not_before_us > now_us {
-            return deferred.push(outgoing);
+        for (shard, claimed) in claims.into_iter().filter(|(_, claimed)| !claimed.is_empty()) {
+            self.record.claim_reminders(shard, who.person, claimed).await?;
         }
-        let (why, may_retry) = match self.mailer.send(outgoing.letter.clone()).await {
-            SendOutcome::Yes => {
-                self.counters.sent.inc();
-                return;
-            }
-            SendOutcome::NotTaken(why) => (why, true),
-            SendOutcome::Unknown(why) => (why, false),
-        };
-        self.counters.failed.inc();
-        let tries = outgoing.tries + 1;
-        tracing::warn!(why, tries, "the mail server did not take a reminder");
-        if may_retry && tries < TRIES && deferred.len() < DEFERRED {
-            deferred.push(Outgoing { tries, not_before_us: now_us + AGAIN_US, ..outgoing });
-        }
+        Ok(())
     }
 }

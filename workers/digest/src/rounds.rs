@@ -24,9 +24,9 @@ use crate::mailer::{Mailer, SendOutcome};
 /// People about whom a shard is asked at once: each takes some reads of rows.
 const AT_ONCE: usize = 100;
 /// How often somebody's letter is tried again that the server does not take now.
-pub(crate) const TRIES: u32 = 8;
+const TRIES: u32 = 8;
 /// Between two such tries, microseconds: servers that put strangers off let them in after some minutes.
-pub(crate) const AGAIN_US: i64 = 10 * 60 * 1_000_000;
+const AGAIN_US: i64 = 10 * 60 * 1_000_000;
 
 /// Links for other passwords that wait: more than operators can ask for in a while.
 const RESETS: usize = 1_000;

@@ -233,18 +233,23 @@ impl Record {
         told.await
     }
 
-    /// Claims a person's due reminders in a shard, and returns when those were due that no other worker has claimed.
+    /// Claims a person's due reminders in a shard, and returns those that no other worker holds; or ends those in `end`.
     ///
     /// # Errors
     /// As [`Record::shards`]; then they may be claimed or not.
-    pub async fn claim_reminders(&self, shard: ShardId, person: PersonId) -> Result<Vec<i64>, RecordError> {
+    pub async fn claim_reminders(
+        &self,
+        shard: ShardId,
+        person: PersonId,
+        end: Vec<wire::ClaimedReminder>,
+    ) -> Result<Vec<wire::ClaimedReminder>, RecordError> {
         let (id, person) = (hansard_proto::convert::bytes(shard), hansard_proto::convert::bytes(person));
-        let request = wire::ClaimRemindersRequest { shard: id, person };
+        let request = wire::ClaimRemindersRequest { shard: id, person, end };
         let told = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {
                 let told = client.claim_reminders(request).await?.into_inner();
-                Ok(if told.done { Ok(told.due_us) } else { Err(told.leader) })
+                Ok(if told.done { Ok(told.claimed) } else { Err(told.leader) })
             }
         });
         told.await
