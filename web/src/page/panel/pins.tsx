@@ -1,8 +1,9 @@
 import { useSignalEffect } from '@preact/signals';
-import { PinOff } from 'lucide';
+import { Paperclip, PinOff } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ListPinsResponseJson } from '../../gen/hansard/v1/message_pb.ts';
+import { saidWith } from '../../model/files.ts';
 import { dayAndTimeOf } from '../../model/time.ts';
 import type { EventJson } from '../../shared/news.ts';
 import { tell } from '../room/actions.ts';
@@ -68,7 +69,8 @@ function follow({ target, currentTarget }: MouseEvent): void {
 
 /** A message out of its place, which leads there. */
 export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode {
-  const { room, seq, sender = '', text = '', time = '' } = event;
+  const { room, seq, sender = '', text = '', time = '', files = [] } = event;
+  const said = saidWith(text, files);
   return (
     // biome-ignore lint/a11y/useKeyWithClickEvents: its first link does the same
     <li class={isNew ? 'new' : undefined} onClick={follow}>
@@ -83,7 +85,13 @@ export function Excerpt({ event, where, isNew, children }: ExcerptProps): VNode 
         </span>
       </a>
       <div class="text">
-        {text ? <Text text={text} mentions={mentionedIn(event)} /> : <p class="deleted">{t('deleted')}</p>}
+        {said && <Text text={said} mentions={mentionedIn(event)} />}
+        {files.map(({ name }, at) => (
+          <p key={at}>
+            <Icon of={Paperclip} size={14} /> {name}
+          </p>
+        ))}
+        {!said && !files.length && <p class="deleted">{t('deleted')}</p>}
       </div>
       {children}
     </li>
