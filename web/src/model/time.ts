@@ -75,7 +75,7 @@ export function dayNumber(time: number): number {
   return Math.floor(Date.UTC(date.getFullYear(), date.getMonth(), date.getDate()) / DAY_MS);
 }
 
-/** Today, yesterday, or the day with its name; older ones with their year. */
+/** Today, yesterday, or the day with its name; older ones, and those of a coming year, with their year. */
 export function dayOf(time: number, now = clusterNow()): string {
   return capital(dayWithin(time, now));
 }
@@ -86,7 +86,8 @@ export function dayWithin(time: number, now = clusterNow()): string {
   const ago = dayNumber(now) - dayNumber(time);
   if (ago === 0 || ago === 1) return relative.format(-ago, 'day');
   const { day, dayAndYear } = formats();
-  return (ago < 300 ? day : dayAndYear).format(time);
+  const isComingYear = new Date(time).getFullYear() > new Date(now).getFullYear();
+  return (ago < 300 && !isComingYear ? day : dayAndYear).format(time);
 }
 
 /** The same for a day as the cluster counts them, from midnight to midnight in UTC. */
