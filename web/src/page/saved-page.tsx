@@ -21,6 +21,7 @@ import {
   savedFault,
   unsave,
 } from './saved.ts';
+import { account } from './server.ts';
 import { roomOf, rooms } from './session.ts';
 import { localValue } from './status-menu.tsx';
 import { Dialog } from './ui/dialog.tsx';
@@ -127,6 +128,7 @@ function usualTimes(): [word: string, time: Date][] {
 export function RemindDialog({ place }: { place: Place }): VNode {
   const [fault, setFault] = useState('');
   const [isBusy, setBusy] = useState(false);
+  const { person, digest } = account.value;
   const [suggested] = useState(() => {
     const set = savedAt(place)?.remindAt ?? 0;
     return localValue(new Date(set > clusterNow() ? set : clusterNow() + HOUR_MS).toISOString());
@@ -170,6 +172,10 @@ export function RemindDialog({ place }: { place: Place }): VNode {
           {t('other-time')}
           <input type="datetime-local" name="time" max="9999-12-30T00:00" defaultValue={suggested} />
         </label>
+        <small>
+          {t('times-in-zone', { zone: new Intl.DateTimeFormat().resolvedOptions().timeZone.replaceAll('_', ' ') })}{' '}
+          {person && (person.email && !digest?.off ? t('reminder-mail', { email: person.email }) : t('reminder-no-mail'))}
+        </small>
         {fault && (
           <p class="fault" role="alert">
             {fault}

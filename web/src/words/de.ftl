@@ -237,6 +237,9 @@ this-evening = Heute Abend
 tomorrow = Morgen
 next-monday = Nächsten Montag
 other-time = Oder wählen Sie Datum und Uhrzeit
+times-in-zone = Zeitzone: { $zone }.
+reminder-mail = Sie erhalten auch eine E-Mail an { $email }, wenn Ihre Firma E-Mails versendet.
+reminder-no-mail = Sie erhalten keine E-Mail.
 time-missing = Geben Sie Datum und Uhrzeit an.
 time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
 

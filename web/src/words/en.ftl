@@ -237,6 +237,9 @@ this-evening = This evening
 tomorrow = Tomorrow
 next-monday = Next Monday
 other-time = Or choose a date and time
+times-in-zone = Time zone: { $zone }.
+reminder-mail = An e-mail goes to { $email } too, if your company sends e-mails.
+reminder-no-mail = No e-mail will come.
 time-missing = Enter a date and a time.
 time-past = That time has passed. Choose one in the future.
 
