@@ -466,6 +466,7 @@ language-auto = Wie der Browser
 notifications = Benachrichtigungen
 notify = Neue Nachrichten melden
 notify-text = Durch Ihren Browser, solange Hansard in einem Tab offen ist.
+emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
 notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
 quiet-hours = Nicht zu diesen Zeiten
 from = Von

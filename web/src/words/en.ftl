@@ -468,6 +468,7 @@ language-auto = Like the browser
 notifications = Notifications
 notify = Tell me of new messages
 notify-text = By your browser, while Hansard is open in some tab.
+emails-on = E-mails: reminders, and what waits while I am away
 notify-refused = Your browser refuses notifications from here. Allow them in its settings first.
 quiet-hours = Not at these times
 from = From

@@ -1,10 +1,11 @@
 import type { VNode } from 'preact';
 import { canNotify } from '../notify.ts';
-import { hasAccounts } from '../server.ts';
+import { account, hasAccounts } from '../server.ts';
 import { Page } from '../ui/page.tsx';
 import { t } from '../words.ts';
 import { Bots } from './bots.tsx';
 import { Credentials } from './credentials.tsx';
+import { Emails } from './emails.tsx';
 import { Look, Notifications } from './look.tsx';
 import { Profile } from './profile.tsx';
 
@@ -15,6 +16,7 @@ export function Settings(): VNode {
         {hasAccounts.value && <Profile />}
         <Look />
         {canNotify && <Notifications />}
+        {account.value.person?.email && <Emails />}
         {hasAccounts.value && (
           <>
             <Credentials />
