@@ -174,7 +174,8 @@ export function RemindDialog({ place }: { place: Place }): VNode {
         </label>
         <small>
           {t('times-in-zone', { zone: new Intl.DateTimeFormat().resolvedOptions().timeZone.replaceAll('_', ' ') })}{' '}
-          {person && (person.email && !digest?.off ? t('reminder-mail', { email: person.email }) : t('reminder-no-mail'))}
+          {person &&
+            (person.email && !digest?.off ? t('reminder-mail', { email: person.email }) : t('reminder-no-mail'))}
         </small>
         {fault && (
           <p class="fault" role="alert">
