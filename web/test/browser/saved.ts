@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Locator, Page } from 'playwright-core';
 import type { Cluster } from './cluster.ts';
+import { provision } from './directory.ts';
 import { catchNotifications } from './notifications.ts';
-import { canMention, hears, type People, PHONE } from './people.ts';
+import { canMention, hears, type People, PHONE, write } from './people.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -71,12 +72,13 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
 
     await button(phone, 'Change reminder').tap();
     const time = phone.getByLabel('Or choose a date and time');
+    await phone.getByText('Time zone: Europe/Berlin. No e-mail will come.').waitFor();
     await time.fill('2020-01-01T09:00');
     await button(phone, 'Remind me').tap();
     await phone.getByRole('alert').getByText('That time has passed').waitFor();
     await time.fill('2099-07-01T09:30');
     await button(phone, 'Remind me').tap();
-    await desk.locator('.saved-mark', { hasText: /1 July.*9:30/ }).waitFor();
+    await desk.locator('.saved-mark', { hasText: /1 July 2099.*9:30/ }).waitFor();
     const { messages } = await cluster.call<{ messages: { remindAt: string }[] }>('sina', 'MessageService/ListSaved');
     assert.equal(Date.parse(messages[0]?.remindAt ?? ''), Date.parse('2099-07-01T07:30:00Z'), 'the time is local');
 
@@ -92,6 +94,49 @@ export function saved(world: () => { cluster: Cluster; people: People }): void {
     await phone.getByRole('menuitem', { name: 'Save for later' }).tap();
     await phone.locator('.saved-mark').waitFor();
     await phone.context().close();
+  });
+
+  test('a saved message shows its list and its file, and e-mails are switched off in the settings', async () => {
+    const { cluster, people } = world();
+    const emails = [{ value: 'mona@example.com', primary: true }];
+    await provision(cluster, 'User', { userName: 'mona', externalId: 'mona', emails });
+    const digest = { afterHours: 5, quietFrom: 60, quietUntil: 120 };
+    const room = await cluster.room('packing', ['mona']);
+    const mona = await people.sit('mona', { path: `/rooms/${room}` });
+    await button(mona, 'Attach files').waitFor();
+    const file = { name: 'route.txt', mimeType: 'text/plain', buffer: Buffer.from('North') };
+    await mona.getByLabel('Attach files').first().setInputFiles(file);
+    await mona.locator('.tray li').waitFor();
+    await write(mona, 'Take along:\n- tent\n- stove');
+    await hears(mona, 'stove');
+    const seq = await mona.locator('.message[data-seq]', { hasText: 'stove' }).getAttribute('data-seq');
+    await cluster.call('mona', 'MessageService/SaveMessage', { room, seq });
+    await link(mona).click();
+    await item(mona, 'stove').getByText('route.txt').waitFor();
+    const bullet = item(mona, 'stove').locator('li', { hasText: 'tent' });
+    assert.equal(await bullet.evaluate(one => getComputedStyle(one).borderTopWidth), '0px');
+    await button(mona, 'Remind me').click();
+    await mona.getByText('An e-mail goes to mona@example.com too').waitFor();
+
+    await mona.goto('/settings');
+    const box = mona.getByLabel('E-mails: reminders');
+    const stored = async (): Promise<{ off?: boolean }> =>
+      (await cluster.call<{ digest: object }>('mona', 'AccountService/GetAccount')).digest;
+    await box.uncheck();
+    await box.and(mona.locator('[aria-busy=false]:not(:checked)')).waitFor();
+    assert.equal((await stored()).off, true);
+    await link(mona).click();
+    await button(mona, 'Remind me').click();
+    await mona.getByText('No e-mail will come').waitFor();
+
+    await mona.goto('/settings');
+    await box.waitFor();
+    // What another client sets after the page has read the account is kept.
+    await cluster.call('mona', 'AccountService/SetDigest', { digest });
+    await box.check();
+    await box.and(mona.locator('[aria-busy=false]:checked')).waitFor();
+    assert.deepEqual(await stored(), digest);
+    await mona.context().close();
   });
 
   test('a reminder of a saved message is there on return, and one that comes due weeks later is announced', async () => {

@@ -1,34 +1,12 @@
 import assert from 'node:assert/strict';
-import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import type { Cluster } from './cluster.ts';
+import { provision } from './directory.ts';
 import { canMention, field, hears, type People, write } from './people.ts';
 
-/** A group of the company's directory, which tells of it by SCIM. */
 async function makeGroup(cluster: Cluster, name: string, members: string[]): Promise<void> {
-  const secret = randomBytes(32);
-  const secretHash = createHash('sha256').update(secret).digest('base64');
-  const expires = new Date(Date.now() + 3_600_000).toISOString();
-  await cluster.call('alice', 'AccountService/CreateToken', {
-    secretHash,
-    label: 'directory',
-    expires,
-    scopes: ['provision'],
-  });
   const people = await Promise.all(members.map(member => cluster.person(member)));
-  const answer = await fetch(`${cluster.router(0)}/scim/v2/Groups`, {
-    method: 'POST',
-    headers: {
-      authorization: `Bearer hansard_${secret.toString('base64url')}`,
-      'content-type': 'application/scim+json',
-    },
-    body: JSON.stringify({
-      schemas: ['urn:ietf:params:scim:schemas:core:2.0:Group'],
-      displayName: name,
-      members: people.map(value => ({ value })),
-    }),
-  });
-  assert.equal(answer.status, 201, await answer.text());
+  await provision(cluster, 'Group', { displayName: name, members: people.map(value => ({ value })) });
 }
 
 export function threads(world: () => { cluster: Cluster; people: People }): void {

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import { createHash, randomBytes } from 'node:crypto';
+import type { Cluster } from './cluster.ts';
+
+/** The company's directory tells of a person or a group, by SCIM. */
+export async function provision(cluster: Cluster, kind: 'User' | 'Group', fields: object): Promise<void> {
+  const secret = randomBytes(32);
+  const secretHash = createHash('sha256').update(secret).digest('base64');
+  const expires = new Date(Date.now() + 3_600_000).toISOString();
+  await cluster.call('alice', 'AccountService/CreateToken', {
+    secretHash,
+    label: 'directory',
+    expires,
+    scopes: ['provision'],
+  });
+  const answer = await fetch(`${cluster.router(0)}/scim/v2/${kind}s`, {
+    method: 'POST',
+    headers: {
+      authorization: `Bearer hansard_${secret.toString('base64url')}`,
+      'content-type': 'application/scim+json',
+    },
+    body: JSON.stringify({ schemas: [`urn:ietf:params:scim:schemas:core:2.0:${kind}`], ...fields }),
+  });
+  assert.equal(answer.status, 201, await answer.text());
+}
