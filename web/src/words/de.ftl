@@ -237,6 +237,9 @@ this-evening = Heute Abend
 tomorrow = Morgen
 next-monday = Nächsten Montag
 other-time = Oder wählen Sie Datum und Uhrzeit
+times-in-zone = Zeitzone: { $zone }.
+reminder-mail = Sie erhalten auch eine E-Mail an { $email }, wenn Ihr Unternehmen E-Mails versendet.
+reminder-no-mail = Sie erhalten keine E-Mail.
 time-missing = Geben Sie Datum und Uhrzeit an.
 time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
 
@@ -463,6 +466,7 @@ language-auto = Wie der Browser
 notifications = Benachrichtigungen
 notify = Neue Nachrichten melden
 notify-text = Durch Ihren Browser, solange Hansard in einem Tab offen ist.
+emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
 notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
 quiet-hours = Nicht zu diesen Zeiten
 from = Von
