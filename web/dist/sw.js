@@ -1,6 +1,6 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
-const CACHE = 'hansard-' + "e34407695425";
-const FILES = ["/","/icon.svg","/assets/common-BDThK72S.js","/assets/common-CWTfUVjx.js","/assets/files-MqgbVpsn.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-XWZ5OtTD.js","/assets/opening-BpLE7Fx2.css","/assets/words-de-CXq22AXl.js","/assets/words-en-8-y_VxCk.js","/assets/worker-BlThR-X3.js"];
+const CACHE = 'hansard-' + "d23b83b2fe66";
+const FILES = ["/","/icon.svg","/assets/common-B3dunyt6.js","/assets/common-BkWZlSsK.js","/assets/files-B_WxGfgr.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-XjTMDox5.js","/assets/opening-CJpkOWLp.css","/assets/words-de-M04AHiv-.js","/assets/words-en-K8GXxxlq.js","/assets/worker-BlThR-X3.js"];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };

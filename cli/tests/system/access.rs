@@ -88,6 +88,8 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/PinMessage", r#"{"room":"ROOM","targetSeq":"SEQ"}"#),
     ("MessageService/ListPins", r#"{"room":"ROOM"}"#),
     ("MessageService/ListMentions", r#"{}"#),
+    ("MessageService/SaveMessage", r#"{"room":"ROOM","seq":"SEQ"}"#),
+    ("MessageService/ListSaved", r#"{}"#),
     ("OperatorService/CutPerson", r#"{"person":"BOB","reason":"x"}"#),
     ("OperatorService/ReadmitPerson", r#"{"person":"BOB"}"#),
     ("OperatorService/ListSent", r#"{"person":"BOB","since":"TODAY"}"#),
@@ -152,6 +154,7 @@ member, ListHistory: text reply later-text later-reply later-edit later-reaction
 member, ListThread: text reply later-reply later-reaction
 member, ListPins: text
 member, ListMentions: id later-text
+member, ListSaved: id text
 member, GetRoom: name later-topic
 member, ListRooms: id name later-topic
 member, SearchMessages: id text reply later-text later-reply later-edit
@@ -161,6 +164,7 @@ operator, ListDeeds: id
 operator, ListRetention: id
 removed, ListHistory: text reply
 removed, ListThread: text reply
+removed, ListSaved: id
 left, ListHistory: text reply
 left, ListThread: text reply
 ";
@@ -233,6 +237,9 @@ async fn every_method_says_who_learns_what() {
         |text: &str| ann.ok("MessageService/SendMessage", json!({"room": room, "text": text, "threadSeq": seq}));
     reply("bird plover");
     ann.ok("MessageService/PinMessage", json!({"room": room, "targetSeq": seq}));
+    for who in [&bob, &carl, &leas_bot] {
+        who.ok("MessageService/SaveMessage", json!({"room": room, "seq": seq}));
+    }
     ann.ok("RoomService/RemoveMember", json!({"room": room, "person": carl.id}));
     dora.ok("RoomService/LeaveRoom", json!({"room": room}));
     for gone in [&sue, &lea] {

@@ -96,6 +96,7 @@ pub(super) async fn set_digest(cx: &Cx<'_>, asked: v1::SetDigestRequest) -> Resu
     }
     let changes = Attributes::default().with(Attribute::Digest, wish.to_text());
     cx.change(request, &AccountAction::ChangeAccount { person: cx.who.person, revision: 0, changes }).await?;
+    cx.changed(v1::OwnState::Settings, None);
     Ok(v1::SetDigestResponse {})
 }
 

@@ -1,0 +1,518 @@
+var e=`## Überall
+yes = Ja
+no = Nein
+close = Schließen
+cancel = Abbrechen
+back = Zurück
+loading = Lädt
+part-missing = Dieser Teil ließ sich nicht laden
+part-missing-text = Vielleicht gibt es inzwischen eine neuere Version von Hansard, oder keine Verbindung. Was Sie gerade schreiben, bleibt erhalten.
+reload = Neu laden
+new-release = Es gibt eine neuere Version von Hansard.
+open = Öffnen
+create = Anlegen
+add = Hinzufügen
+join = Beitreten
+more = Mehr
+try-again = Noch einmal
+nothing-found = Nichts gefunden
+offline =
+    { $waiting ->
+        [0] Keine Verbindung. Wir versuchen es weiter; Sie können weiterschreiben.
+        [one] Keine Verbindung. Eine Nachricht wartet und wird noch gesendet.
+       *[other] Keine Verbindung. { $waiting } Nachrichten warten und werden noch gesendet.
+    }
+
+## Räume
+favourites = Favoriten
+favourite = Favorit: steht in Ihrer Liste vorn
+more-unread = Mehr Ungelesenes
+ask-notify = Soll Ihr Browser neue Nachrichten melden?
+alone = Hier ist noch niemand sonst.
+invite-people = Leute einladen
+invited = { $name } ist jetzt in diesem Raum
+room-not-kept = Dieser Browser hat diesen Raum nicht aufbewahrt. Er öffnet sich, sobald es eine Verbindung gibt.
+rooms = Räume
+direct = Direktnachrichten
+jump = Springen zu …
+search-or-jump = Suchen, springen …
+add-room = Raum hinzufügen
+browse = Raum finden
+create-room = Neuer Raum
+write-somebody = Jemandem schreiben
+unread = ungelesen
+draft = Entwurf
+something-not-sent = Eine Nachricht wurde nicht gesendet
+your-rooms = Ihre Räume
+other-rooms = Räume zum Beitreten
+people = Personen
+pages = Mehr
+filter-rooms = Nach Name oder Thema filtern
+invited-back = Sie sind wieder eingeladen
+no-public-rooms = Es gibt noch keine öffentlichen Räume.
+welcome = Willkommen
+welcome-text = In Räumen sprechen alle miteinander, die zu einem Team oder einer Sache gehören, und zu zweit direkt. Sie sind noch in keinem Raum: Finden Sie einen, oder schreiben Sie jemandem.
+welcome-keys = { $jump } springt zu jedem Raum und jeder Person. { $keys } zeigt alle Tasten.
+no-room = Diesen Raum gibt es nicht
+no-room-text = Es gibt ihn nicht, oder er steht Ihnen nicht offen.
+past-room = Sie sind nicht mehr in diesem Raum. Was Sie gelesen hatten, bleibt hier.
+to-rooms = Zu Ihren Räumen
+cannot-show = Das lässt sich nicht anzeigen
+
+room-name = Name
+topic = Thema
+topic-hint = Worum es geht
+who-may-join = Wer beitreten darf
+public = Alle
+public-text = Alle in der Firma finden den Raum und lesen alles darin.
+private = Auf Einladung
+private-text = Nur Mitglieder kennen ihn. Sie sehen, was ab dann gesagt wird.
+
+## In einem Raum
+about = Über diesen Raum
+details = { $members ->
+        [one] Ein Mitglied
+       *[other] { $members } Mitglieder
+    }
+members = { $members ->
+        [one] Ein Mitglied
+       *[other] { $members } Mitglieder
+    }
+invite = Einladen
+leave = Raum verlassen
+find-person = Jemanden beim Namen finden
+more-people = Mehr anzeigen
+change-role = Ändern, was { $name } darf
+role = { $role ->
+        [ROLE_OWNER] Leitung
+        [ROLE_GUEST] Gast
+       *[other] Mitglied
+    }
+make = { $role ->
+        [ROLE_OWNER] Leitung geben
+        [ROLE_GUEST] Zum Gast machen
+       *[other] Zum Mitglied machen
+    }
+remove = Aus dem Raum entfernen
+to-newest = Zum Neuesten
+new-messages = Neu
+came-new = { $messages } neue Nachrichten
+typing = { $people ->
+        [one] { $first } schreibt …
+        [2] { $first } und { $second } schreiben …
+       *[other] Mehrere schreiben …
+    }
+closed-note = Dieser Raum ist geschlossen. Er lässt sich lesen, nimmt aber nichts mehr auf.
+
+## Nachrichten
+reacted = { $others ->
+        [0] { $names }
+       *[other] { $known ->
+            [0] { $others ->
+                [one] Eine Person
+               *[other] { $others } Personen
+            }
+           *[other] { $names } und { $others ->
+                [one] eine weitere Person
+               *[other] { $others } weitere
+            }
+        }
+    }
+automatic = automatische Antwort
+format = Formatieren
+bold = Fett
+italic = Kursiv
+code = Code
+list = Liste
+quote = Zitat
+keys = Tastatur
+ctrl = Strg
+key-rooms = Zum Raum darüber oder darunter
+key-unread = Zum nächsten Raum mit Ungelesenem
+key-line = Neue Zeile
+key-edit = Im leeren Feld: die eigene neueste Nachricht ändern
+key-messages = Vom Text zu den Nachrichten; ↑ und ↓ gehen durch sie
+key-parts = In einer Nachricht: ihre Links, Dateien, Reaktionen und Antworten
+key-complete = Namen und Emoji
+write-to = Nachricht an { $room }
+send = Senden
+emoji = Emoji
+find-emoji = Emoji finden
+react = Reagieren
+react-with = Mit { $emoji } reagieren
+reactions = Reaktionen
+tools = Was Sie mit dieser Nachricht tun können
+edit = Bearbeiten
+editing = Sie bearbeiten eine Nachricht
+edited = bearbeitet
+written-at = geschrieben um { $time }
+versions = Änderungen
+version-now = Jetzt
+version-earlier = Früher
+version-first = Zuerst
+copy-link = Link kopieren
+link-copied = Link kopiert
+delete = Löschen
+delete-title = Diese Nachricht löschen?
+delete-text = Niemand im Raum sieht sie dann noch. Im Protokoll der Firma bleibt sie.
+deleted = Diese Nachricht wurde gelöscht.
+waiting = Wartet auf das Senden
+not-sent = Nicht gesendet. { $why }
+held = Jemand sieht sich das an, bevor es gesendet wird. Es erscheint hier, sobald es freigegeben ist.
+held-hide = Ausblenden
+confirm-why = Die Regeln Ihres Unternehmens bitten Sie um einen zweiten Blick.
+confirm = Trotzdem senden?
+go-on-title = Trotzdem weiter?
+go-on = Weiter
+send-all-the-same = Senden
+change = Ändern
+discard = Verwerfen
+too-long = { $over ->
+        [one] Das ist ein Zeichen zu lang.
+       *[other] Das ist etwa { $over } Zeichen zu lang.
+    }
+not-kept = Ihr Browser kann nichts aufbewahren, vielleicht weil die Festplatte voll ist. Diese Nachricht geht hinaus, sobald es eine Verbindung gibt: Lassen Sie diese Seite bis dahin offen.
+
+## Dateien
+attach = Dateien anhängen
+take-picture = Foto aufnehmen
+choose-files = Dateien wählen
+drop-here = Dateien hier ablegen, um sie anzuhängen
+files-in-the-way = Eine Datei lässt sich nicht senden. Entfernen Sie sie zuerst.
+
+## Threads, Erwähnungen und Angeheftetes
+thread = Thread
+reply = Antworten
+reply-in-thread = In einem Thread antworten
+in-thread = In einem Thread
+replies = { $replies ->
+        [one] Eine Antwort
+       *[other] { $replies } Antworten
+    }
+mentions = Erwähnungen
+no-mentions = Noch hat Sie niemand erwähnt
+no-mentions-text = Was jemand in einem Raum an @Sie richtet, steht hier.
+completions = Vorschläge
+everybody-here = Alle in diesem Raum
+pins = Angeheftete Nachrichten
+pin = Für alle anheften
+unpin = Nicht mehr anheften
+no-pins = Nichts ist angeheftet
+no-pins-text = Was alle im Raum wiederfinden sollen, lässt sich im Menü einer Nachricht anheften.
+show-in-room = Im Raum zeigen
+older = Ältere
+notify-of = Benachrichtigen über
+notify-choice = { $notify ->
+        [ROOM_NOTIFY_ALL] Jede Nachricht
+        [ROOM_NOTIFY_NOTHING] Nichts
+       *[other] Erwähnungen
+    }
+event-pinned = { $who } hat eine Nachricht angeheftet
+event-unpinned = { $who } hat eine Nachricht abgelöst
+
+## Gemerktes
+saved-messages = Gemerkt
+save-for-later = Merken
+saved-for-later = Nachricht gemerkt
+unsave = Nicht mehr merken
+unsaved = Nicht mehr gemerkt
+no-saved = Nichts ist gemerkt
+no-saved-text = Wählen Sie im Menü einer Nachricht „Merken“ oder „Erinnern …“, dann steht sie hier. Nur Sie sehen diese Liste.
+saved-gone = Diese Nachricht ist nicht mehr verfügbar.
+saved-unread = Ihre gemerkten Nachrichten ließen sich nicht laden
+remind = Erinnern
+remind-me = Erinnern …
+reminder = Erinnerung
+reminder-at = Erinnerung: { $time }
+change-reminder = Erinnerung ändern
+clear-reminder = Erinnerung löschen
+due = fällig
+due-since = Fällig: { $time }
+reminders-due = { $due ->
+        [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gemerkt“.
+       *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gemerkt“.
+    }
+in-an-hour = In einer Stunde
+this-evening = Heute Abend
+tomorrow = Morgen
+next-monday = Nächsten Montag
+other-time = Oder wählen Sie Datum und Uhrzeit
+times-in-zone = Zeitzone: { $zone }.
+reminder-mail = Sie erhalten auch eine E-Mail an { $email }, wenn Ihr Unternehmen E-Mails versendet.
+reminder-no-mail = Sie erhalten keine E-Mail.
+time-missing = Geben Sie Datum und Uhrzeit an.
+time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
+
+## Suche
+search = Suche
+search-label = Nachrichten durchsuchen
+search-here = In diesem Raum suchen
+search-for = Nachrichten mit „{ $words }“ suchen
+messages = Nachrichten
+found = Was gefunden wurde
+so-many-found = { $hits ->
+        [one] Eine Nachricht gefunden.
+       *[other] { $hits } Nachrichten gefunden.
+    }
+more-found = Mehr zeigen
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
+searched-until = Durchsucht ist alles, was bis { $time } gesagt wurde.
+searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
+search-silent = Die Suche antwortet nicht
+search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.
+cannot-search = Danach lässt sich nicht suchen
+back-to-found = Zurück zu den Treffern
+said-by = Von
+said-in = In
+said-when = Wann
+mentions-me = Erwähnt mich
+me = mir
+from-person = Von { $name }
+in-room = In { $name }
+span = { $open ->
+        [end] Seit { $since }
+        [begin] Bis { $until }
+       *[no] { $since } – { $until }
+    }
+last-days = { $days ->
+        [one] Heute
+       *[other] Letzte { $days } Tage
+    }
+take-filter = Diesen Filter entfernen
+find-room = Raum nach Namen finden
+order = Reihenfolge
+newest-first = Neueste zuerst
+best-first = Beste Treffer zuerst
+direct-talk = Direktnachricht
+direct-with = Direktnachricht an { $name }
+search-help = Was Sie außer Wörtern schreiben können
+search-sign = { $at ->
+        [0] diese Wörter, eines nach dem anderen
+        [1] Wörter, die so beginnen
+        [2] gesagt von Ann, oder von Ihnen: from:me
+        [3] gesagt in diesem Raum
+        [4] ab diesem Tag; auch before: und on:
+       *[5] was Sie erwähnt
+    }
+
+## Was geschah
+system = Jemand
+event-room-created = { $direct ->
+        [yes] { $who } hat dieses Gespräch begonnen
+       *[no] { $who } hat den Raum { $name } angelegt
+    }
+event-joined = { $who } ist beigetreten
+event-left = { $who } ist gegangen
+event-invited = { $who } hat { $whom } hinzugefügt
+event-removed = { $who } hat { $whom } entfernt
+event-parted = Die Regeln Ihres Unternehmens haben { $whom } aus diesem Raum genommen
+event-role = { $role ->
+        [ROLE_OWNER] { $who } hat { $whom } die Leitung gegeben
+        [ROLE_GUEST] { $who } hat { $whom } zum Gast gemacht
+       *[other] { $who } hat { $whom } zum Mitglied gemacht
+    }
+event-owner-named = Die Verwaltung hat { $whom } die Leitung gegeben
+event-topic = { $named ->
+        [no] { $who } hat das Thema entfernt
+       *[yes] { $who } hat das Thema gesetzt: { $topic }
+    }
+event-closed = Die Verwaltung hat diesen Raum geschlossen
+event-erased = { $gone ->
+        [one] { $who } hat eine Nachricht auf Verlangen endgültig gelöscht: { $why }
+       *[other] { $who } hat { $gone } Nachrichten auf Verlangen endgültig gelöscht: { $why }
+    }
+event-file-released = { $who } hat eine Datei geöffnet, die nicht auf Viren geprüft werden konnte: { $why }
+event-expired = Nachrichten wurden endgültig gelöscht, weil ihre Aufbewahrungsfrist abgelaufen ist
+event-gap = { $gap ->
+        [GAP_REASON_BEFORE_MEMBERSHIP] Sie sehen, was seit Ihrem Beitritt gesagt wurde
+        [GAP_REASON_RETENTION] Ältere Nachrichten werden nicht mehr aufbewahrt
+        [GAP_REASON_ERASED] Was hier stand, wurde auf Verlangen endgültig gelöscht
+       *[other] Manche Nachrichten sind nicht mehr da
+    }
+event-other = { $who }: { $kind }
+
+## Personen
+available = Erreichbar
+busy = Beschäftigt
+away = Abwesend
+own-menu = { $name }: Status und Einstellungen
+sign-out = Abmelden
+
+## Anmelden
+user-name-to-be = Name oder E-Mail, womit Sie sich anmelden werden
+password-forgotten = Passwort vergessen? Fragen Sie, wer Hansard in Ihrer Firma betreibt.
+sign-in-to = Bei { $company } anmelden
+sign-in = Anmelden
+continue-with = Weiter mit { $provider }
+continue-as = Weiter als { $name }
+demo = Das ist eine Vorführung auf einem Rechner. Wer möchten Sie sein?
+user-name = Name oder E-Mail
+password = Passwort
+session-ended = Ihre Sitzung ist beendet. Was Sie geschrieben haben, ist aufbewahrt.
+sign-in-failed = Das hat nicht geklappt. Versuchen Sie es noch einmal.
+no-way-in = Hier kann sich noch niemand anmelden: Die Verwaltung muss erst einen Weg wählen.
+no-network = Keine Verbindung
+no-network-text = Hansard ist nicht erreichbar. Was Sie geschrieben haben, ist in diesem Browser aufbewahrt.
+
+## Wer mit wem sprechen darf
+contacts-wait = { $asks ->
+        [one] Ein Kontakt wartet auf Ihre Zustimmung
+       *[other] { $asks } Kontakte warten auf Ihre Zustimmung
+    }
+outside = In diesem Raum sind Personen eines anderen Unternehmens.
+outsider = Extern
+contacts = Kontakte
+kept-apart = Mit { $name } können Sie nicht sprechen
+apart-in-room = { $name } kann nicht in diesen Raum
+apart-in-room-why = Sie beide dürfen miteinander sprechen. Aber die Regeln Ihres Unternehmens trennen { $name } von jemandem in diesem Raum oder verlangen zuerst eine Genehmigung.
+contact-needed = Um ein Gespräch mit { $name } bitten
+whom-to-ask = Wenn Sie es müssen, fragen Sie { $names }.
+whom-to-ask-now = Wen fragen?
+who-approves = Genehmigen kann es { $names }.
+contact-reason = Warum
+ask-contact = Fragen
+contact-asked = Angefragt. Die Antwort steht hier.
+refused-kept-apart = Die Regeln Ihres Unternehmens trennen Sie.
+refused-contact-needed = Die Regeln Ihres Unternehmens verlangen einen genehmigten Kontakt.
+
+## Der Hinweis
+notice-title = Was Sie hier schreiben, wird aufgezeichnet
+notice-since = Fassung { $version } vom { $day }
+notice-accept = Ich habe das gelesen und bin einverstanden
+record = Aufzeichnungen
+
+## Konten
+minutes = { $minutes } Minuten
+hours = { $hours ->
+        [one] Eine Stunde
+       *[other] { $hours } Stunden
+    }
+profile = Profil
+profile-name = Name
+profile-title = Funktion
+profile-office = Büro
+department = Abteilung
+email = E-Mail
+time-zone = Zeitzone
+their-time = Ortszeit
+local-time = dort { $time }
+about-person = Über { $name }
+write = Schreiben
+save = Speichern
+saved = Gespeichert
+until = { $word } bis { $time }
+back-at = Zurück um
+absence-note = Eine Zeile für alle, die Ihnen schreiben wollen
+absence-note-hint = Vor Ort, am Telefon erreichbar
+absence-answer = Automatische Antwort
+absence-answer-hint = Geht einmal an alle, die Ihnen direkt schreiben.
+credentials = Angemeldet
+credential = { $kind ->
+        [CREDENTIAL_KIND_BROWSER] Browser
+        [CREDENTIAL_KIND_PASSWORD] Passwort
+        [CREDENTIAL_KIND_PASSKEY] Passkey
+        [CREDENTIAL_KIND_INVITATION] Einladung
+       *[other] Token
+    }
+last-used = zuletzt benutzt: { $day }
+until-day = endet: { $day }
+end-credential = Beenden
+sign-out-everywhere = Überall abmelden
+change-password = Passwort ändern
+password-now = Bisheriges Passwort
+password-new = Neues Passwort
+add-passkey = Passkey hinzufügen
+by-passkey = Mit einem Passkey anmelden
+passkey-instead = Statt des Passworts einen Passkey benutzen
+password-instead = Doch ein Passwort wählen
+passkey-text = Ein Passkey meldet Sie mit Finger, Gesicht oder PIN an. Er bleibt auf diesem Gerät oder in Ihrer Passwortverwaltung.
+passkey-label = Wie Sie ihn nennen
+passkey-label-hint = Mein Laptop
+passkey-added = Ab jetzt können Sie sich damit anmelden.
+passkey-there = Auf diesem Gerät gibt es schon einen Passkey für Sie.
+no-passkey = Es wurde kein Passkey benutzt. Versuchen Sie es noch einmal, oder wählen Sie einen anderen Weg.
+new-token = Neues Token
+token-label = Wofür es ist
+token-life = Wie lange es gilt
+token-once = Kopieren Sie das Token jetzt. Es wird nicht aufbewahrt und lässt sich nicht noch einmal zeigen.
+days = { $days } Tage
+copy = Kopieren
+copied = Kopiert
+bots = Bots
+bots-text = Programme, die in Räumen von selbst schreiben. Für Ihre stehen Sie ein.
+bot-name = Name eines neuen Bots
+create-bot = Anlegen
+licences = Lizenzen der Bibliotheken in dieser Seite
+
+## Personen, für die Verwaltung
+act-asked = Beantragt. Es wartet auf eine zweite Person.
+acts-wait = { $acts ->
+        [one] Ein Vorgang wartet auf eine zweite Zustimmung
+       *[other] { $acts } Vorgänge warten auf eine zweite Zustimmung
+    }
+invitation-over = Diese Einladung gilt nicht
+join-company = Zu { $company } kommen
+password-hint = Mindestens { $characters } Zeichen.
+
+## Einstellungen
+settings = Einstellungen
+look = Aussehen
+theme = Farben
+theme-auto = System
+theme-light = Hell
+theme-dark = Dunkel
+language = Sprache
+language-auto = Wie der Browser
+notifications = Benachrichtigungen
+notify = Neue Nachrichten melden
+notify-text = Durch Ihren Browser, solange Hansard in einem Tab offen ist.
+emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
+notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
+quiet-hours = Nicht zu diesen Zeiten
+from = Von
+to = bis
+
+## Der Cluster
+waits = Was ansteht
+rules = Regeln
+cluster = Cluster
+
+## Was der Server ablehnt: Auf Englisch sagt er es selbst
+refused-room-unknown = Diesen Raum gibt es nicht, oder er steht Ihnen nicht offen.
+refused-not-member = Sie sind nicht in diesem Raum. Treten Sie zuerst bei.
+refused-not-allowed = Ihre Rolle in diesem Raum erlaubt das nicht.
+refused-room-closed = Der Raum ist geschlossen.
+refused-closed-for-good = Der Raum ist endgültig geschlossen. Er nimmt nichts mehr an.
+refused-removed = Sie wurden aus diesem Raum entfernt. Wem er gehört, kann Sie wieder einladen.
+refused-already-member = Diese Person ist schon dabei.
+refused-already-invited = Diese Person hat den Raum verlassen. Sie ist eingeladen und kann zurückkommen.
+refused-target-unknown = Diese Nachricht gibt es nicht, oder Sie sehen sie nicht.
+refused-target-redacted = Diese Nachricht wurde gelöscht.
+refused-last-owner = Sonst gehörte der Raum niemandem mehr. Übergeben Sie ihn zuerst.
+refused-too-many-members = Der Raum ist voll.
+refused-too-many-reactions = Mehr verschiedene Reaktionen gibt es hier nicht. Nehmen Sie eine davon.
+refused-too-many-pins = Hier sind schon 100 Nachrichten angeheftet. Nehmen Sie zuerst eine weg.
+refused-too-many-saved = Sie haben sich in diesem Raum schon 200 Nachrichten gemerkt. Nehmen Sie zuerst eine weg.
+refused-level-too-low = Das geht erst, wenn alle Server aktualisiert sind.
+refused-too-many-today = Mehr Räume und Einladungen gibt es heute nicht. Morgen geht es weiter.
+refused-text-too-long = Der Text ist zu lang.
+refused-rate-limited = Das waren zu viele Anfragen. Warten Sie ein wenig.
+refused-person-unknown = Diese Person gibt es nicht.
+refused-person-inactive = Diese Person ist nicht mehr im Unternehmen, oder ausgesperrt.
+refused-name-taken = Diesen Namen hat schon jemand.
+refused-confirm = Die Regeln Ihres Unternehmens bitten Sie um einen zweiten Blick.
+refused-content-refused = Die Regeln Ihres Unternehmens lassen das nicht durch.
+refused-sending-stopped = Das ging von Ihrem Konto binnen Minuten an viele Personen, wie es bei gestohlenen Konten geschieht, und geht deshalb nicht weiter. Wenn Sie es so meinen, bitten Sie die Verwaltung, es weiterzulassen.
+refused-sending-slowed = Etwas, das Ihr Konto an viele geschickt hat, wurde angehalten. Bis jemand aus der Verwaltung es angesehen hat, können Sie nur in wenigen Gesprächen schreiben. Bitten Sie darum, weiterschreiben zu dürfen.
+refused-file-barred = Die Regeln Ihres Unternehmens lassen diese Datei nicht in diesen Raum.
+refused-file-unknown = Diese Datei gibt es nicht, oder sie steht Ihnen nicht offen.
+refused-files-off = Hier gibt es keinen Platz für Dateien. Die Verwaltung kann ihn einrichten.
+refused-too-many-uploads = Zu viele Ihrer Dateien sind in keiner Nachricht. Senden Sie einige, oder nehmen Sie sie weg.
+refused-managed = Das steht im Verzeichnis des Unternehmens. Lassen Sie es dort ändern.
+refused-own-act = Das haben Sie selbst beantragt. Jemand anderes muss zustimmen.
+refused-act-ended = Das ist schon entschieden.
+refused-wrong-zone = Diese Adresse ist für die eigenen Leute des Unternehmens. Melden Sie sich unter der Adresse an, die Sie bekommen haben.
+refused-sign-in-refused = Damit kommen Sie nicht hinein. Prüfen Sie es, oder wählen Sie einen anderen Weg.
+refused-bad-password = Dieses Passwort geht nicht. Nehmen Sie ein längeres, das niemand errät.
+refused-bad-name = Dieser Name geht nicht.
+`;export{e as default};
