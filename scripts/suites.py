@@ -113,7 +113,8 @@ def run_cargo(name: str, options: list[str], environment: dict[str, str]) -> lis
         passed, failed = count(program.lines)
         # One that crashes says nothing of the test that did it.
         failed = failed or int(program.status != 0)
-        excerpt = excerpt_of(program.lines) if failed else []
+        ending = [f"ended by signal {-program.status}"] if program.status < 0 else []
+        excerpt = excerpt_of(program.lines + ending) if failed else []
         results.append(Result(program.name, program.seconds, passed, failed, excerpt))
     return results
 

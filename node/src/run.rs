@@ -121,6 +121,7 @@ impl NodeHandle {
         if let Err(error) = blocking(|| store.close()) {
             tracing::error!(%error, "the store did not close cleanly; the next start replays its log");
         }
+        release(store).await;
         tracing::info!(node = id, "stopped");
     }
 
@@ -153,11 +154,7 @@ impl NodeHandle {
         }
         let store = self.node.member.store.clone();
         self.part().await;
-        // Tasks of shards end by themselves, a moment later.
-        let until = Instant::now() + LINGER;
-        while store.is_shared() && Instant::now() < until {
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
+        release(store).await;
     }
 
     /// Waits for a fatal condition, such as finding another cluster's data, and returns the reason. The caller should
@@ -243,6 +240,14 @@ pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunErro
         probes,
         probing,
     })
+}
+
+/// Waits briefly for the tasks of shards, which end by themselves, so that the directory is unlocked when this returns.
+async fn release(store: Store) {
+    let until = Instant::now() + LINGER;
+    while store.is_shared() && Instant::now() < until {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
 }
 
 /// Moves aside the data of the node named by `rejoin`, without deleting it.

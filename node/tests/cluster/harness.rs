@@ -10,7 +10,7 @@ use std::{
 
 use hansard_node::{NodeConfig, NodeHandle, RunError, Seams, run};
 use hansard_runtime::{OsEntropy, SystemClock, net::TcpTransport};
-use hansard_storage::{Options, RocksOptions, Store};
+use hansard_storage::{OpenError, Options, RocksOptions, Store};
 use tempfile::TempDir;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
@@ -25,7 +25,16 @@ pub(crate) struct Cluster {
 }
 
 pub(crate) fn seams() -> Seams {
-    Seams { transport: Arc::new(TcpTransport), clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy), open: None }
+    let (transport, clock, entropy) = (Arc::new(TcpTransport), Arc::new(SystemClock), Arc::new(OsEntropy));
+    Seams { transport, clock, entropy, open: Some(Arc::new(open)) }
+}
+
+/// Opens a store whose failure does not end the process. A test that fails removes the directories of its running nodes, and their
+/// abort would take along what it says, and all other tests.
+fn open(options: Options) -> Result<Store, OpenError> {
+    let fatal = Arc::new(|what: &str| eprintln!("storage failed: {what}"));
+    let seams = hansard_storage::Seams { fatal, ..hansard_storage::Seams::real(&options, RocksOptions::default()) };
+    Store::open(options, seams)
 }
 
 /// An address that stays free until its node listens there, and while that is down. Each is at a loopback host of its own: a port of
@@ -86,11 +95,8 @@ impl Cluster {
 
     /// Starts a node on a disk that never has enough room.
     pub(crate) async fn restart_full(&mut self, at: usize) {
-        let open = |options: Options| {
-            let full = Options { ballast_bytes: 0, stop_accepting_below: u64::MAX, ..options };
-            Store::open_real(full, RocksOptions::default())
-        };
-        let seams = Seams { open: Some(Arc::new(open)), ..seams() };
+        let open_full = |options| open(Options { ballast_bytes: 0, stop_accepting_below: u64::MAX, ..options });
+        let seams = Seams { open: Some(Arc::new(open_full)), ..seams() };
         self.nodes[at] = Some(run(self.configs[at].clone(), seams).await.unwrap());
     }
 
