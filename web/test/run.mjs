@@ -1,6 +1,8 @@
 // Tests the client: `npm test` all of it, `npm test unit` a part, `npm test browser passkey` what has a word in its name. The last line is the sum.
 import { spawnSync } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
@@ -81,10 +83,18 @@ if (tests.length) {
     build: { ssr: true, outDir: `${BUILT}/run`, rolldownOptions: { input, output } },
   });
   const files = Object.keys(input).map(name => `${BUILT}/run/${name}.mjs`);
+  // A browser's children write to its profile for a moment after it has ended, so no test removes one: all go at the end.
+  const scratch = mkdtempSync(join(tmpdir(), 'hansard-'));
+  process.env.TMPDIR = scratch;
+  // What is thrown outside a test fails its file, of which the reporter's summary says only "test failed".
+  const outside = [];
   const results = run({ files, concurrency: 2, testNamePatterns: word && [word, 'went wrong'] })
     .on('test:pass', ({ details, skip }) => details.type !== 'suite' && !skip && sum.passed++)
-    .on('test:fail', ({ details }) => details.type !== 'suite' && sum.failed++);
+    .on('test:fail', ({ details }) => details.type !== 'suite' && sum.failed++)
+    .on('test:diagnostic', ({ message }) => message.startsWith('Error:') && outside.push(message));
   for await (const text of results.compose(spec)) process.stdout.write(text);
+  for (const message of outside) console.log(message);
+  await rm(scratch, { recursive: true, maxRetries: 5 }).catch(error => console.log(`ℹ ${scratch} is left: ${error}`));
 }
 console.log(`\n${sum.passed} passed, ${sum.failed} failed`);
 process.exitCode = sum.failed ? 1 : 0;

@@ -4,7 +4,7 @@
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -87,7 +87,6 @@ async function open(address: string): Promise<Firefox> {
       await send('input.performActions', { context, actions: [{ type: 'key', id: 'keys', actions }] });
     },
     close() {
-      child.once('exit', () => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));
       child.kill();
     },
   };

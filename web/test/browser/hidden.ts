@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -66,10 +66,7 @@ function launch(): { send: Send; heard: (method: string, text?: string) => Promi
       waiting.set(++last, ({ result }) => resolve(result));
       input.write(`${JSON.stringify({ id: last, method, params, sessionId })}\0`);
     });
-  const close = (): void => {
-    child.once('exit', () => rmSync(profile, { recursive: true, force: true, maxRetries: 5 }));
-    child.kill();
-  };
+  const close = (): void => void child.kill();
   const heard = async (method: string, text = ''): Promise<void> => {
     for (;;) {
       const [said = ''] = (await once(events, method)) as [string?];

@@ -1,7 +1,7 @@
 // Debian's WebKit, which is Safari's engine, driven by the W3C's WebDriver. It has no mode without a display: Xvfb is one.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -37,7 +37,6 @@ export class WebKit {
         child.kill();
         await once(child, 'exit');
       }
-      rmSync(home, { recursive: true, force: true, maxRetries: 5 });
     };
     try {
       const display = spawn(DISPLAY, ['-displayfd', '3', '-screen', '0', '1280x800x24', '-nolisten', 'tcp'], {
