@@ -10,6 +10,7 @@ macro_rules! sources {
 
 sources! {
     "proto" / "hansard/v1/session.proto",
+    "proto" / "hansard/v1/trunk.proto",
     "proto" / "hansard/v1/event.proto",
     "proto" / "hansard/v1/room.proto",
     "proto" / "hansard/v1/message.proto",

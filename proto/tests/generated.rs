@@ -6,6 +6,7 @@ use prost::Message;
 
 const FILES: &[&str] = &[
     "hansard/v1/session.proto",
+    "hansard/v1/trunk.proto",
     "hansard/v1/event.proto",
     "hansard/v1/room.proto",
     "hansard/v1/message.proto",

@@ -1343,6 +1343,430 @@ pub mod session_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// What the client says for its sessions. At most 1 MiB.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenTrunkRequest {
+    /// In order.
+    #[prost(message, repeated, tag = "1")]
+    pub inputs: ::prost::alloc::vec::Vec<TrunkInput>,
+}
+impl ::prost::Name for OpenTrunkRequest {
+    const NAME: &'static str = "OpenTrunkRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OpenTrunkRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OpenTrunkRequest".into()
+    }
+}
+/// What the router says to the sessions.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OpenTrunkResponse {
+    /// In order.
+    #[prost(message, repeated, tag = "1")]
+    pub outputs: ::prost::alloc::vec::Vec<TrunkOutput>,
+}
+impl ::prost::Name for OpenTrunkResponse {
+    const NAME: &'static str = "OpenTrunkResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OpenTrunkResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OpenTrunkResponse".into()
+    }
+}
+/// One step of one session, from the client. Those of a session that has ended are passed over.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TrunkInput {
+    /// The session's number on this trunk, drawn by the client. It may be used again once `closed` has come for it.
+    #[prost(uint32, tag = "1")]
+    pub session: u32,
+    /// The step.
+    #[prost(oneof = "trunk_input::Input", tags = "2, 3, 4, 5")]
+    pub input: ::core::option::Option<trunk_input::Input>,
+}
+/// Nested message and enum types in `TrunkInput`.
+pub mod trunk_input {
+    /// The step.
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Input {
+        /// Opens the session with its first frame, a `ConnectRequest` with `hello`. A number that is in use ends the trunk.
+        #[prost(bytes, tag = "2")]
+        Open(::prost::bytes::Bytes),
+        /// A further `ConnectRequest`. A session that is more than 512 frames or 1 MiB ahead of what the router has read is closed.
+        #[prost(bytes, tag = "3")]
+        Frame(::prost::bytes::Bytes),
+        /// Lets the router send so many more frames to this session. It begins with 256. A session without credit is a slow client like
+        /// any other: it falls behind alone, and is closed after 30 s.
+        #[prost(uint32, tag = "4")]
+        Credit(u32),
+        /// Ends the session.
+        #[prost(message, tag = "5")]
+        Close(super::TrunkClose),
+    }
+}
+impl ::prost::Name for TrunkInput {
+    const NAME: &'static str = "TrunkInput";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TrunkInput".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TrunkInput".into()
+    }
+}
+/// One step of one session, from the router.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TrunkOutput {
+    /// The session's number on this trunk.
+    #[prost(uint32, tag = "1")]
+    pub session: u32,
+    /// The step.
+    #[prost(oneof = "trunk_output::Output", tags = "2, 3")]
+    pub output: ::core::option::Option<trunk_output::Output>,
+}
+/// Nested message and enum types in `TrunkOutput`.
+pub mod trunk_output {
+    /// The step.
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Output {
+        /// A `ConnectResponse`. It takes one credit; the `reconnect` that comes last takes none.
+        #[prost(bytes, tag = "2")]
+        Frame(::prost::bytes::Bytes),
+        /// The session has ended. This comes exactly once for each `open`, unless the trunk ends first.
+        #[prost(message, tag = "3")]
+        Closed(super::TrunkClose),
+    }
+}
+impl ::prost::Name for TrunkOutput {
+    const NAME: &'static str = "TrunkOutput";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TrunkOutput".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TrunkOutput".into()
+    }
+}
+/// The end of a session on a trunk.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct TrunkClose {
+    /// Why the router ended it; absent if the client did.
+    #[prost(message, optional, tag = "1")]
+    pub status: ::core::option::Option<super::super::google::rpc::Status>,
+}
+impl ::prost::Name for TrunkClose {
+    const NAME: &'static str = "TrunkClose";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.TrunkClose".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.TrunkClose".into()
+    }
+}
+/// Generated client implementations.
+pub mod trunk_service_client {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    use tonic::codegen::http::Uri;
+    /// Served only by a cluster that was founded for load tests.
+    #[derive(Debug, Clone)]
+    pub struct TrunkServiceClient<T> {
+        inner: tonic::client::Grpc<T>,
+    }
+    impl<T> TrunkServiceClient<T>
+    where
+        T: tonic::client::GrpcService<tonic::body::Body>,
+        T::Error: Into<StdError>,
+        T::ResponseBody: Body<Data = Bytes> + std::marker::Send + 'static,
+        <T::ResponseBody as Body>::Error: Into<StdError> + std::marker::Send,
+    {
+        pub fn new(inner: T) -> Self {
+            let inner = tonic::client::Grpc::new(inner);
+            Self { inner }
+        }
+        pub fn with_origin(inner: T, origin: Uri) -> Self {
+            let inner = tonic::client::Grpc::with_origin(inner, origin);
+            Self { inner }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> TrunkServiceClient<InterceptedService<T, F>>
+        where
+            F: tonic::service::Interceptor,
+            T::ResponseBody: Default,
+            T: tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+                Response = http::Response<
+                    <T as tonic::client::GrpcService<tonic::body::Body>>::ResponseBody,
+                >,
+            >,
+            <T as tonic::codegen::Service<
+                http::Request<tonic::body::Body>,
+            >>::Error: Into<StdError> + std::marker::Send + std::marker::Sync,
+        {
+            TrunkServiceClient::new(InterceptedService::new(inner, interceptor))
+        }
+        /// Compress requests with the given encoding.
+        ///
+        /// This requires the server to support it otherwise it might respond with an
+        /// error.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.send_compressed(encoding);
+            self
+        }
+        /// Enable decompressing responses.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.inner = self.inner.accept_compressed(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_decoding_message_size(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.inner = self.inner.max_encoding_message_size(limit);
+            self
+        }
+        /// Opens a trunk. The header `authorization: Bearer TOKEN` must carry a credential with the scope `trunk`; when that expires or is
+        /// revoked, the trunk ends, and with it all its sessions.
+        pub async fn open_trunk(
+            &mut self,
+            request: impl tonic::IntoStreamingRequest<Message = super::OpenTrunkRequest>,
+        ) -> std::result::Result<
+            tonic::Response<tonic::codec::Streaming<super::OpenTrunkResponse>>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.TrunkService/OpenTrunk",
+            );
+            let mut req = request.into_streaming_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.TrunkService", "OpenTrunk"));
+            self.inner.streaming(req, path, codec).await
+        }
+    }
+}
+/// Generated server implementations.
+pub mod trunk_service_server {
+    #![allow(
+        unused_variables,
+        dead_code,
+        missing_docs,
+        clippy::wildcard_imports,
+        clippy::let_unit_value,
+    )]
+    use tonic::codegen::*;
+    /// Generated trait containing gRPC methods that should be implemented for use with TrunkServiceServer.
+    #[async_trait]
+    pub trait TrunkService: std::marker::Send + std::marker::Sync + 'static {
+        /// Server streaming response type for the OpenTrunk method.
+        type OpenTrunkStream: tonic::codegen::tokio_stream::Stream<
+                Item = std::result::Result<super::OpenTrunkResponse, tonic::Status>,
+            >
+            + std::marker::Send
+            + 'static;
+        /// Opens a trunk. The header `authorization: Bearer TOKEN` must carry a credential with the scope `trunk`; when that expires or is
+        /// revoked, the trunk ends, and with it all its sessions.
+        async fn open_trunk(
+            &self,
+            request: tonic::Request<tonic::Streaming<super::OpenTrunkRequest>>,
+        ) -> std::result::Result<tonic::Response<Self::OpenTrunkStream>, tonic::Status>;
+    }
+    /// Served only by a cluster that was founded for load tests.
+    #[derive(Debug)]
+    pub struct TrunkServiceServer<T> {
+        inner: Arc<T>,
+        accept_compression_encodings: EnabledCompressionEncodings,
+        send_compression_encodings: EnabledCompressionEncodings,
+        max_decoding_message_size: Option<usize>,
+        max_encoding_message_size: Option<usize>,
+    }
+    impl<T> TrunkServiceServer<T> {
+        pub fn new(inner: T) -> Self {
+            Self::from_arc(Arc::new(inner))
+        }
+        pub fn from_arc(inner: Arc<T>) -> Self {
+            Self {
+                inner,
+                accept_compression_encodings: Default::default(),
+                send_compression_encodings: Default::default(),
+                max_decoding_message_size: None,
+                max_encoding_message_size: None,
+            }
+        }
+        pub fn with_interceptor<F>(
+            inner: T,
+            interceptor: F,
+        ) -> InterceptedService<Self, F>
+        where
+            F: tonic::service::Interceptor,
+        {
+            InterceptedService::new(Self::new(inner), interceptor)
+        }
+        /// Enable decompressing requests with the given encoding.
+        #[must_use]
+        pub fn accept_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.accept_compression_encodings.enable(encoding);
+            self
+        }
+        /// Compress responses with the given encoding, if the client supports it.
+        #[must_use]
+        pub fn send_compressed(mut self, encoding: CompressionEncoding) -> Self {
+            self.send_compression_encodings.enable(encoding);
+            self
+        }
+        /// Limits the maximum size of a decoded message.
+        ///
+        /// Default: `4MB`
+        #[must_use]
+        pub fn max_decoding_message_size(mut self, limit: usize) -> Self {
+            self.max_decoding_message_size = Some(limit);
+            self
+        }
+        /// Limits the maximum size of an encoded message.
+        ///
+        /// Default: `usize::MAX`
+        #[must_use]
+        pub fn max_encoding_message_size(mut self, limit: usize) -> Self {
+            self.max_encoding_message_size = Some(limit);
+            self
+        }
+    }
+    impl<T, B> tonic::codegen::Service<http::Request<B>> for TrunkServiceServer<T>
+    where
+        T: TrunkService,
+        B: Body + std::marker::Send + 'static,
+        B::Error: Into<StdError> + std::marker::Send + 'static,
+    {
+        type Response = http::Response<tonic::body::Body>;
+        type Error = std::convert::Infallible;
+        type Future = BoxFuture<Self::Response, Self::Error>;
+        fn poll_ready(
+            &mut self,
+            _cx: &mut Context<'_>,
+        ) -> Poll<std::result::Result<(), Self::Error>> {
+            Poll::Ready(Ok(()))
+        }
+        fn call(&mut self, req: http::Request<B>) -> Self::Future {
+            match req.uri().path() {
+                "/hansard.v1.TrunkService/OpenTrunk" => {
+                    #[allow(non_camel_case_types)]
+                    struct OpenTrunkSvc<T: TrunkService>(pub Arc<T>);
+                    impl<
+                        T: TrunkService,
+                    > tonic::server::StreamingService<super::OpenTrunkRequest>
+                    for OpenTrunkSvc<T> {
+                        type Response = super::OpenTrunkResponse;
+                        type ResponseStream = T::OpenTrunkStream;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::ResponseStream>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<
+                                tonic::Streaming<super::OpenTrunkRequest>,
+                            >,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as TrunkService>::open_trunk(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = OpenTrunkSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.streaming(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                _ => {
+                    Box::pin(async move {
+                        let mut response = http::Response::new(
+                            tonic::body::Body::default(),
+                        );
+                        let headers = response.headers_mut();
+                        headers
+                            .insert(
+                                tonic::Status::GRPC_STATUS,
+                                (tonic::Code::Unimplemented as i32).into(),
+                            );
+                        headers
+                            .insert(
+                                http::header::CONTENT_TYPE,
+                                tonic::metadata::GRPC_CONTENT_TYPE,
+                            );
+                        Ok(response)
+                    })
+                }
+            }
+        }
+    }
+    impl<T> Clone for TrunkServiceServer<T> {
+        fn clone(&self) -> Self {
+            let inner = self.inner.clone();
+            Self {
+                inner,
+                accept_compression_encodings: self.accept_compression_encodings,
+                send_compression_encodings: self.send_compression_encodings,
+                max_decoding_message_size: self.max_decoding_message_size,
+                max_encoding_message_size: self.max_encoding_message_size,
+            }
+        }
+    }
+    /// Generated gRPC service name
+    pub const SERVICE_NAME: &str = "hansard.v1.TrunkService";
+    impl<T> tonic::server::NamedService for TrunkServiceServer<T> {
+        const NAME: &'static str = SERVICE_NAME;
+    }
+}
 /// A room.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Room {
