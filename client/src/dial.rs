@@ -70,7 +70,16 @@ pub(crate) async fn dial(core: &Arc<Core>, config: &Config, address: &str) -> Re
 
 /// Connects to a router.
 pub(crate) async fn connect(config: &Config, address: &str) -> Result<Channel, DialError> {
-    let endpoint = endpoint(config, address)?;
+    connect_with(config, address, |endpoint| endpoint).await
+}
+
+/// Connects to a router, with other settings of HTTP/2 than the usual ones.
+pub(crate) async fn connect_with(
+    config: &Config,
+    address: &str,
+    tune: impl FnOnce(Endpoint) -> Endpoint,
+) -> Result<Channel, DialError> {
+    let endpoint = tune(endpoint(config, address)?);
     let connecting = async {
         match &config.connector {
             Some(connector) => endpoint.connect_with_connector(service(connector)).await,
@@ -178,7 +187,7 @@ fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// An error with its causes, since the outermost says only "transport error".
-fn causes(error: &dyn std::error::Error) -> String {
+pub(crate) fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
     while let Some(cause) = next {

@@ -4,6 +4,7 @@
 //!   retry never doubles anything. An outcome is committed, refused, or unknown; see [`ClientError`].
 //! - [`Client::follow`] hands out a room's events and gaps in order, each once, across reconnects; a hole is reported.
 //! - Everything is bounded; a slow follower holds up neither other follows nor sends.
+//! - [`wire`] has bare sessions, for load generators that hold very many.
 
 mod accounts;
 mod addresses;
@@ -36,6 +37,7 @@ mod search;
 mod threads;
 mod tracker;
 pub mod v1;
+pub mod wire;
 
 #[cfg(test)]
 mod fake;

@@ -1,0 +1,143 @@
+//! A router's frame, and reading the frequent ones in place.
+
+use std::str::from_utf8;
+
+use hansard_proto::v1::{ConnectResponse, connect_response};
+use prost::{Message, bytes::Bytes, encoding::decode_varint};
+
+use crate::ClientError;
+
+/// The numbers of frames in a `ConnectResponse`.
+const ACK: u64 = 2;
+const EVENT: u64 = 6;
+
+/// An undecoded `ConnectResponse`. It shares its memory with those that came with it, so don't keep it for long.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Frame(pub Bytes);
+
+/// A frame, read without allocating.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum View<'a> {
+    /// Something happened in a followed room.
+    Event(EventView<'a>),
+    /// A send or a read mark was committed.
+    Ack(AckView<'a>),
+    /// Anything else: see [`Frame::decode`].
+    Other,
+}
+
+/// The first fields of an `Event`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct EventView<'a> {
+    /// The room's id.
+    pub room: &'a str,
+    /// Its place in the room.
+    pub seq: u64,
+    /// Its time in the record, microseconds since 1970.
+    pub time_us: i64,
+    /// What happened, such as `message`.
+    pub kind: &'a str,
+    /// The id of the person who did it.
+    pub sender: &'a str,
+    /// The text of a message or an edit.
+    pub text: &'a str,
+}
+
+/// The fields of an `Ack`.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct AckView<'a> {
+    /// The request that was committed.
+    pub request: u128,
+    /// The room's id.
+    pub room: &'a str,
+    /// The entry's seq; for a read mark, the mark.
+    pub seq: u64,
+    /// The entry's time in the record, microseconds since 1970.
+    pub time_us: i64,
+}
+
+impl Frame {
+    /// Reads an event or an ack in place.
+    pub fn view(&self) -> View<'_> {
+        let mut rest = &self.0[..];
+        let view = match take_field(&mut rest) {
+            Some((EVENT, Value::Bytes(body))) if rest.is_empty() => event(body).map(View::Event),
+            Some((ACK, Value::Bytes(body))) if rest.is_empty() => ack(body).map(View::Ack),
+            _ => None,
+        };
+        view.unwrap_or(View::Other)
+    }
+
+    /// Decodes all of it. `None`: a kind of frame that this SDK does not know, which is to be passed over.
+    pub fn decode(&self) -> Result<Option<connect_response::Frame>, ClientError> {
+        let response = ConnectResponse::decode(&self.0[..]);
+        Ok(response.map_err(|error| ClientError::Protocol(error.to_string()))?.frame)
+    }
+}
+
+fn event(mut body: &[u8]) -> Option<EventView<'_>> {
+    let mut event = EventView::default();
+    while !body.is_empty() {
+        match take_field(&mut body)? {
+            (1, Value::Bytes(room)) => event.room = from_utf8(room).ok()?,
+            (2, Value::Number(seq)) => event.seq = seq,
+            (3, Value::Bytes(time)) => event.time_us = micros(time)?,
+            (4, Value::Bytes(kind)) => event.kind = from_utf8(kind).ok()?,
+            (5, Value::Bytes(sender)) => event.sender = from_utf8(sender).ok()?,
+            (6, Value::Bytes(text)) => event.text = from_utf8(text).ok()?,
+            _ => {}
+        }
+    }
+    Some(event)
+}
+
+fn ack(mut body: &[u8]) -> Option<AckView<'_>> {
+    let mut ack = AckView::default();
+    while !body.is_empty() {
+        match take_field(&mut body)? {
+            (1, Value::Bytes(id)) => ack.request = u128::from_str_radix(from_utf8(id).ok()?, 16).ok()?,
+            (2, Value::Bytes(room)) => ack.room = from_utf8(room).ok()?,
+            (3, Value::Number(seq)) => ack.seq = seq,
+            (4, Value::Bytes(time)) => ack.time_us = micros(time)?,
+            _ => {}
+        }
+    }
+    Some(ack)
+}
+
+/// A `Timestamp` in microseconds.
+fn micros(mut body: &[u8]) -> Option<i64> {
+    let (mut seconds, mut nanos) = (0, 0);
+    while !body.is_empty() {
+        match take_field(&mut body)? {
+            (1, Value::Number(value)) => seconds = value.cast_signed(),
+            (2, Value::Number(value)) => nanos = value.cast_signed(),
+            _ => {}
+        }
+    }
+    seconds.checked_mul(1_000_000)?.checked_add(nanos / 1_000)
+}
+
+/// The value of a protobuf field.
+pub(super) enum Value<'a> {
+    Number(u64),
+    Bytes(&'a [u8]),
+    /// One of a fixed width, which none of the fields that are read here has.
+    Fixed,
+}
+
+/// Takes a field and its number from the front; `None` if it is malformed.
+pub(super) fn take_field<'a>(from: &mut &'a [u8]) -> Option<(u64, Value<'a>)> {
+    let key = decode_varint(from).ok()?;
+    let value = match key & 7 {
+        0 => Value::Number(decode_varint(from).ok()?),
+        1 => from.split_off(..8).map(|_| Value::Fixed)?,
+        2 => {
+            let len = usize::try_from(decode_varint(from).ok()?).ok()?;
+            Value::Bytes(from.split_off(..len)?)
+        }
+        5 => from.split_off(..4).map(|_| Value::Fixed)?,
+        _ => return None,
+    };
+    Some((key >> 3, value))
+}

@@ -1,0 +1,67 @@
+//! Signs the tokens of simulated people.
+
+use std::{
+    path::Path,
+    time::{Duration, SystemTime},
+};
+
+use aws_lc_rs::signature::{Ed25519KeyPair, KeyPair};
+use data_encoding::BASE64URL_NOPAD;
+use rustls::pki_types::{PrivatePkcs8KeyDer, pem::PemObject};
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+
+use crate::ClientError;
+
+/// Signs tokens with the Ed25519 key of `hansard token issue`. The key is parsed once, and so a token costs little more
+/// than its signature.
+pub struct Issuer {
+    key: Ed25519KeyPair,
+    /// The encoded header of every token, and the dot after it.
+    header: String,
+    /// The JSON with which the claims of every token begin.
+    parties: String,
+}
+
+impl Issuer {
+    /// Reads the private key in a PEM file. `issuer` and `audience` are what routers expect as `iss` and `aud`.
+    pub fn load(key_file: &Path, issuer: &str, audience: &str) -> Result<Self, ClientError> {
+        let path = key_file.display();
+        let pem = std::fs::read(key_file)
+            .map_err(|error| ClientError::Invalid(format!("cannot read the issuer's key {path}: {error}")))?;
+        Self::from_pem(&pem, issuer, audience)
+    }
+
+    /// The same, from what such a file holds.
+    pub fn from_pem(pem: &[u8], issuer: &str, audience: &str) -> Result<Self, ClientError> {
+        let der = PrivatePkcs8KeyDer::from_pem_slice(pem).ok();
+        let key = der.and_then(|der| Ed25519KeyPair::from_pkcs8(der.secret_pkcs8_der()).ok()).ok_or_else(|| {
+            ClientError::Invalid(
+                "the issuer's key is no private Ed25519 key in PEM; take the one of `hansard token issue`".into(),
+            )
+        })?;
+        // Routers know the key by its thumbprint (RFC 7638), which hashes these members in this order.
+        let public = BASE64URL_NOPAD.encode(key.public_key().as_ref());
+        let thumbprint = Sha256::digest(format!(r#"{{"crv":"Ed25519","kty":"OKP","x":"{public}"}}"#));
+        let header = json!({ "alg": "EdDSA", "kid": BASE64URL_NOPAD.encode(&thumbprint) });
+        Ok(Self {
+            key,
+            header: BASE64URL_NOPAD.encode(header.to_string().as_bytes()) + ".",
+            parties: format!(r#"{{"iss":{},"aud":{}"#, Value::from(issuer), Value::from(audience)),
+        })
+    }
+
+    /// A token for the person `subject` with the display name `name`, good from now on for `lifetime`.
+    pub fn token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
+        let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let expires_s = now_s.saturating_add(lifetime.as_secs());
+        let (parties, subject, name) = (&self.parties, Value::from(subject), Value::from(name));
+        let claims = format!(r#"{parties},"sub":{subject},"name":{name},"iat":{now_s},"exp":{expires_s}}}"#);
+        let mut token = self.header.clone();
+        BASE64URL_NOPAD.encode_append(claims.as_bytes(), &mut token);
+        let signature = self.key.sign(token.as_bytes());
+        token.push('.');
+        BASE64URL_NOPAD.encode_append(signature.as_ref(), &mut token);
+        token
+    }
+}

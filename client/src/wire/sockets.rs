@@ -1,0 +1,146 @@
+//! Numbered sessions, each on a WebSocket of its own.
+
+use std::{
+    collections::HashMap,
+    net::IpAddr,
+    sync::{Arc, Mutex, OnceLock},
+};
+
+use tokio::{
+    runtime::Handle,
+    sync::{
+        mpsc::{self, error::TrySendError},
+        watch,
+    },
+    task::AbortHandle,
+};
+
+use super::{
+    BATCH, Carrier, Ending, Event, Events, Sessions, Source, Status, WireError, aborted, halves, lock,
+    socket::{Socket, Target},
+    tickets::Tickets,
+};
+use crate::ClientError;
+
+/// How many frames may wait to be written to one socket: as many sends as a router lets a session have under way.
+const WAITING_FRAMES: usize = 256;
+
+/// Opens sessions on WebSockets. It keeps each number's TLS tickets, and so do its clones: connect with the same one
+/// again, and handshakes resume.
+#[derive(Clone)]
+pub struct Sockets {
+    ca_pem: Option<Vec<u8>>,
+    sources: Vec<IpAddr>,
+    tickets: Arc<OnceLock<Result<Arc<Tickets>, ClientError>>>,
+}
+
+impl Sockets {
+    /// `ca_pem` is as in [`crate::Config`]. Sockets are spread over the local addresses in `sources` by their numbers,
+    /// since one address has only some 28,000 ports; without any, the system chooses.
+    pub fn new(ca_pem: Option<Vec<u8>>, sources: Vec<IpAddr>) -> Self {
+        Self { ca_pem, sources, tickets: Arc::default() }
+    }
+
+    /// Sessions at the router at `ws://host:port` or `wss://host:port`. This only looks the name up: each session
+    /// connects when it is opened, and is closed with the reason [`super::CONNECT_FAILED`] if it can't.
+    pub async fn connect(&self, address: &str) -> Result<(Sessions, Events), ClientError> {
+        let tickets = || self.tickets.get_or_init(|| Tickets::new(self.ca_pem.as_deref()).map(Arc::new)).clone();
+        let target = Arc::new(Target::resolve(address, self.sources.clone(), tickets).await?);
+        let (sender, events) = mpsc::channel(BATCH);
+        let state = Mutex::new(State { sessions: HashMap::new(), events: Some(sender) });
+        let shared = Arc::new(Shared { target, runtime: Handle::current(), state });
+        Ok(halves(shared.clone(), Source::Sockets(Reader { shared, events, ending: None })))
+    }
+}
+
+struct Shared {
+    target: Arc<Target>,
+    runtime: Handle,
+    state: Mutex<State>,
+}
+
+struct State {
+    sessions: HashMap<u32, Session>,
+    /// `None` once all was aborted.
+    events: Option<mpsc::Sender<(u32, Event)>>,
+}
+
+struct Session {
+    /// `None` once it is being closed.
+    frames: Option<mpsc::Sender<Vec<u8>>>,
+    paused: watch::Sender<bool>,
+    task: AbortHandle,
+}
+
+impl Carrier for Shared {
+    fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError> {
+        let mut state = lock(&self.state);
+        let events = state.events.clone().ok_or(WireError::Ended)?;
+        if state.sessions.contains_key(&number) {
+            return Err(WireError::InUse);
+        }
+        let (sender, frames) = mpsc::channel(WAITING_FRAMES);
+        sender.try_send(hello).map_err(|_| WireError::Full)?;
+        let (pause, paused) = watch::channel(false);
+        let socket = Socket { number, frames, paused, events };
+        let task = self.runtime.spawn(socket.run(self.target.clone())).abort_handle();
+        state.sessions.insert(number, Session { frames: Some(sender), paused: pause, task });
+        Ok(())
+    }
+
+    fn send(&self, number: u32, frame: Vec<u8>) -> Result<(), WireError> {
+        let state = lock(&self.state);
+        state.events.as_ref().ok_or(WireError::Ended)?;
+        let frames = state.sessions.get(&number).and_then(|session| session.frames.as_ref());
+        match frames.ok_or(WireError::NotOpen)?.try_send(frame) {
+            Err(TrySendError::Full(_)) => Err(WireError::Full),
+            // As on a trunk, the frames of a session whose end has yet to be read are passed over.
+            Ok(()) | Err(TrySendError::Closed(_)) => Ok(()),
+        }
+    }
+
+    fn close(&self, number: u32) {
+        if let Some(session) = lock(&self.state).sessions.get_mut(&number) {
+            session.frames = None;
+            // The router's answer to the close has to be read.
+            session.paused.send_replace(false);
+        }
+    }
+
+    fn set_paused(&self, number: u32, paused: bool) {
+        if let Some(session) = lock(&self.state).sessions.get(&number).filter(|session| session.frames.is_some()) {
+            session.paused.send_replace(paused);
+        }
+    }
+
+    fn abort(&self) {
+        let mut state = lock(&self.state);
+        state.events = None;
+        state.sessions.values().for_each(|session| session.task.abort());
+    }
+}
+
+pub(super) struct Reader {
+    shared: Arc<Shared>,
+    events: mpsc::Receiver<(u32, Event)>,
+    ending: Option<Ending>,
+}
+
+impl Reader {
+    pub(super) async fn next(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
+        let before = batch.len();
+        let count = self.events.recv_many(batch, BATCH).await;
+        let sessions = &mut lock(&self.shared.state).sessions;
+        if count == 0 {
+            // Only an abort ends all senders.
+            let ending = || Ending { status: aborted(), numbers: std::mem::take(sessions).into_keys().collect() };
+            return self.ending.get_or_insert_with(ending).tell(batch);
+        }
+        for (number, event) in &batch[before..] {
+            if matches!(event, Event::Closed(_)) {
+                sessions.remove(number);
+            }
+        }
+        Ok(())
+    }
+}

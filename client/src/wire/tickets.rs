@@ -1,0 +1,63 @@
+//! TLS for sockets. Each session keeps its own tickets, as a device does: its first handshake is a full one, and later
+//! ones resume, however many come at once.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, Mutex},
+};
+
+use rustls::{
+    ClientConfig, RootCertStore,
+    client::Resumption,
+    crypto::aws_lc_rs,
+    pki_types::{CertificateDer, pem::PemObject},
+};
+
+use super::lock;
+use crate::ClientError;
+
+/// For how many numbers tickets are kept, at about 2 KB each: more than a process has sockets.
+const MAX_NUMBERS: usize = 1 << 17;
+/// The size of a session's store. rustls counts eight tickets for a host, and keeps one host fewer than that makes.
+const TICKETS: usize = 32;
+
+pub(super) struct Tickets {
+    template: ClientConfig,
+    configs: Mutex<HashMap<u32, Arc<ClientConfig>>>,
+}
+
+impl Tickets {
+    /// Trusts the authorities in `ca_pem`, or else those that the machine trusts.
+    pub(super) fn new(ca_pem: Option<&[u8]>) -> Result<Self, ClientError> {
+        let mut roots = RootCertStore::empty();
+        roots.add_parsable_certificates(match ca_pem {
+            Some(pem) => CertificateDer::pem_slice_iter(pem).flatten().collect(),
+            None => rustls_native_certs::load_native_certs().certs,
+        });
+        if roots.is_empty() {
+            let advice = "no authority is trusted; name a PEM file with a certificate (--ca, `ca_pem`)";
+            return Err(ClientError::Invalid(advice.into()));
+        }
+        let template = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
+            .with_safe_default_protocol_versions()
+            .map_err(|error| ClientError::Invalid(error.to_string()))?
+            .with_root_certificates(roots)
+            .with_no_client_auth();
+        Ok(Self { template, configs: Mutex::default() })
+    }
+
+    /// The configuration that holds this session's tickets.
+    pub(super) fn config(&self, number: u32) -> Arc<ClientConfig> {
+        let mut configs = lock(&self.configs);
+        if let Some(config) = configs.get(&number) {
+            return config.clone();
+        }
+        let mut config = self.template.clone();
+        config.resumption = Resumption::in_memory_sessions(TICKETS);
+        let config = Arc::new(config);
+        if configs.len() < MAX_NUMBERS {
+            configs.insert(number, config.clone());
+        }
+        config
+    }
+}

@@ -1,0 +1,172 @@
+//! Many sessions on one gRPC stream.
+
+use std::{
+    pin::Pin,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
+
+use futures_util::stream::poll_fn;
+use hansard_proto::{hot::BytesCodec, status};
+use prost::bytes::Bytes;
+use tokio::task::AbortHandle;
+use tonic::{
+    Request, Streaming,
+    client::Grpc,
+    codegen::http::uri::PathAndQuery,
+    transport::{Channel, Endpoint},
+};
+
+use super::{
+    Carrier, Ending, Event, Events, Sessions, Source, Status, WireError, aborted, halves, lock, lost,
+    trunk_state::TrunkState,
+};
+use crate::{
+    ClientError, Config,
+    dial::{self, DialError},
+};
+
+/// The trunk's path.
+const OPEN: PathAndQuery = PathAndQuery::from_static("/hansard.v1.TrunkService/OpenTrunk");
+/// How long the router may take to admit the trunk.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(30);
+/// What the router may send ahead of what is read, bytes: enough for a gigabit over 100 ms.
+const WINDOW_BYTES: u32 = 16 << 20;
+/// The largest message that is read, bytes: far more than a batch with the largest reply.
+const MAX_MESSAGE_BYTES: usize = 32 << 20;
+/// How often HTTP/2 pings for all sessions, and how long a busy router may take to answer.
+const PING_INTERVAL: Duration = Duration::from_secs(20);
+const PING_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Opens trunks: streams that carry many sessions each. Only a cluster that was founded for load tests serves them.
+#[derive(Clone)]
+pub struct Trunk {
+    credential: String,
+    ca_pem: Option<Vec<u8>>,
+}
+
+impl Trunk {
+    /// `credential` is a token with the scope `trunk`. `ca_pem` is as in [`Config`].
+    pub fn new(credential: impl Into<String>, ca_pem: Option<Vec<u8>>) -> Self {
+        Self { credential: credential.into(), ca_pem }
+    }
+
+    /// Opens a trunk, on a connection of its own, to the router at `http://host:port` or `https://host:port`.
+    pub async fn connect(&self, address: &str) -> Result<(Sessions, Events), ClientError> {
+        let shared = Arc::new(Shared::default());
+        let config = Config { ca_pem: self.ca_pem.clone(), ..Config::new([address], "") };
+        let tune = |endpoint: Endpoint| {
+            endpoint
+                .executor(shared.tasks.clone())
+                .initial_stream_window_size(WINDOW_BYTES)
+                .initial_connection_window_size(WINDOW_BYTES)
+                .http2_keep_alive_interval(PING_INTERVAL)
+                .keep_alive_timeout(PING_TIMEOUT)
+        };
+        let channel = dial::connect_with(&config, address, tune).await.map_err(|error| match error {
+            DialError::Lost(why) | DialError::Absent(why) => ClientError::Unreachable(why),
+            DialError::Unauthenticated(status) => ClientError::from_status(&status, None),
+            DialError::Fatal(error) => error,
+        })?;
+        let late = |_| ClientError::Unreachable(format!("{address}: no answer within {OPEN_TIMEOUT:?}"));
+        let messages = tokio::time::timeout(OPEN_TIMEOUT, self.open(channel, &shared)).await.map_err(late)??;
+        let reader = Reader { shared: shared.clone(), messages, ending: None };
+        Ok(halves(shared, Source::Trunk(Box::new(reader))))
+    }
+
+    async fn open(&self, channel: Channel, shared: &Shared) -> Result<Streaming<Bytes>, ClientError> {
+        let state = shared.state.clone();
+        let mut request = Request::new(poll_fn(move |context| lock(&state).poll_message(context).map(Some)));
+        let bearer = format!("Bearer {}", self.credential).parse();
+        let bearer = bearer.map_err(|_| ClientError::Invalid("the trunk's credential is not one line".into()))?;
+        request.metadata_mut().insert("authorization", bearer);
+        let mut client = Grpc::new(channel).max_decoding_message_size(MAX_MESSAGE_BYTES);
+        client.ready().await.map_err(|error| ClientError::Unreachable(dial::causes(&error)))?;
+        let response = client.streaming(request, OPEN, BytesCodec).await;
+        Ok(response.map_err(|error| ClientError::from_status(&status::from_tonic(&error), None))?.into_inner())
+    }
+}
+
+#[derive(Default)]
+struct Shared {
+    state: Arc<Mutex<TrunkState>>,
+    tasks: Tasks,
+}
+
+impl Carrier for Shared {
+    fn open(&self, number: u32, hello: Vec<u8>) -> Result<(), WireError> {
+        lock(&self.state).open(number, hello)
+    }
+
+    fn send(&self, number: u32, frame: Vec<u8>) -> Result<(), WireError> {
+        lock(&self.state).send(number, frame)
+    }
+
+    fn close(&self, number: u32) {
+        lock(&self.state).close(number);
+    }
+
+    fn set_paused(&self, number: u32, paused: bool) {
+        lock(&self.state).set_paused(number, paused);
+    }
+
+    fn abort(&self) {
+        lock(&self.state).end(aborted());
+        self.tasks.abort();
+    }
+}
+
+impl Drop for Shared {
+    /// The request never ends by itself, so the connection of a trunk that was refused would stay.
+    fn drop(&mut self) {
+        self.tasks.abort();
+    }
+}
+
+/// The few tasks of one connection. To end them is the only way to drop it without HTTP/2's farewell.
+#[derive(Clone, Default)]
+struct Tasks(Arc<Mutex<Vec<AbortHandle>>>);
+
+impl Tasks {
+    fn abort(&self) {
+        lock(&self.0).drain(..).for_each(|task| task.abort());
+    }
+}
+
+impl hyper::rt::Executor<Pin<Box<dyn Future<Output = ()> + Send>>> for Tasks {
+    fn execute(&self, task: Pin<Box<dyn Future<Output = ()> + Send>>) {
+        lock(&self.0).push(tokio::spawn(task).abort_handle());
+    }
+}
+
+pub(super) struct Reader {
+    shared: Arc<Shared>,
+    messages: Streaming<Bytes>,
+    ending: Option<Ending>,
+}
+
+impl Reader {
+    pub(super) async fn next(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
+        let before = batch.len();
+        while batch.len() == before {
+            self.ending = self.ending.take().or_else(|| lock(&self.shared.state).take_ending());
+            if let Some(ending) = &mut self.ending {
+                self.shared.tasks.abort();
+                return ending.tell(batch);
+            }
+            let message = self.messages.message().await;
+            let mut state = lock(&self.shared.state);
+            match message.map_err(|error| status::from_tonic(&error)) {
+                Ok(Some(message)) => {
+                    if state.receive(&message, batch).is_none() {
+                        state.end(lost("the router sent something that is malformed, or of no open session"));
+                    }
+                }
+                Ok(None) => state.end(lost("the router has ended the trunk")),
+                Err(status) if dial::is_ours(&status) => state.end(status),
+                Err(status) => state.end(lost(status.message)),
+            }
+        }
+        Ok(())
+    }
+}
