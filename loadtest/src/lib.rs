@@ -22,6 +22,7 @@ mod readback;
 mod readers;
 mod recovery;
 mod report;
+pub mod results;
 mod scrape;
 mod search;
 mod target;

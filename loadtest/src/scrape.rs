@@ -39,6 +39,12 @@ pub(crate) async fn by_label(url: &str, metric: &str) -> Option<BTreeMap<String,
     Some(values.collect())
 }
 
+/// These metrics of one listener, each summed over its labels; `None` if the listener does not tell.
+pub(crate) async fn values<const N: usize>(url: &str, metrics: [&str; N]) -> Option<[Option<f64>; N]> {
+    let page = timeout(PATIENCE, get(url)).await.ok()?.ok()?;
+    Some(metrics.map(|metric| read_exactly(&page, metric)))
+}
+
 /// One page, by HTTP/1.0, so that it comes in one piece.
 async fn get(url: &str) -> std::io::Result<String> {
     let rest = url.strip_prefix("http://").unwrap_or(url);
@@ -52,6 +58,11 @@ async fn get(url: &str) -> std::io::Result<String> {
 
 /// The sum of a counter over its labels.
 fn read(page: &str, counter: &str) -> Option<u64> {
+    read_exactly(page, counter).map(|sum| sum as u64)
+}
+
+/// The same with its fraction.
+fn read_exactly(page: &str, counter: &str) -> Option<f64> {
     let values = page.lines().filter_map(|line| {
         let rest = line.strip_prefix(counter)?;
         let value = match rest.strip_prefix('{') {
@@ -60,7 +71,7 @@ fn read(page: &str, counter: &str) -> Option<u64> {
         };
         value.split_whitespace().next()?.parse::<f64>().ok()
     });
-    values.map(|value| value as u64).reduce(|sum, value| sum + value)
+    values.reduce(|sum, value| sum + value)
 }
 
 #[cfg(test)]

@@ -1,0 +1,310 @@
+//! Merges what workers and servers tell into the results of a run. It has no clock: `at` is seconds since the start.
+
+use std::collections::BTreeMap;
+
+use super::{
+    figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Results, ServerFigures, Totals, WorkerFigures},
+    histogram::Histogram,
+    interval::{Correctness, Interval, Operation, Operations, Sessions, Violation},
+    servers::{Role, ServerSample},
+    threshold::Threshold,
+    timeline::{Stretch, Timeline},
+    units::{self, rounded},
+};
+
+/// Marks, warnings and failures that are kept, of each.
+const MOST_NOTES: usize = 500;
+/// A worker that uses this share of its threads' time has no CPU to spare.
+const SATURATED: f64 = 0.9;
+/// A worker is the bottleneck if it was saturated for this share of the time that counts,
+const MOST_SATURATED: f64 = 0.1;
+/// or if it began one in a hundred of its actions later than this, milliseconds.
+const MOST_LAG_MS: f64 = 50.0;
+/// With fewer sessions, what the routers grow by says more of their allocator than of a session.
+const LEAST_SESSIONS_FOR_COST: u64 = 500;
+
+/// A phase while it is collected.
+#[derive(Default)]
+pub(super) struct OpenPhase {
+    pub(super) name: String,
+    pub(super) counts: bool,
+    at: f64,
+    operations: Operations,
+    peak_sessions: Sessions,
+    server_cpu_us: u64,
+}
+
+#[derive(Default)]
+pub(super) struct Worker {
+    pub(super) name: String,
+    /// Where its last interval ended. Its own clock moves this on, so neither the network's delays nor a clock that is
+    /// set wrong put two intervals into one second.
+    end: Option<f64>,
+    pub(super) latest: Interval,
+    cpu_us: u64,
+    peak_rss_bytes: u64,
+    /// These three are of the phases that count.
+    lag: Histogram,
+    elapsed_us: u64,
+    saturated_us: u64,
+}
+
+impl Worker {
+    /// Whether it did not keep up in its last interval.
+    pub(super) fn is_behind(&self) -> bool {
+        is_saturated(&self.latest) || self.latest.lag.percentile_ms(99.0) > MOST_LAG_MS
+    }
+
+    fn figures(&self) -> WorkerFigures {
+        let lag_p99_ms = self.lag.percentile_ms(99.0);
+        WorkerFigures {
+            name: self.name.clone(),
+            cpu_seconds: rounded(self.cpu_us as f64 / 1e6),
+            peak_rss_bytes: self.peak_rss_bytes,
+            lag_p99_ms,
+            saturated_seconds: rounded(self.saturated_us as f64 / 1e6),
+            bottleneck: lag_p99_ms > MOST_LAG_MS || self.saturated_us as f64 > self.elapsed_us as f64 * MOST_SATURATED,
+        }
+    }
+}
+
+fn is_saturated(interval: &Interval) -> bool {
+    interval.cpu_us as f64 > interval.elapsed_us as f64 * f64::from(interval.threads) * SATURATED
+}
+
+/// The sessions and the routers' memory at one moment.
+#[derive(Clone, Copy)]
+struct Footprint {
+    sessions: u64,
+    router_bytes: u64,
+}
+
+/// All that is known of a run so far.
+#[derive(Default)]
+pub(super) struct Collector {
+    pub(super) about: About,
+    thresholds: Vec<Threshold>,
+    /// Never empty.
+    phases: Vec<OpenPhase>,
+    pub(super) marks: Vec<Mark>,
+    warnings: Vec<String>,
+    failures: Vec<String>,
+    pub(super) workers: Vec<Worker>,
+    /// Of all phases.
+    pub(super) operations: Operations,
+    pub(super) correctness: Correctness,
+    timeline: Timeline,
+    servers: BTreeMap<String, ServerFigures>,
+    /// When the servers were last sampled, and with what result.
+    sampled: (f64, Stretch),
+    /// With no session yet, and with most.
+    footprints: Option<(Footprint, Footprint)>,
+}
+
+impl Collector {
+    pub(super) fn new(about: About, thresholds: Vec<Threshold>) -> Self {
+        let phases = vec![OpenPhase { name: "set-up".to_owned(), ..OpenPhase::default() }];
+        Self { about, thresholds, phases, ..Self::default() }
+    }
+
+    pub(super) fn begin_phase(&mut self, at: f64, name: &str, counts: bool) {
+        // Whoever names a phase at once has no use for the one that a run begins with.
+        if self.phases.len() == 1 && self.workers.is_empty() && (at < 0.5 || name == self.phases[0].name) {
+            self.phases[0] = OpenPhase { name: name.to_owned(), counts, ..OpenPhase::default() };
+        } else {
+            self.phases.push(OpenPhase { name: name.to_owned(), counts, at, ..OpenPhase::default() });
+        }
+    }
+
+    pub(super) fn phase(&self) -> &OpenPhase {
+        &self.phases[self.phases.len() - 1]
+    }
+
+    fn phase_at(&mut self, at: f64) -> &mut OpenPhase {
+        let index = self.phases.iter().rposition(|phase| phase.at <= at).unwrap_or(0);
+        &mut self.phases[index]
+    }
+
+    pub(super) fn mark(&mut self, at: f64, kind: MarkKind, text: String) {
+        keep(&mut self.marks, Mark { at: rounded(at), kind, text });
+    }
+
+    pub(super) fn warn(&mut self, warning: String) {
+        keep(&mut self.warnings, warning);
+    }
+
+    pub(super) fn fail(&mut self, failure: String) {
+        keep(&mut self.failures, failure);
+    }
+
+    pub(super) fn sessions(&self) -> Sessions {
+        self.workers.iter().map(|worker| worker.latest.sessions).sum()
+    }
+
+    /// An interval belongs to the phase that its middle lies in.
+    pub(super) fn add(&mut self, at: f64, name: &str, interval: Interval) {
+        let index = self.workers.iter().position(|worker| worker.name == name).unwrap_or_else(|| {
+            self.workers.push(Worker { name: name.to_owned(), ..Worker::default() });
+            self.workers.len() - 1
+        });
+        let elapsed = interval.elapsed_us as f64 / 1e6;
+        let end = self.workers[index].end.map_or(at.round(), |end| (end + elapsed).min(at.round() + 1.0));
+        self.timeline.add((end.round() as u64).saturating_sub(1), &Stretch::of_worker(index, &interval));
+        self.operations.merge(&interval.operations);
+        self.correctness.merge(&interval.correctness);
+
+        let middle = at - elapsed / 2.0;
+        let phase = self.phase_at(middle);
+        phase.operations.merge(&interval.operations);
+        let counts = phase.counts;
+
+        let worker = &mut self.workers[index];
+        worker.end = Some(end);
+        worker.cpu_us += interval.cpu_us;
+        worker.peak_rss_bytes = worker.peak_rss_bytes.max(interval.rss_bytes);
+        if counts {
+            worker.lag.merge(&interval.lag);
+            worker.elapsed_us += interval.elapsed_us;
+            worker.saturated_us += if is_saturated(&interval) { interval.elapsed_us } else { 0 };
+        }
+        worker.latest = interval;
+
+        let sessions = self.sessions();
+        let phase = self.phase_at(middle);
+        phase.peak_sessions = std::cmp::max_by_key(phase.peak_sessions, sessions, |sessions| sessions.total());
+    }
+
+    pub(super) fn add_servers(&mut self, at: f64, samples: &[ServerSample]) {
+        let before = self.sampled.0;
+        let middle = f64::midpoint(before, at);
+        self.sampled = (at, Stretch::of_servers(samples, ((at - before) * 1e6) as u64));
+        self.timeline.add(middle as u64, &self.sampled.1);
+        self.phase_at(middle).server_cpu_us += samples.iter().map(|sample| sample.cpu_us).sum::<u64>();
+        for ServerSample { name, role, cpu_us, rss_bytes } in samples {
+            let first = || ServerFigures { name: name.clone(), role: *role, cpu_seconds: 0.0, peak_rss_bytes: 0 };
+            let server = self.servers.entry(name.clone()).or_insert_with(first);
+            server.cpu_seconds = rounded(server.cpu_seconds + *cpu_us as f64 / 1e6);
+            server.peak_rss_bytes = server.peak_rss_bytes.max(*rss_bytes);
+        }
+        let routers = samples.iter().filter(|sample| sample.role == Role::Router);
+        let now = Footprint { sessions: self.sessions().total(), router_bytes: routers.map(|one| one.rss_bytes).sum() };
+        if now.router_bytes > 0 {
+            let (_, most) = self.footprints.get_or_insert((now, now));
+            if now.sessions > most.sessions {
+                *most = now;
+            }
+        }
+    }
+
+    /// The last interval of every worker that is still heard, and the last sample of the servers.
+    pub(super) fn latest(&self, at: f64) -> super::figures::Point {
+        const SILENT_SECONDS: f64 = 5.0;
+        let mut stretch = self.sampled.1.clone();
+        for (index, worker) in self.workers.iter().enumerate() {
+            if worker.end.is_some_and(|end| at - end < SILENT_SECONDS) {
+                stretch.extend(&Stretch::of_worker(index, &worker.latest));
+            }
+        }
+        stretch.point(at, 1.0)
+    }
+
+    /// Of the chosen phases together, if the run ended at `end`.
+    fn totals(&self, end: f64, chosen: impl Fn(usize, &OpenPhase) -> bool) -> Totals {
+        let (mut operations, mut seconds, mut peak) = (Operations::default(), 0.0, Sessions::default());
+        for (index, phase) in self.phases.iter().enumerate().filter(|(index, phase)| chosen(*index, phase)) {
+            operations.merge(&phase.operations);
+            seconds += self.phases.get(index + 1).map_or(end, |next| next.at) - phase.at;
+            peak = std::cmp::max_by_key(peak, phase.peak_sessions, |sessions| sessions.total());
+        }
+        Totals::of(&operations, seconds, peak)
+    }
+
+    fn costs(&self) -> Costs {
+        let each = |total: u64, count: u64| (total > 0 && count > 0).then(|| rounded(total as f64 / count as f64));
+        let connects = |phase: &OpenPhase| phase.operations.count(Operation::Connect);
+        let counted = || self.phases.iter().filter(|phase| phase.counts);
+        Costs {
+            router_bytes_per_session: self.footprints.and_then(|(first, most)| {
+                let sessions = Some(most.sessions - first.sessions).filter(|more| *more >= LEAST_SESSIONS_FOR_COST)?;
+                each(most.router_bytes.saturating_sub(first.router_bytes), sessions)
+            }),
+            server_cpu_us_per_connect: (self.phases.iter().max_by_key(|phase| connects(phase)))
+                .and_then(|phase| each(phase.server_cpu_us, connects(phase))),
+            server_cpu_us_per_delivery: each(
+                counted().map(|phase| phase.server_cpu_us).sum(),
+                counted().map(|phase| phase.operations.count(Operation::Delivery)).sum(),
+            ),
+        }
+    }
+
+    pub(super) fn finish(mut self, end: f64, started: String, machine: String) -> Results {
+        let (totals, costs) = (self.totals(end, |_, phase| phase.counts), self.costs());
+        let thresholds = self.thresholds.iter().map(|threshold| match threshold.phase() {
+            Some(name) => threshold.check(&self.totals(end, |_, phase| phase.name == name), &costs),
+            None => threshold.check(&totals, &costs),
+        });
+        let thresholds: Vec<_> = thresholds.collect();
+        let phases = self.phases.iter().enumerate().map(|(index, phase)| Phase {
+            name: phase.name.clone(),
+            counts: phase.counts,
+            at: rounded(phase.at),
+            totals: self.totals(end, |other, _| other == index).without_histograms(),
+        });
+        let phases = phases.collect();
+
+        let mut failures = Vec::new();
+        for kind in Violation::ALL {
+            let count = self.correctness.0.entry(kind).or_default().count;
+            failures.extend((count > 0).then(|| format!("{}: {}", kind.name(), units::count(count))));
+        }
+        let broken = thresholds.iter().filter(|verdict| !verdict.passed);
+        failures.extend(broken.map(|verdict| format!("{}: {}", verdict.threshold, verdict.measured)));
+        failures.append(&mut self.failures);
+        if self.operations.0.values().all(|outcomes| outcomes.latency.is_empty()) {
+            failures.push("no operation succeeded, so the run shows nothing".to_owned());
+        }
+        let workers: Vec<_> = self.workers.iter().map(Worker::figures).collect();
+
+        Results {
+            format: FORMAT,
+            passed: failures.is_empty(),
+            failures,
+            warnings: bottleneck_warning(&workers).into_iter().chain(self.warnings).collect(),
+            about: self.about,
+            version: env!("CARGO_PKG_VERSION").to_owned(),
+            machine,
+            started,
+            seconds: rounded(end),
+            correctness: self.correctness,
+            thresholds,
+            totals,
+            costs,
+            phases,
+            marks: self.marks,
+            servers: self.servers.into_values().collect(),
+            workers,
+            timeline: self.timeline.points(),
+        }
+    }
+}
+
+fn keep<T: PartialEq>(notes: &mut Vec<T>, note: T) {
+    if notes.len() < MOST_NOTES && !notes.contains(&note) {
+        notes.push(note);
+    }
+}
+
+fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
+    let behind = || workers.iter().filter(|worker| worker.bottleneck);
+    let worst = behind().max_by(|a, b| a.lag_p99_ms.total_cmp(&b.lag_p99_ms))?;
+    Some(format!(
+        "The load generator was a bottleneck, so the latencies hold its delays as well as the servers'. \
+         {} of {} workers fell behind: {} began one action in a hundred {} late or more, and had no CPU to spare \
+         for {:.0} s. Add workers, on machines of their own.",
+        behind().count(),
+        workers.len(),
+        worst.name,
+        units::time(worst.lag_p99_ms),
+        worst.saturated_seconds,
+    ))
+}

@@ -1,0 +1,250 @@
+//! The results of a run, as JSON has them. Names only ever get more: docs/load-testing.md describes them.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    histogram::Histogram,
+    interval::{Correctness, Operation, Operations, Reasons, Sessions},
+    servers::Role,
+    units::rounded,
+};
+
+/// The version of the JSON. It rises only if a name goes or changes its meaning.
+pub(super) const FORMAT: u32 = 1;
+
+/// What was run, so that it can be run again.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct About {
+    /// The scenario's name.
+    pub scenario: String,
+    /// What it simulates, in a sentence.
+    pub description: String,
+    /// The scenario as a file would have it.
+    pub definition: String,
+    /// The seed.
+    pub seed: u64,
+    /// Whatever else a reader should know, by name: the cluster, the people, the rooms. Never a secret.
+    pub facts: Vec<(String, String)>,
+}
+
+/// All that a run found.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct Results {
+    pub(super) format: u32,
+    pub(super) passed: bool,
+    pub(super) failures: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    #[serde(flatten)]
+    pub(super) about: About,
+    pub(super) version: String,
+    /// The controller's.
+    pub(super) machine: String,
+    /// RFC 3339.
+    pub(super) started: String,
+    pub(super) seconds: f64,
+    /// Of all phases, with every kind.
+    pub(super) correctness: Correctness,
+    pub(super) thresholds: Vec<ThresholdVerdict>,
+    /// Of the phases that count.
+    pub(super) totals: Totals,
+    pub(super) costs: Costs,
+    pub(super) phases: Vec<Phase>,
+    pub(super) marks: Vec<Mark>,
+    pub(super) servers: Vec<ServerFigures>,
+    pub(super) workers: Vec<WorkerFigures>,
+    pub(super) timeline: Vec<Point>,
+}
+
+impl Results {
+    /// Whether no promise and no threshold was broken. If not, the exit code is 99.
+    pub fn passed(&self) -> bool {
+        self.passed
+    }
+
+    /// One line of JSON.
+    pub fn json(&self) -> String {
+        serde_json::to_string(self).expect("all keys are strings")
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct ThresholdVerdict {
+    pub(super) threshold: String,
+    pub(super) passed: bool,
+    /// Times in milliseconds, shares as parts of 1.
+    pub(super) value: Option<f64>,
+    pub(super) limit: f64,
+    /// The value for people.
+    pub(super) measured: String,
+}
+
+/// What happened in some phases.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Totals {
+    pub(super) seconds: f64,
+    pub(super) peak_sessions: Sessions,
+    pub(super) operations: BTreeMap<Operation, OperationFigures>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct OperationFigures {
+    /// Those that succeeded.
+    pub(super) count: u64,
+    pub(super) rate: f64,
+    pub(super) refusals: u64,
+    pub(super) errors: u64,
+    pub(super) refusals_by_reason: Reasons,
+    pub(super) errors_by_reason: Reasons,
+    pub(super) latency: Option<Distribution>,
+    pub(super) service: Option<Distribution>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Distribution {
+    pub(super) mean_ms: f64,
+    pub(super) p50_ms: f64,
+    pub(super) p90_ms: f64,
+    pub(super) p99_ms: f64,
+    pub(super) p999_ms: f64,
+    pub(super) p9999_ms: f64,
+    pub(super) max_ms: f64,
+    /// Single phases go without.
+    #[serde(default, skip_serializing_if = "Histogram::is_empty")]
+    pub(super) histogram: Histogram,
+}
+
+impl Distribution {
+    fn of(histogram: &Histogram) -> Option<Self> {
+        (!histogram.is_empty()).then(|| Self {
+            mean_ms: rounded(histogram.mean_ms()),
+            p50_ms: histogram.percentile_ms(50.0),
+            p90_ms: histogram.percentile_ms(90.0),
+            p99_ms: histogram.percentile_ms(99.0),
+            p999_ms: histogram.percentile_ms(99.9),
+            p9999_ms: histogram.percentile_ms(99.99),
+            max_ms: histogram.percentile_ms(100.0),
+            histogram: histogram.clone(),
+        })
+    }
+}
+
+impl Totals {
+    pub(super) fn of(operations: &Operations, seconds: f64, peak_sessions: Sessions) -> Self {
+        let operations = operations.0.iter().map(|(operation, outcomes)| {
+            let count = outcomes.latency.count();
+            let figures = OperationFigures {
+                count,
+                rate: if seconds > 0.0 { rounded(count as f64 / seconds) } else { 0.0 },
+                refusals: outcomes.refusals.total(),
+                errors: outcomes.errors.total(),
+                refusals_by_reason: outcomes.refusals.clone(),
+                errors_by_reason: outcomes.errors.clone(),
+                latency: Distribution::of(&outcomes.latency),
+                service: Distribution::of(&outcomes.service),
+            };
+            (*operation, figures)
+        });
+        Self { seconds: rounded(seconds), peak_sessions, operations: operations.collect() }
+    }
+
+    pub(super) fn without_histograms(mut self) -> Self {
+        let times = self.operations.values_mut().flat_map(|figures| [&mut figures.latency, &mut figures.service]);
+        times.flatten().for_each(|distribution| distribution.histogram = Histogram::default());
+        self
+    }
+}
+
+/// What the load cost the servers. Each holds all else that they did meanwhile, so it is an upper bound.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Costs {
+    /// How much the routers had grown when most sessions were open.
+    pub(super) router_bytes_per_session: Option<f64>,
+    /// In the phase with most connects.
+    pub(super) server_cpu_us_per_connect: Option<f64>,
+    /// In the phases that count.
+    pub(super) server_cpu_us_per_delivery: Option<f64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Phase {
+    pub(super) name: String,
+    pub(super) counts: bool,
+    /// Seconds since the start, as every `at`.
+    pub(super) at: f64,
+    #[serde(flatten)]
+    pub(super) totals: Totals,
+}
+
+/// What was done to the cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum MarkKind {
+    /// Many sessions were cut, or came, at once.
+    Storm,
+    /// A server was ended.
+    Kill,
+    /// A command of the scenario was run.
+    Hook,
+    /// Anything else that explains a bend in the plots.
+    Note,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct Mark {
+    pub(super) at: f64,
+    pub(super) kind: MarkKind,
+    pub(super) text: String,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct ServerFigures {
+    pub(super) name: String,
+    pub(super) role: Role,
+    pub(super) cpu_seconds: f64,
+    pub(super) peak_rss_bytes: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct WorkerFigures {
+    pub(super) name: String,
+    pub(super) cpu_seconds: f64,
+    pub(super) peak_rss_bytes: u64,
+    pub(super) lag_p99_ms: f64,
+    /// For how long it had no CPU to spare.
+    pub(super) saturated_seconds: f64,
+    pub(super) bottleneck: bool,
+}
+
+/// A stretch of the run: a second, or more in long runs.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Point {
+    pub(super) at: f64,
+    pub(super) seconds: f64,
+    /// At its end.
+    pub(super) sessions: Sessions,
+    pub(super) operations: BTreeMap<Operation, PointFigures>,
+    pub(super) refusal_rate: f64,
+    pub(super) error_rate: f64,
+    pub(super) violations: u64,
+    /// All servers of each role together.
+    pub(super) servers: BTreeMap<Role, Usage>,
+    /// All workers together.
+    pub(super) generator: Usage,
+    pub(super) lag_p99_ms: f64,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
+pub(super) struct PointFigures {
+    pub(super) rate: f64,
+    pub(super) p50_ms: f64,
+    pub(super) p99_ms: f64,
+    pub(super) max_ms: f64,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Usage {
+    pub(super) cores: f64,
+    pub(super) rss_bytes: u64,
+}

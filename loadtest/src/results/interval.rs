@@ -1,0 +1,263 @@
+//! What a worker hands over each second.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::histogram::Histogram;
+
+/// Reasons that are kept apart for one operation; further ones count as [`OTHER_REASONS`].
+const MOST_REASONS: usize = 16;
+const OTHER_REASONS: &str = "other reasons";
+/// Examples that are kept of each kind of violation.
+const MOST_EXAMPLES: usize = 5;
+/// Characters that are kept of a reason or an example.
+const MOST_CHARS: usize = 240;
+
+/// What simulated people do, and wait for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Operation {
+    /// A new session, until its welcome.
+    Connect,
+    /// A session that comes back, until its welcome.
+    Resume,
+    /// Joining a room, or beginning to follow it.
+    Join,
+    /// A message, until its ack.
+    Send,
+    /// From when a message was to be sent until one reader has it.
+    Delivery,
+    /// From a message's commit until one reader has it.
+    Fanout,
+    /// A page of history.
+    History,
+    /// Marking a room as read.
+    ReadMark,
+    /// A search.
+    Search,
+    /// A file, up.
+    Upload,
+    /// A file, down.
+    Download,
+}
+
+impl Operation {
+    pub(super) const ALL: [Self; 11] = [
+        Self::Connect,
+        Self::Resume,
+        Self::Join,
+        Self::Send,
+        Self::Delivery,
+        Self::Fanout,
+        Self::History,
+        Self::ReadMark,
+        Self::Search,
+        Self::Upload,
+        Self::Download,
+    ];
+
+    /// As thresholds, JSON and Prometheus name it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Connect => "connect",
+            Self::Resume => "resume",
+            Self::Join => "join",
+            Self::Send => "send",
+            Self::Delivery => "delivery",
+            Self::Fanout => "fanout",
+            Self::History => "history",
+            Self::ReadMark => "read_mark",
+            Self::Search => "search",
+            Self::Upload => "upload",
+            Self::Download => "download",
+        }
+    }
+}
+
+/// A broken promise. One of any kind, in any phase, fails the run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Violation {
+    /// An acked message never reached a session that had to see it.
+    Lost,
+    /// A session got a message twice.
+    Doubled,
+    /// A session got a message after a later one of its room.
+    Reordered,
+    /// A room's sequence skipped a number.
+    #[serde(rename = "holes")]
+    Hole,
+    /// Somebody got a message that they may not see.
+    Forbidden,
+}
+
+impl Violation {
+    pub(super) const ALL: [Self; 5] = [Self::Lost, Self::Doubled, Self::Reordered, Self::Hole, Self::Forbidden];
+
+    /// As JSON and Prometheus name it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Lost => "lost",
+            Self::Doubled => "doubled",
+            Self::Reordered => "reordered",
+            Self::Hole => "holes",
+            Self::Forbidden => "forbidden",
+        }
+    }
+}
+
+/// Sessions that are open.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Sessions {
+    /// Those that share a trunk.
+    pub on_trunks: u64,
+    /// Those with a socket of their own.
+    pub on_sockets: u64,
+}
+
+impl Sessions {
+    /// Of both kinds.
+    pub fn total(self) -> u64 {
+        self.on_trunks + self.on_sockets
+    }
+}
+
+impl std::iter::Sum for Sessions {
+    fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
+        all.fold(Self::default(), |sum, one| Self {
+            on_trunks: sum.on_trunks + one.on_trunks,
+            on_sockets: sum.on_sockets + one.on_sockets,
+        })
+    }
+}
+
+/// Counts by reason, of a bounded number of reasons.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Reasons(pub(super) BTreeMap<String, u64>);
+
+impl Reasons {
+    pub(super) fn add(&mut self, reason: &str, count: u64) {
+        let reason = shortened(reason);
+        if let Some(sum) = self.0.get_mut(reason) {
+            *sum += count;
+        } else {
+            let reason = if self.0.len() < MOST_REASONS { reason } else { OTHER_REASONS };
+            *self.0.entry(reason.to_owned()).or_default() += count;
+        }
+    }
+
+    fn merge(&mut self, other: &Self) {
+        other.0.iter().for_each(|(reason, count)| self.add(reason, *count));
+    }
+
+    pub(super) fn total(&self) -> u64 {
+        self.0.values().sum()
+    }
+
+    fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+fn shortened(text: &str) -> &str {
+    text.char_indices().nth(MOST_CHARS).map_or(text, |(end, _)| &text[..end])
+}
+
+/// What became of one kind of operation.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Outcomes {
+    /// Of those that succeeded, from when they were to begin.
+    pub(super) latency: Histogram,
+    /// From when they did begin.
+    pub(super) service: Histogram,
+    #[serde(skip_serializing_if = "Reasons::is_empty")]
+    pub(super) refusals: Reasons,
+    #[serde(skip_serializing_if = "Reasons::is_empty")]
+    pub(super) errors: Reasons,
+}
+
+/// The outcomes of every operation that was tried.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Operations(pub(super) BTreeMap<Operation, Outcomes>);
+
+impl Operations {
+    pub(super) fn merge(&mut self, other: &Self) {
+        for (operation, theirs) in &other.0 {
+            let ours = self.0.entry(*operation).or_default();
+            ours.latency.merge(&theirs.latency);
+            ours.service.merge(&theirs.service);
+            ours.refusals.merge(&theirs.refusals);
+            ours.errors.merge(&theirs.errors);
+        }
+    }
+
+    /// How many succeeded.
+    pub(super) fn count(&self, operation: Operation) -> u64 {
+        self.0.get(&operation).map_or(0, |outcomes| outcomes.latency.count())
+    }
+}
+
+/// The violations of one kind.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Violations {
+    pub(super) count: u64,
+    pub(super) examples: Vec<String>,
+}
+
+/// Violations by their kind.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Correctness(pub(super) BTreeMap<Violation, Violations>);
+
+impl Correctness {
+    pub(super) fn add(&mut self, kind: Violation, count: u64, examples: impl Iterator<Item = String>) {
+        let ours = self.0.entry(kind).or_default();
+        ours.count += count;
+        let room = MOST_EXAMPLES.saturating_sub(ours.examples.len());
+        ours.examples.extend(examples.take(room).map(|example| shortened(&example).to_owned()));
+    }
+
+    pub(super) fn merge(&mut self, other: &Self) {
+        other.0.iter().for_each(|(kind, theirs)| self.add(*kind, theirs.count, theirs.examples.iter().cloned()));
+    }
+
+    pub(super) fn count(&self, kind: Violation) -> u64 {
+        self.0.get(&kind).map_or(0, |violations| violations.count)
+    }
+
+    pub(super) fn total(&self) -> u64 {
+        self.0.values().map(|violations| violations.count).sum()
+    }
+}
+
+/// What one worker measured since its last interval.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Interval {
+    pub(super) elapsed_us: u64,
+    pub(super) operations: Operations,
+    pub(super) correctness: Correctness,
+    /// At the end.
+    pub(super) sessions: Sessions,
+    /// How many cores the worker can keep busy.
+    pub(super) threads: u32,
+    pub(super) cpu_us: u64,
+    pub(super) rss_bytes: u64,
+    /// How late the worker began what was due.
+    pub(super) lag: Histogram,
+}
+
+impl Interval {
+    /// Adds what another thread of the same process measured in the same time. CPU and memory are the whole
+    /// process's in both, so they count once.
+    pub fn merge(&mut self, other: &Self) {
+        self.elapsed_us = self.elapsed_us.max(other.elapsed_us);
+        self.operations.merge(&other.operations);
+        self.correctness.merge(&other.correctness);
+        self.sessions = [self.sessions, other.sessions].into_iter().sum();
+        self.threads += other.threads;
+        self.cpu_us = self.cpu_us.max(other.cpu_us);
+        self.rss_bytes = self.rss_bytes.max(other.rss_bytes);
+        self.lag.merge(&other.lag);
+    }
+}

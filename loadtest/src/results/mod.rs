@@ -1,0 +1,23 @@
+//! All that a run of `hansard load users` measures and shows.
+//!
+//! A worker notes what happens in a [`Recorder`], and hands over an [`Interval`] each second. The controller gives
+//! those to its [`Monitor`], with phases and marks. The monitor samples the servers, draws the live view and serves
+//! Prometheus by itself, and ends with [`Results`]: the verdict, a summary, JSON, and a page of HTML.
+
+mod collector;
+mod figures;
+mod histogram;
+mod interval;
+mod monitor;
+mod recorder;
+mod servers;
+mod threshold;
+mod timeline;
+mod units;
+
+pub use figures::{About, MarkKind, Results};
+pub use interval::{Interval, Operation, Sessions, Violation};
+pub use monitor::{Monitor, Setup};
+pub use recorder::Recorder;
+pub use servers::{Role, Server};
+pub use threshold::Threshold;

@@ -1,0 +1,158 @@
+//! Figures over time, in bounded memory: when there are too many stretches, each two become one.
+
+use std::collections::BTreeMap;
+
+use super::{
+    figures::{Point, PointFigures, Usage},
+    histogram::Histogram,
+    interval::{Interval, Operation, Sessions},
+    servers::{Role, ServerSample},
+    units::rounded,
+};
+
+/// About as many as a plot has pixels for. It is even, so that they pair.
+pub(super) const MOST_POINTS: usize = 480;
+
+/// CPU over the time in which it was measured, and the latest memory.
+#[derive(Clone, Copy, Default)]
+struct Consumption {
+    cpu_us: u64,
+    elapsed_us: u64,
+    rss_bytes: u64,
+}
+
+impl Consumption {
+    fn extend(&mut self, later: Self) {
+        *self = Self { cpu_us: self.cpu_us + later.cpu_us, elapsed_us: self.elapsed_us + later.elapsed_us, ..later };
+    }
+
+    fn usage(self) -> Usage {
+        Usage { cores: rounded(self.cpu_us as f64 / self.elapsed_us.max(1) as f64), rss_bytes: self.rss_bytes }
+    }
+}
+
+/// What happened in a stretch of time. It keeps histograms, as percentiles can't be merged.
+#[derive(Clone, Default)]
+pub(super) struct Stretch {
+    latencies: BTreeMap<Operation, Histogram>,
+    refusals: u64,
+    errors: u64,
+    violations: u64,
+    lag: Histogram,
+    workers: BTreeMap<usize, (Consumption, Sessions)>,
+    servers: BTreeMap<Role, Consumption>,
+}
+
+impl Stretch {
+    pub(super) fn of_worker(worker: usize, interval: &Interval) -> Self {
+        let outcomes = || interval.operations.0.iter();
+        let Interval { cpu_us, elapsed_us, rss_bytes, sessions, .. } = *interval;
+        Self {
+            latencies: outcomes().map(|(operation, outcomes)| (*operation, outcomes.latency.clone())).collect(),
+            refusals: outcomes().map(|(_, outcomes)| outcomes.refusals.total()).sum(),
+            errors: outcomes().map(|(_, outcomes)| outcomes.errors.total()).sum(),
+            violations: interval.correctness.total(),
+            lag: interval.lag.clone(),
+            workers: BTreeMap::from([(worker, (Consumption { cpu_us, elapsed_us, rss_bytes }, sessions))]),
+            servers: BTreeMap::new(),
+        }
+    }
+
+    pub(super) fn of_servers(samples: &[ServerSample], elapsed_us: u64) -> Self {
+        let mut stretch = Self::default();
+        for sample in samples {
+            let role = stretch.servers.entry(sample.role).or_insert(Consumption { elapsed_us, ..Default::default() });
+            role.cpu_us += sample.cpu_us;
+            role.rss_bytes += sample.rss_bytes;
+        }
+        stretch
+    }
+
+    pub(super) fn extend(&mut self, later: &Self) {
+        for (operation, latency) in &later.latencies {
+            self.latencies.entry(*operation).or_default().merge(latency);
+        }
+        self.refusals += later.refusals;
+        self.errors += later.errors;
+        self.violations += later.violations;
+        self.lag.merge(&later.lag);
+        for (worker, (consumption, sessions)) in &later.workers {
+            let ours = self.workers.entry(*worker).or_default();
+            ours.0.extend(*consumption);
+            ours.1 = *sessions;
+        }
+        later
+            .servers
+            .iter()
+            .for_each(|(role, consumption)| self.servers.entry(*role).or_default().extend(*consumption));
+    }
+
+    /// Rates are over the time that the workers measured, so that a stretch that is not full shows no dip.
+    pub(super) fn point(&self, at: f64, seconds: f64) -> Point {
+        let workers = || self.workers.values();
+        let measured_us = workers().map(|(consumption, _)| consumption.elapsed_us).max().unwrap_or(0);
+        let rate = |count: u64| rounded(count as f64 / (measured_us as f64 / 1e6).max(0.5));
+        let operations = self.latencies.iter().filter(|(_, latency)| !latency.is_empty());
+        let operations = operations.map(|(operation, latency)| {
+            let [p50_ms, p99_ms, max_ms] = [50.0, 99.0, 100.0].map(|percent| latency.percentile_ms(percent));
+            (*operation, PointFigures { rate: rate(latency.count()), p50_ms, p99_ms, max_ms })
+        });
+        Point {
+            at,
+            seconds,
+            sessions: workers().map(|(_, sessions)| *sessions).sum(),
+            operations: operations.collect(),
+            refusal_rate: rate(self.refusals),
+            error_rate: rate(self.errors),
+            violations: self.violations,
+            servers: self.servers.iter().map(|(role, consumption)| (*role, consumption.usage())).collect(),
+            generator: Usage {
+                cores: rounded(workers().map(|(consumption, _)| consumption.usage().cores).sum()),
+                rss_bytes: workers().map(|(consumption, _)| consumption.rss_bytes).sum(),
+            },
+            lag_p99_ms: self.lag.percentile_ms(99.0),
+        }
+    }
+}
+
+/// Stretches of equal length, from the start of the run.
+#[derive(Default)]
+pub(super) struct Timeline {
+    stretches: Vec<Stretch>,
+    /// A stretch lasts two to the power of this many seconds.
+    halvings: u32,
+}
+
+impl Timeline {
+    pub(super) fn add(&mut self, second: u64, stretch: &Stretch) {
+        while second >> self.halvings >= MOST_POINTS as u64 {
+            let pairs = self.stretches.chunks_mut(2).map(|pair| {
+                let mut first = std::mem::take(&mut pair[0]);
+                pair[1..].iter().for_each(|second| first.extend(second));
+                first
+            });
+            self.stretches = pairs.collect();
+            self.halvings += 1;
+        }
+        let index = (second >> self.halvings) as usize;
+        if self.stretches.len() <= index {
+            self.stretches.resize_with(index + 1, Stretch::default);
+        }
+        self.stretches[index].extend(stretch);
+    }
+
+    /// A worker that was silent for a stretch still had the sessions and the memory that it last told of.
+    pub(super) fn points(self) -> Vec<Point> {
+        let seconds = (1_u64 << self.halvings) as f64;
+        let mut latest = BTreeMap::new();
+        let points = self.stretches.into_iter().enumerate().map(|(index, mut stretch)| {
+            latest.append(&mut stretch.workers.clone());
+            for (worker, (Consumption { rss_bytes, .. }, sessions)) in &latest {
+                let silent = Consumption { rss_bytes: *rss_bytes, ..Default::default() };
+                stretch.workers.entry(*worker).or_insert((silent, *sessions));
+            }
+            stretch.point(index as f64 * seconds, seconds)
+        });
+        points.collect()
+    }
+}

@@ -1,0 +1,64 @@
+//! Figures as people read them.
+
+/// With three digits that mean something, and no zeros at the end of a fraction.
+pub(super) fn short(value: f64) -> String {
+    let decimals = match value.abs() {
+        99.95.. => 0,
+        9.995.. => 1,
+        _ => 2,
+    };
+    let text = format!("{value:.decimals$}");
+    if decimals == 0 { text } else { text.trim_end_matches('0').trim_end_matches('.').to_owned() }
+}
+
+/// `1,234,567`
+pub(super) fn count(value: u64) -> String {
+    let digits = value.to_string();
+    let mut text = String::new();
+    for (at, digit) in digits.chars().enumerate() {
+        if at > 0 && (digits.len() - at).is_multiple_of(3) {
+            text.push(',');
+        }
+        text.push(digit);
+    }
+    text
+}
+
+/// `0.25` or `12,345`
+pub(super) fn number(value: f64) -> String {
+    if value >= 100.0 { count(value.round() as u64) } else { short(value) }
+}
+
+/// `850 µs`, `12.3 ms`, `1.5 s`
+pub(super) fn time(ms: f64) -> String {
+    match ms {
+        999.5.. => format!("{} s", short(ms / 1e3)),
+        0.9995.. => format!("{} ms", short(ms)),
+        _ => format!("{} µs", short(ms * 1e3)),
+    }
+}
+
+/// `1.9 KB`, in powers of 1,000.
+pub(super) fn bytes(value: f64) -> String {
+    match value {
+        999.5e6.. => format!("{} GB", short(value / 1e9)),
+        999.5e3.. => format!("{} MB", short(value / 1e6)),
+        999.5.. => format!("{} KB", short(value / 1e3)),
+        _ => format!("{} B", short(value)),
+    }
+}
+
+/// A share as `0.25 %`. What is not nothing is never shown as 0.
+pub(super) fn percent(share: f64) -> String {
+    let percent = share * 100.0;
+    if percent > 0.0 && percent < 0.01 {
+        let decimals = (1.0 - percent.log10().floor()) as usize;
+        return format!("{} %", format!("{percent:.decimals$}").trim_end_matches('0'));
+    }
+    format!("{} %", short(percent))
+}
+
+/// Cuts a figure for JSON to three decimals.
+pub(super) fn rounded(value: f64) -> f64 {
+    (value * 1e3).round() / 1e3
+}
