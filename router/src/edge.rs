@@ -7,7 +7,7 @@ use hansard_domain::{Action, PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
 use hansard_proto::convert::bytes;
 use hansard_router_base::directory::{Directory, Target};
-use hansard_router_base::inbox::{CloseOrder, SoftEvent};
+use hansard_router_base::inbox::{CloseOrder, SoftEvent, Sweep};
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::{self, Pace};
@@ -51,6 +51,8 @@ pub(crate) struct Edge {
     pub(crate) call_slots: CallSlots,
     /// Open sessions.
     pub(crate) sessions: Arc<Sessions>,
+    /// Wakes silent sessions.
+    pub(crate) sweep: Sweep,
     /// Refusals on their way to the record.
     pub(crate) refusals: Arc<Refusals>,
     /// Metrics.

@@ -12,6 +12,7 @@ use hansard_router_identity::ldap::LEASE_RENEWAL;
 use hansard_runtime::net::Incoming;
 use hansard_runtime::{Drain, Health, Job};
 use tokio::task::JoinSet;
+use tokio::time::Instant;
 
 use crate::edge::Edge;
 use crate::{grpc, http, links};
@@ -70,7 +71,7 @@ const JOBS: &[Row] = &[
     },
     Row {
         name: "watch",
-        purpose: "updates readiness and gauges, ends sessions that may not go on, and passes on presence",
+        purpose: "updates readiness and gauges, ends sessions that may not go on, wakes silent ones, and passes on presence",
         period: Some(WATCH_INTERVAL),
         start: |inputs| Box::pin(watch(inputs.edge.clone(), inputs.health.clone())),
     },
@@ -158,6 +159,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
         edge.check_dead();
         edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
+        edge.sweep.run(Instant::now());
         edge.presence.tick();
         let (links, calls) = edge.upstream.load();
         edge.metrics.links.set(links as i64);

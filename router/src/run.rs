@@ -7,6 +7,7 @@ use std::time::Duration;
 use hansard_proto::cluster::v1::LinkHello;
 use hansard_router_base::config::{ConfigError, RouterConfig};
 use hansard_router_base::directory::Directory;
+use hansard_router_base::inbox::Sweep;
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::refusals::Refusals;
 use hansard_router_base::seams::Seams;
@@ -206,6 +207,7 @@ pub(crate) async fn build(
         store,
         call_slots,
         sessions,
+        sweep: Sweep::default(),
         refusals,
         metrics,
         clock,

@@ -22,11 +22,19 @@ pub struct ReasonLabel {
 /// What carries a session.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub struct Carrier {
-    /// `grpc`, `websocket_json` or `websocket_proto`.
+    /// `grpc`, `websocket_json`, `websocket_proto` or `trunk`.
     pub transport: &'static str,
 }
 
 impl Carrier {
+    /// A stream that carries many sessions.
+    pub const TRUNK: Self = Self { transport: "trunk" };
+
+    /// Whether it is a trunk.
+    pub fn is_trunk(&self) -> bool {
+        *self == Self::TRUNK
+    }
+
     /// Whether it is WebSocket.
     pub fn is_websocket(&self) -> bool {
         self.transport.starts_with("websocket")

@@ -41,6 +41,11 @@ impl Calls {
         Some((call, CALL_RESERVE))
     }
 
+    /// Whether no call waits.
+    pub(super) fn is_empty(&self) -> bool {
+        self.waiting.is_empty() && self.long.is_empty()
+    }
+
     /// A call was answered.
     pub(super) fn answered(&mut self, reserve: usize) {
         self.reserved -= reserve;

@@ -41,8 +41,14 @@ impl Flights {
 
     /// Takes the proposal, if there is one; the number may be used again.
     pub(super) fn take(&mut self, number: u32) -> Option<Flight> {
+        let flight = self.places.get_mut(number as usize)?.take();
         self.free.push(number);
-        self.places.get_mut(number as usize)?.take()
+        flight
+    }
+
+    /// Whether none is under way.
+    pub(super) fn is_empty(&self) -> bool {
+        self.free.len() >= self.places.len()
     }
 
     /// All that are under way.

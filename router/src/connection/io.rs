@@ -1,7 +1,7 @@
-//! The two traits that a transport (gRPC or WebSocket) implements, and the queue of frames for the client.
+//! What a transport (gRPC, WebSocket or a trunk) implements, and the queue of frames for the client.
 
 use std::collections::VecDeque;
-use std::future::Future;
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
 use hansard_router_session::codec::{ClientFrame, FrameFault};
@@ -11,24 +11,20 @@ use hansard_router_session::session::End;
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Disconnected;
 
-/// Where frames come from.
-pub(crate) trait FrameSource: Send {
-    /// The next frame; `None` when the client is gone. Cancel safe.
-    fn next(&mut self) -> impl Future<Output = Option<Result<ClientFrame, FrameFault>>> + Send;
-}
-
-/// Where frames go.
-pub(crate) trait FrameSink: Send {
-    /// Returns when a frame can be pushed. Cancel safe.
-    fn ready(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;
-    /// Takes a frame; only after `ready`.
+/// Carries the frames of one session. It is polled, so that a session that waits keeps no future.
+pub(crate) trait Transport {
+    /// The next frame; `None` when the client is gone.
+    fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<ClientFrame, FrameFault>>>;
+    /// Ready when a frame can be pushed.
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>>;
+    /// Takes a frame; only after `poll_ready`.
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected>;
-    /// Sends a keepalive probe if the transport has one that clients answer automatically. Call only after `ready`.
+    /// Sends a keepalive probe if the transport has one that clients answer automatically; only after `poll_ready`.
     fn probe(&mut self) -> Result<(), Disconnected>;
-    /// Returns when all that was pushed has been handed on. Cancel safe.
-    fn flush(&mut self) -> impl Future<Output = Result<(), Disconnected>> + Send;
-    /// Ends the stream and says why.
-    fn close(&mut self, end: &End) -> impl Future<Output = ()> + Send;
+    /// Ready when all that was pushed has been handed on.
+    fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>>;
+    /// Queues the end of the stream and its reason, whether there is room or not. Only `poll_flush` follows.
+    fn close(&mut self, end: &End);
 }
 
 /// Frames that wait for the client.

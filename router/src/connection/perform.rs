@@ -1,8 +1,9 @@
 //! Performs a session's effects.
 
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
+use std::task::{Context, Poll};
 
+use futures_util::StreamExt;
 use futures_util::future::BoxFuture;
 use futures_util::stream::FuturesUnordered;
 use hansard_domain::{Action, RoomId};
@@ -15,38 +16,32 @@ use hansard_proto::status;
 use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{PAGE_BYTES, PAGE_ENTRIES};
-use hansard_router_base::metrics::Carrier;
 use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::upstream::{Caller, Conn, FailedTry};
 use hansard_router_base::{reason, refuse};
+use hansard_router_session::codec::Tag;
 use hansard_router_session::codec::spelling::Spelling;
-use hansard_router_session::codec::{Codec, Tag};
 use hansard_router_session::hub::Read;
 use hansard_router_session::session::{Admission, Effect, End, Page, PageRequest, Rings, Secret, Session};
-use hansard_runtime::net::PeerInfo;
 use hansard_runtime::telemetry;
-use prometheus_client::metrics::counter::Counter;
 use tokio::time::Instant;
 use tonic::Code;
 use tracing::Instrument;
 
-use super::Outbound;
 use super::calls::Calls;
 use super::flights::{Flight, Flights};
+use super::{Connection, Outbound};
 use crate::edge::Edge;
 use crate::{notice, unary};
 
-/// How long a connection tries to say why it ends.
-pub(super) const LAST_WORDS: Duration = Duration::from_secs(2);
-
 /// Whether the proposal was a read mark, and the result of committing it.
-pub(super) type Commit = (bool, Result<Committed, Status>);
+type Commit = (bool, Result<Committed, Status>);
 
 /// The result of a finished asynchronous operation.
-pub(super) enum Done {
+enum Done {
     Admitted(Result<Admission, Status>),
     Committed(Tag, Commit),
     /// The reply to a call, with the bytes that were reserved for it.
@@ -54,19 +49,24 @@ pub(super) enum Done {
     Page(PageRequest, Result<Page, Status>),
 }
 
-/// Performs the effects of one session, and keeps the work that they have started.
-pub(super) struct Performer {
-    pub(super) edge: Arc<Edge>,
-    pub(super) inbox: Arc<Inbox>,
-    pub(super) work: FuturesUnordered<BoxFuture<'static, Done>>,
-    pub(super) frames_out: Counter,
+/// What a session has under way.
+#[derive(Default)]
+struct Work {
+    futures: FuturesUnordered<BoxFuture<'static, Done>>,
+    /// A future was added since they were polled.
+    unpolled: bool,
     flights: Flights,
     calls: Calls,
     /// Links with proposals that are not on their way yet.
     queued: Vec<Arc<Conn>>,
-    codec: Codec,
-    peer: PeerInfo,
-    websocket: bool,
+}
+
+/// Performs the effects of one session, and keeps the work that they have started.
+pub(super) struct Performer {
+    pub(super) connection: Arc<Connection>,
+    pub(super) inbox: Arc<Inbox>,
+    /// Absent while nothing is under way.
+    work: Option<Box<Work>>,
     principal: Option<Arc<Principal>>,
     /// The person's rate limiter, shared by all their sessions.
     pace: Option<Arc<Mutex<Pace>>>,
@@ -75,33 +75,54 @@ pub(super) struct Performer {
 }
 
 impl Performer {
-    pub(super) fn new(edge: Arc<Edge>, peer: PeerInfo, codec: Codec, carrier: &Carrier) -> Self {
-        let inbox = Arc::new(Inbox::new(edge.sessions.number()));
-        let frames_out = edge.metrics.frames_out.get_or_create_owned(carrier);
-        let (flights, calls, queued) = (Flights::default(), Calls::default(), Vec::new());
-        let (work, websocket) = (FuturesUnordered::new(), carrier.is_websocket());
-        let (principal, pace, paused) = (None, None, None);
-        Self { edge, inbox, work, frames_out, flights, calls, queued, codec, peer, websocket, principal, pace, paused }
+    pub(super) fn new(connection: Arc<Connection>) -> Self {
+        let inbox = Arc::new(Inbox::new(connection.edge.sessions.number()));
+        Self { connection, inbox, work: None, principal: None, pace: None, paused: None }
     }
 
     /// Does all effects; returns the end, which is the last of them.
     pub(super) fn perform(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         let end = self.perform_all(effects, out);
         // Now that all of them are queued: each link's writer is woken once.
-        self.queued.drain(..).for_each(|conn| conn.kick());
+        self.work.iter_mut().flat_map(|work| work.queued.drain(..)).for_each(|conn| conn.kick());
         end
+    }
+
+    /// Tells the session of all work that is done.
+    pub(super) fn poll_work(&mut self, cx: &mut Context<'_>, session: &mut Session, effects: &mut Vec<Effect>) {
+        while let Some(work) = &mut self.work {
+            work.unpolled = false;
+            let Poll::Ready(Some(done)) = work.futures.poll_next_unpin(cx) else { break };
+            self.done(done, session, effects);
+        }
+    }
+
+    /// Frees what only work needs, if there is none. Returns whether there is work that has never been polled.
+    pub(super) fn settle(&mut self) -> bool {
+        self.work.take_if(|work| work.futures.is_empty() && work.flights.is_empty() && work.calls.is_empty());
+        self.work.as_ref().is_some_and(|work| work.unpolled)
+    }
+
+    fn work(&mut self) -> &mut Work {
+        self.work.get_or_insert_default()
+    }
+
+    fn start(&mut self, future: impl Future<Output = Done> + Send + 'static) {
+        let work = self.work();
+        work.futures.push(Box::pin(future));
+        work.unpolled = true;
     }
 
     fn perform_all(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send(frame) => out.push(self.codec.encode_bounded(*frame)),
-                Effect::Ack(tag, committed) => out.push(self.codec.ack(tag, committed)),
-                Effect::Event(event) => out.push(event.encoded(self.codec)),
+                Effect::Send(frame) => out.push(self.connection.codec.encode_bounded(*frame)),
+                Effect::Ack(tag, committed) => out.push(self.connection.codec.ack(tag, committed)),
+                Effect::Event(event) => out.push(event.encoded(self.connection.codec)),
                 Effect::Admit(token) => self.admit(token),
                 Effect::Propose(proposal, spelling) => self.propose(proposal, spelling),
                 Effect::Probe => out.probe = true,
-                Effect::Call(call) => self.calls.push(call),
+                Effect::Call(call) => self.work().calls.push(call),
                 Effect::Page(request) => self.page(request),
                 Effect::End(end) => return Some(end),
                 effect => self.tell(effect),
@@ -112,7 +133,7 @@ impl Performer {
 
     /// Effects that are done at once, for an admitted person.
     fn tell(&self, effect: Effect) {
-        let (edge, Some(who)) = (&self.edge, &self.principal) else { return };
+        let (edge, Some(who)) = (&self.connection.edge, &self.principal) else { return };
         match effect {
             Effect::Attach(room) => edge.presence.attach(room, who.person, &self.inbox),
             Effect::Saw(room, seq, people) => edge.presence.saw(room, who.person, seq, people),
@@ -125,18 +146,18 @@ impl Performer {
     }
 
     /// Tells the session of something that is done.
-    pub(super) fn done(&mut self, done: Done, session: &mut Session, effects: &mut Vec<Effect>) {
+    fn done(&mut self, done: Done, session: &mut Session, effects: &mut Vec<Effect>) {
         match done {
             Done::Admitted(answer) => {
                 if let Ok(admission) = &answer {
-                    self.principal = Some(Arc::new(admission.principal.clone()));
+                    self.principal = Some(admission.principal.clone());
                     self.pace = Some(admission.rate.clone());
                 }
                 session.on_admitted(Instant::now(), answer, effects);
             }
             Done::Committed(tag, commit) => self.committed(tag, commit, session, effects),
             Done::Reply(id, reserve, answer) => {
-                self.calls.answered(reserve);
+                self.work().calls.answered(reserve);
                 session.on_reply(id, answer, effects);
             }
             Done::Page(request, answer) => session.on_page(Instant::now(), request, answer, effects),
@@ -155,10 +176,10 @@ impl Performer {
         }
         let now = Instant::now();
         for (number, answer) in answers {
-            let Some(flight) = self.flights.take(number) else { continue };
+            let Some(flight) = self.work().flights.take(number) else { continue };
             match answer {
                 ProposalOutcome::Committed(committed) => {
-                    self.edge.upstream.submitted(now - flight.started);
+                    self.connection.edge.upstream.submitted(now - flight.started);
                     self.committed(flight.tag, (is_mark(&flight.proposal), Ok(committed)), session, effects);
                 }
                 ProposalOutcome::Otherwise(answer) => {
@@ -172,91 +193,91 @@ impl Performer {
     fn committed(&self, tag: Tag, (mark, answer): Commit, session: &mut Session, effects: &mut Vec<Effect>) {
         if let (true, Ok(committed), Some(who)) = (mark, &answer, &self.principal) {
             let mark = OwnNews::ReadMark { room: tag.room, seq: committed.seq };
-            self.edge.tell_own(who.person, Some(self.inbox.session), mark);
+            self.connection.edge.tell_own(who.person, Some(self.inbox.session), mark);
         }
         session.on_committed(tag, answer, effects);
     }
 
-    /// The rings that this session reads.
-    pub(super) fn rings(&self) -> impl Rings + use<> {
-        HubRings { edge: self.edge.clone(), session: self.inbox.session }
-    }
-
     /// Releases everything that the session held.
     pub(super) fn leave(&mut self, session: &Session) {
-        self.flights.drain().for_each(|flight| flight.ticket.conn.forget(flight.ticket.call));
+        self.inbox.abandon();
+        self.work
+            .iter_mut()
+            .flat_map(|work| work.flights.drain())
+            .for_each(|flight| flight.ticket.conn.forget(flight.ticket.call));
         for room in session.follows().into_iter().flat_map(|follows| follows.rooms()) {
-            self.edge.hubs.detach(room, self.inbox.session, self.edge.upstream.as_ref());
+            self.connection.edge.hubs.detach(room, self.inbox.session, self.connection.edge.upstream.as_ref());
         }
-        if let Some(person) = self.edge.sessions.leave(self.inbox.session) {
-            self.edge.presence.gone(person);
+        if let Some(person) = self.connection.edge.sessions.leave(self.inbox.session) {
+            self.connection.edge.presence.gone(person);
         }
     }
 
-    fn admit(&self, Secret(token): Secret) {
-        let (edge, inbox, peer, websocket) = (self.edge.clone(), self.inbox.clone(), self.peer.clone(), self.websocket);
-        self.work.push(Box::pin(async move { Done::Admitted(admit(&edge, inbox, &peer, &token, websocket).await) }));
+    fn admit(&mut self, Secret(token): Secret) {
+        let (connection, inbox) = (self.connection.clone(), self.inbox.clone());
+        self.start(async move { Done::Admitted(admit(&connection, inbox, &token).await) });
     }
 
     /// Queues a proposal, in the order in which the client sent it.
     fn propose(&mut self, proposal: Proposal, spelling: Spelling) {
         let (Some(who), Some(pace)) = (&self.principal, &self.pace) else { return };
-        if let Some(wait) = self.edge.paced(who, pace, &proposal.action) {
+        if let Some(wait) = self.connection.edge.paced(who, pace, &proposal.action) {
             self.paused = Some(Instant::now() + wait);
         }
         let (tag, started) = (Tag { request: proposal.request, room: proposal.room, spelling }, Instant::now());
-        let proposal = self.edge.upstream.as_sent(proposal);
+        let proposal = self.connection.edge.upstream.as_sent(proposal);
         let span = tracing::debug_span!("propose");
         let traceparent = telemetry::traceparent(&span);
-        let number = self.flights.number();
+        let work = self.work.get_or_insert_default();
+        let number = work.flights.number();
         let caller = Caller::Session(self.inbox.clone(), number);
-        match self.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, caller) {
+        match self.connection.edge.upstream.submit(who, &proposal, traceparent.as_deref(), started, caller) {
             Ok(ticket) => {
-                if !self.queued.iter().any(|conn| Arc::ptr_eq(conn, &ticket.conn)) {
-                    self.queued.push(ticket.conn.clone());
+                if !work.queued.iter().any(|conn| Arc::ptr_eq(conn, &ticket.conn)) {
+                    work.queued.push(ticket.conn.clone());
                 }
-                self.flights.put(number, Flight { tag, proposal, started, ticket, span });
+                work.flights.put(number, Flight { tag, proposal, started, ticket, span });
             }
             Err(first) => {
-                self.flights.take(number);
+                work.flights.take(number);
                 self.go_on(tag, proposal, started, first, span);
             }
         }
     }
 
     /// Retries a proposal whose first attempt failed, or reports why it cannot be retried.
-    fn go_on(&self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
+    fn go_on(&mut self, tag: Tag, proposal: Proposal, started: Instant, first: FailedTry, span: tracing::Span) {
         let Some(who) = self.principal.clone() else { return };
-        let (edge, mark) = (self.edge.clone(), is_mark(&proposal));
+        let (edge, mark) = (self.connection.edge.clone(), is_mark(&proposal));
         let work =
             async move { Done::Committed(tag, (mark, edge.upstream.go_on(&who, proposal, started, first).await)) };
-        self.work.push(Box::pin(work.instrument(span)));
+        self.start(work.instrument(span));
     }
 
     /// Starts the queued calls whose replies fit into the outbound queue.
     pub(super) fn start_calls(&mut self, out: &Outbound) {
-        while let Some((call, reserve)) = self.calls.start(out.bytes()) {
+        while let Some((call, reserve)) = self.work.as_mut().and_then(|work| work.calls.start(out.bytes())) {
             self.call(call, reserve);
         }
     }
 
-    fn call(&self, call: hansard_proto::v1::Call, reserve: usize) {
+    fn call(&mut self, call: hansard_proto::v1::Call, reserve: usize) {
         let Some(who) = self.principal.clone() else { return };
-        let (edge, session) = (self.edge.clone(), self.inbox.session);
+        let (edge, session) = (self.connection.edge.clone(), self.inbox.session);
         // Trace only known method names: any other name is arbitrary text from the caller.
         let span = tracing::debug_span!("call", method = unary::method(&call.method).unwrap_or("unknown"));
         let work = async move {
             let answer = unary::call_any(&edge, &who, session, &call.method, call.body).await;
             Done::Reply(call.id, reserve, answer)
         };
-        self.work.push(Box::pin(work.instrument(span)));
+        self.start(work.instrument(span));
     }
 
-    fn page(&self, request: PageRequest) {
+    fn page(&mut self, request: PageRequest) {
         let Some(who) = self.principal.clone() else { return };
-        let edge = self.edge.clone();
+        let edge = self.connection.edge.clone();
         let work = async move { Done::Page(request, page(&edge, &who, request).await) };
-        self.work.push(Box::pin(work.instrument(tracing::debug_span!("replay"))));
+        self.start(work.instrument(tracing::debug_span!("replay")));
     }
 }
 
@@ -264,13 +285,8 @@ fn is_mark(proposal: &Proposal) -> bool {
     matches!(proposal.action, Action::MarkRead { .. })
 }
 
-async fn admit(
-    edge: &Edge,
-    inbox: Arc<Inbox>,
-    peer: &PeerInfo,
-    token: &str,
-    websocket: bool,
-) -> Result<Admission, Status> {
+async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Result<Admission, Status> {
+    let Connection { edge, peer, carrier, .. } = connection;
     let checked = edge.identity.auth.check(token, &peer.host()).await?;
     let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
@@ -281,7 +297,7 @@ async fn admit(
     if let NoticeStanding::Until(until_s) = edge.directory.judge(&principal) {
         principal.expires_s = principal.expires_s.min(until_s);
     }
-    let session = inbox.session;
+    let (session, principal) = (inbox.session, Arc::new(principal));
     edge.sessions.enter(principal.clone(), inbox)?;
     // Check again: a revocation that arrived before the session was registered would have missed it.
     if let Err(error) = edge.identity.auth.check_revoked(&principal, 0) {
@@ -292,7 +308,7 @@ async fn admit(
     Ok(Admission {
         rate: edge.sessions.rate(principal.person),
         session: session_name(edge, session),
-        alternates: match websocket {
+        alternates: match carrier.is_websocket() {
             true => edge.directory.ws_alternates(&edge.advertise_ws),
             false => edge.directory.alternates(&edge.advertise),
         },
@@ -321,13 +337,8 @@ async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page
     }
 }
 
-struct HubRings {
-    edge: Arc<Edge>,
-    session: u64,
-}
-
-impl Rings for HubRings {
+impl Rings for Performer {
     fn read(&self, room: RoomId, cursor: u64, max: usize) -> Read {
-        self.edge.hubs.read(room, self.session, cursor, max)
+        self.connection.edge.hubs.read(room, self.inbox.session, cursor, max)
     }
 }

@@ -100,7 +100,7 @@ impl Conversation {
             owner: None,
         };
         Admission {
-            principal,
+            principal: principal.into(),
             rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), self.now))),
             session: "session".to_owned(),
             alternates: vec![],

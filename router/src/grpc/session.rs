@@ -1,9 +1,10 @@
 //! `SessionService.Connect`.
 
-use std::future::poll_fn;
 use std::sync::Arc;
+use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
+use futures_util::StreamExt;
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::status::to_tonic;
 use hansard_router_base::metrics::Carrier;
@@ -13,7 +14,7 @@ use hansard_runtime::net::PeerInfo;
 use tonic::{Code, Request, Response, Status, Streaming};
 
 use super::queue::{QueueReceiver, QueueSender, queue};
-use crate::connection::{self, Disconnected, FrameSink, FrameSource};
+use crate::connection::{self, Connection, Disconnected, Transport};
 use crate::edge::Edge;
 
 /// Starts a session over a pair of streams.
@@ -23,35 +24,38 @@ use crate::edge::Edge;
 pub(super) fn connect(edge: Arc<Edge>, request: Request<Streaming<Bytes>>) -> Result<Response<QueueReceiver>, Status> {
     let peer = request.extensions().get::<PeerInfo>().cloned();
     let peer = peer.ok_or_else(|| Status::internal("a session came without a connection"))?;
-    let (giver, taker) = queue();
-    let (source, sink) = (Source(request.into_inner()), Sink(giver));
+    let (outbound, response) = queue();
+    let connection = Connection::new(edge, peer, Codec::Proto, Carrier { transport: "grpc" });
     #[expect(clippy::disallowed_methods, reason = "serves one session")]
-    tokio::spawn(connection::serve(edge, peer, source, sink, Codec::Proto, Carrier { transport: "grpc" }));
-    Ok(Response::new(taker))
+    tokio::spawn(connection::serve(connection, Streams { inbound: request.into_inner(), outbound }));
+    Ok(Response::new(response))
 }
 
-struct Source(Streaming<Bytes>);
+/// Decodes a frame that came whole.
+pub(super) fn decode(frame: &Bytes) -> Result<ClientFrame, FrameFault> {
+    if frame.len() > MAX_FRAME_BYTES { Err(FrameFault::TooLarge) } else { Codec::Proto.decode(frame) }
+}
 
-impl FrameSource for Source {
-    async fn next(&mut self) -> Option<Result<ClientFrame, FrameFault>> {
-        match self.0.message().await {
-            Ok(Some(frame)) if frame.len() > MAX_FRAME_BYTES => Some(Err(FrameFault::TooLarge)),
-            Ok(Some(frame)) => Some(Codec::Proto.decode(&frame)),
-            Err(status) if status.code() == Code::OutOfRange => Some(Err(FrameFault::TooLarge)),
-            Ok(None) | Err(_) => None,
-        }
+struct Streams {
+    inbound: Streaming<Bytes>,
+    outbound: QueueSender,
+}
+
+impl Transport for Streams {
+    fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<ClientFrame, FrameFault>>> {
+        Poll::Ready(match ready!(self.inbound.poll_next_unpin(cx)) {
+            Some(Ok(frame)) => Some(decode(&frame)),
+            Some(Err(status)) if status.code() == Code::OutOfRange => Some(Err(FrameFault::TooLarge)),
+            Some(Err(_)) | None => None,
+        })
     }
-}
 
-struct Sink(QueueSender);
-
-impl FrameSink for Sink {
-    async fn ready(&mut self) -> Result<(), Disconnected> {
-        poll_fn(|cx| self.0.poll_ready(cx)).await
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
+        self.outbound.poll_ready(cx)
     }
 
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
-        self.0.push(Ok(frame))
+        self.outbound.push(Ok(frame))
     }
 
     /// Does nothing: the server pings whole connections (see `KEEPALIVE_INTERVAL`), and a client behind a proxy answers
@@ -60,21 +64,17 @@ impl FrameSink for Sink {
         Ok(())
     }
 
-    async fn flush(&mut self) -> Result<(), Disconnected> {
-        self.0.flush()
+    fn poll_flush(&mut self, _: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
+        Poll::Ready(self.outbound.flush())
     }
 
-    async fn close(&mut self, end: &End) {
+    fn close(&mut self, end: &End) {
         // A client that is gone needs no farewell.
-        if let Some(frame) = end.farewell().filter(|_| end.welcomed)
-            && self.ready().await.is_ok()
-        {
-            let _ = self.0.push(Ok(Codec::Proto.encode(frame)));
+        if let Some(frame) = end.farewell().filter(|_| end.welcomed) {
+            let _ = self.outbound.push(Ok(Codec::Proto.encode(frame)));
         }
-        if let Some(status) = end.status.as_ref().filter(|_| !(end.welcomed && end.invites_back()))
-            && self.ready().await.is_ok()
-        {
-            let _ = self.0.push(Err(to_tonic(status)));
+        if let Some(status) = end.status.as_ref().filter(|_| !(end.welcomed && end.invites_back())) {
+            let _ = self.outbound.push(Err(to_tonic(status)));
         }
     }
 }

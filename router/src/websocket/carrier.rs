@@ -1,11 +1,11 @@
 //! Carries frames in WebSocket messages.
 
-use std::future::poll_fn;
+use std::collections::VecDeque;
 use std::pin::Pin;
+use std::task::{Context, Poll, ready};
 
 use axum::extract::ws::{CloseFrame, Message, Utf8Bytes, WebSocket, close_code};
 use bytes::Bytes;
-use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{Sink as _, StreamExt};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::{FrameIds, status};
@@ -13,25 +13,24 @@ use hansard_router_base::reason;
 use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::End;
 
-use crate::connection::{Disconnected, FrameSink, FrameSource};
+use crate::connection::{Disconnected, Transport};
 
 /// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
 const MAX_CLOSE_REASON: usize = 120;
 
-pub(super) struct Source {
-    stream: SplitStream<WebSocket>,
+pub(super) struct Socket {
+    socket: WebSocket,
     codec: Codec,
+    farewell: VecDeque<Message>,
 }
 
-impl Source {
-    pub(super) fn new(stream: SplitStream<WebSocket>, codec: Codec) -> Self {
-        Self { stream, codec }
+impl Socket {
+    pub(super) fn new(socket: WebSocket, codec: Codec) -> Self {
+        Self { socket, codec, farewell: VecDeque::new() }
     }
-}
 
-impl FrameSource for Source {
-    async fn next(&mut self) -> Option<Result<ClientFrame, FrameFault>> {
-        let bytes = match (self.stream.next().await?, self.codec) {
+    fn decode(&self, message: Result<Message, axum::Error>) -> Option<Result<ClientFrame, FrameFault>> {
+        let bytes = match (message, self.codec) {
             (Ok(Message::Text(text)), Codec::Json) => Bytes::from(text),
             (Ok(Message::Binary(bytes)), Codec::Proto) => bytes,
             (Ok(Message::Text(_)), Codec::Proto) => return Some(Err(wrong_kind("binary messages"))),
@@ -44,6 +43,49 @@ impl FrameSource for Source {
             return Some(Err(FrameFault::TooLarge));
         }
         Some(self.codec.decode(&bytes))
+    }
+
+    fn message(&self, frame: Bytes) -> Result<Message, Disconnected> {
+        Ok(match self.codec {
+            Codec::Proto => Message::Binary(frame),
+            Codec::Json => Message::Text(Utf8Bytes::try_from(frame).map_err(|_| Disconnected)?),
+        })
+    }
+
+    fn start(&mut self, message: Message) -> Result<(), Disconnected> {
+        Pin::new(&mut self.socket).start_send(message).map_err(|_| Disconnected)
+    }
+}
+
+impl Transport for Socket {
+    fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<ClientFrame, FrameFault>>> {
+        self.socket.poll_next_unpin(cx).map(|message| self.decode(message?))
+    }
+
+    fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
+        Pin::new(&mut self.socket).poll_ready(cx).map_err(|_| Disconnected)
+    }
+
+    fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
+        self.start(self.message(frame)?)
+    }
+
+    /// Sends a Ping. Browsers and libraries answer it automatically, even when a hidden page's timers are throttled.
+    fn probe(&mut self) -> Result<(), Disconnected> {
+        self.start(Message::Ping(Bytes::new()))
+    }
+
+    fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
+        while !self.farewell.is_empty() {
+            ready!(self.poll_ready(cx))?;
+            self.farewell.pop_front().map_or(Ok(()), |message| self.start(message))?;
+        }
+        Pin::new(&mut self.socket).poll_flush(cx).map_err(|_| Disconnected)
+    }
+
+    fn close(&mut self, end: &End) {
+        let last = end.farewell().and_then(|frame| self.message(self.codec.encode(frame)).ok());
+        self.farewell.extend(last.into_iter().chain([Message::Close(Some(close_frame(end)))]));
     }
 }
 
@@ -60,58 +102,6 @@ fn fault(error: &str) -> Option<FrameFault> {
         Some(FrameFault::Broken("a text message is not UTF-8".to_owned()))
     } else {
         None
-    }
-}
-
-pub(super) struct Sink {
-    sink: SplitSink<WebSocket, Message>,
-    codec: Codec,
-}
-
-impl Sink {
-    pub(super) fn new(sink: SplitSink<WebSocket, Message>, codec: Codec) -> Self {
-        Self { sink, codec }
-    }
-
-    fn start(&mut self, message: Message) -> Result<(), Disconnected> {
-        Pin::new(&mut self.sink).start_send(message).map_err(|_| Disconnected)
-    }
-}
-
-impl FrameSink for Sink {
-    async fn ready(&mut self) -> Result<(), Disconnected> {
-        poll_fn(|cx| Pin::new(&mut self.sink).poll_ready(cx)).await.map_err(|_| Disconnected)
-    }
-
-    fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
-        let message = match self.codec {
-            Codec::Proto => Message::Binary(frame),
-            Codec::Json => Message::Text(Utf8Bytes::try_from(frame).map_err(|_| Disconnected)?),
-        };
-        self.start(message)
-    }
-
-    /// Sends a Ping. Browsers and libraries answer it automatically, even when a hidden page's timers are throttled.
-    fn probe(&mut self) -> Result<(), Disconnected> {
-        self.start(Message::Ping(Bytes::new()))
-    }
-
-    async fn flush(&mut self) -> Result<(), Disconnected> {
-        poll_fn(|cx| Pin::new(&mut self.sink).poll_flush(cx)).await.map_err(|_| Disconnected)
-    }
-
-    async fn close(&mut self, end: &End) {
-        let closing = async {
-            if let Some(frame) = end.farewell() {
-                self.ready().await?;
-                self.push(self.codec.encode(frame))?;
-            }
-            self.ready().await?;
-            self.start(Message::Close(Some(close_frame(end))))?;
-            self.flush().await
-        };
-        // A client that is gone needs no farewell.
-        let _: Result<(), Disconnected> = closing.await;
     }
 }
 

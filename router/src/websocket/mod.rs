@@ -9,13 +9,12 @@ use axum::extract::State;
 use axum::extract::ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Response};
-use futures_util::StreamExt;
 use hansard_router_base::limits::REPLY_BYTES;
 use hansard_router_base::metrics::Carrier;
 use hansard_router_session::codec::Codec;
 use hansard_runtime::net::PeerInfo;
 
-use crate::connection;
+use crate::connection::{self, Connection};
 use crate::edge::Edge;
 
 /// Where sessions are.
@@ -64,8 +63,7 @@ pub(crate) async fn connect(
         .max_message_size(READ_BOUND)
         .max_frame_size(READ_BOUND)
         .on_upgrade(move |socket| {
-            let (sink, source) = socket.split();
-            let (source, sink) = (carrier::Source::new(source, codec), carrier::Sink::new(sink, codec));
-            connection::serve(edge, peer, source, sink, codec, Carrier { transport })
+            let connection = Connection::new(edge, peer, codec, Carrier { transport });
+            connection::serve(connection, carrier::Socket::new(socket, codec))
         })
 }

@@ -2,15 +2,17 @@
 //! router's order to close.
 
 mod outcome;
+mod sweep;
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::task::Waker;
 
 use hansard_domain::{PersonId, RoomId};
 use hansard_proto::rpc::Status;
-use tokio::sync::Notify;
 
 pub use outcome::{CallResult, Lost, ProposalOutcome};
+pub use sweep::Sweep;
 
 use crate::limits::INBOX_SIGNALS;
 use crate::own_news::OwnNews;
@@ -80,7 +82,7 @@ pub struct InboxContents {
     /// Soft state, oldest first.
     pub soft: VecDeque<SoftEvent>,
     /// The order to leave, if any.
-    pub order: Option<CloseOrder>,
+    pub order: Option<Box<CloseOrder>>,
 }
 
 /// One connection's inbox. Bounded by what the session has under way, by its follows and by [`INBOX_SIGNALS`].
@@ -88,38 +90,46 @@ pub struct InboxContents {
 pub struct Inbox {
     /// The session's number on this router.
     pub session: u64,
-    left: Mutex<InboxContents>,
-    notify: Notify,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    left: InboxContents,
+    /// Whoever wakes the session takes this, so that it is woken once however much arrives.
+    waker: Option<Waker>,
 }
 
 impl Inbox {
     /// An empty one.
     pub fn new(session: u64) -> Self {
-        Self { session, left: Mutex::default(), notify: Notify::new() }
+        Self { session, state: Mutex::default() }
     }
 
     /// Queues an outcome. Returns true if it is the first since the inbox was emptied: the caller must then wake the
     /// session after delivering the rest of the batch.
     pub fn answered(&self, number: u32, answer: ProposalOutcome) -> bool {
-        let mut left = self.lock();
+        let left = &mut self.lock().left;
         left.answers.push((number, answer));
         left.answers.len() == 1
     }
 
     /// Wakes the session.
     pub fn wake(&self) {
-        self.notify.notify_one();
+        wake(self.lock());
     }
 
     /// A room has news. The hub calls this once until the session has read the room.
     pub fn news(&self, room: RoomId) {
-        self.lock().news.push(room);
-        self.notify.notify_one();
+        let mut state = self.lock();
+        state.left.news.push(room);
+        wake(state);
     }
 
     /// Queues a soft event, replacing one that it supersedes. On overflow, drops the oldest event of the lowest rank.
     pub fn soft(&self, soft: SoftEvent) {
-        let mut left = self.lock();
+        let mut state = self.lock();
+        let left = &mut state.left;
         if let Some(before) = left.soft.iter_mut().find(|before| soft.replaces(before)) {
             *before = soft;
         } else {
@@ -129,39 +139,54 @@ impl Inbox {
                 least.and_then(|at| left.soft.remove(at));
             }
         }
-        drop(left);
-        self.notify.notify_one();
+        wake(state);
     }
 
     /// Orders the session to close; the first order wins.
     pub fn order(&self, order: CloseOrder) {
-        self.lock().order.get_or_insert(order);
-        self.notify.notify_one();
+        let mut state = self.lock();
+        state.left.order.get_or_insert_with(|| Box::new(order));
+        wake(state);
     }
 
     /// Takes everything in the inbox.
     pub fn take(&self) -> InboxContents {
-        std::mem::take(&mut *self.lock())
+        std::mem::take(&mut self.lock().left)
     }
 
-    /// Takes everything except soft events, for a client that has no room for them.
+    /// Takes what is in the inbox, and has `waker` woken when more arrives.
     ///
-    /// They stay here, where they are bounded and newer ones replace older ones. Typing events are dropped, since they
-    /// would be stale on delivery.
-    pub fn take_but_soft(&self) -> InboxContents {
-        let mut left = self.lock();
-        let mut soft = std::mem::take(&mut left.soft);
-        soft.retain(|soft| !matches!(soft, SoftEvent::Typing { .. }));
-        std::mem::replace(&mut *left, InboxContents { soft, ..InboxContents::default() })
+    /// While the client has no room, soft events stay here, where they are bounded and newer ones replace older ones.
+    /// Typing events are dropped then, since they would be stale on delivery.
+    pub fn poll(&self, waker: &Waker, has_room: bool) -> InboxContents {
+        let mut state = self.lock();
+        if !state.waker.as_ref().is_some_and(|registered| registered.will_wake(waker)) {
+            state.waker = Some(waker.clone());
+        }
+        let mut left = std::mem::take(&mut state.left);
+        if !has_room {
+            left.soft.retain(|soft| !matches!(soft, SoftEvent::Typing { .. }));
+            state.left.soft = std::mem::take(&mut left.soft);
+        }
+        left
     }
 
-    /// Waits until something has been queued since the last call. Cancel safe.
-    pub async fn changed(&self) {
-        self.notify.notified().await;
+    /// Lets go of the session's task, which has ended: the inbox may outlive it.
+    pub fn abandon(&self) {
+        self.lock().waker = None;
     }
 
-    fn lock(&self) -> MutexGuard<'_, InboxContents> {
-        self.left.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Wakes the session outside the lock, which it takes first thing.
+fn wake(mut state: MutexGuard<'_, State>) {
+    let waker = state.waker.take();
+    drop(state);
+    if let Some(waker) = waker {
+        waker.wake();
     }
 }
 
@@ -185,7 +210,7 @@ mod tests {
             inbox.soft(SoftEvent::Typing { room: ROOM, person: PersonId::from_bytes([1; 16]) });
             inbox.soft(SoftEvent::Own(OwnNews::ReadMark { room: ROOM, seq: n as u64 }));
             inbox.news(ROOM);
-            let left = inbox.take_but_soft();
+            let left = inbox.poll(Waker::noop(), false);
             assert!(left.soft.is_empty() && left.news == [ROOM], "only soft state waits");
         }
         let last =

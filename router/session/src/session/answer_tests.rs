@@ -63,6 +63,15 @@ fn a_request_id_comes_back_in_digits_and_as_it_was_sent() {
     }
 }
 
+#[test]
+fn a_session_without_pings_is_neither_asked_nor_ended_for_its_silence() {
+    let (session, start, _) = opened(vec![]);
+    let (mut session, mut out) = (session.without_pings(), Vec::new());
+    assert_eq!((session.next_tick(), session.next_liveness_check()), (None, None));
+    session.on_tick(start + PING_INTERVAL * 100, &mut out);
+    assert!(out.is_empty(), "{out:?}");
+}
+
 // Promise protocol-is-enough.
 /// Hidden pages' timers run once a minute, and libraries keep alive by frames of the carrier.
 #[test]
@@ -73,7 +82,7 @@ fn a_client_that_answers_probes_alone_stays() {
         let mut out = Vec::new();
         session.on_frame(now, Ok(crate::codec::ClientFrame::Nothing), &mut out);
         assert!(out.is_empty());
-        assert_eq!(session.next_tick(), Some(now + PING_INTERVAL));
+        assert_eq!(session.next_liveness_check(), Some(now + PING_INTERVAL));
         session.on_tick(now + PING_INTERVAL, &mut out);
         assert!(matches!(out[..], [Effect::Probe]), "{out:?}");
         out.clear();

@@ -112,7 +112,7 @@ pub struct PageRequest {
 #[derive(Debug, Clone)]
 pub struct Admission {
     /// Who.
-    pub principal: Principal,
+    pub principal: Arc<Principal>,
     /// The person's rate limiter, shared by all their sessions on this router.
     pub rate: Arc<Mutex<Pace>>,
     /// The session's id, for logs and support.

@@ -12,7 +12,7 @@
 //! A room has at most one page under way. A follow that is started anew meanwhile waits for it to come back, and asks
 //! then: following the same room over and over reads no more pages than following it once.
 
-use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::MAX_FOLLOWS;
@@ -28,6 +28,7 @@ use tonic::Code;
 
 use super::effect::{Effect, PageRequest, Rings, ends};
 use super::page::{Item, Page};
+use super::room_map::RoomMap;
 use crate::hub::{People, Read};
 
 /// Live entries that one room may deliver before the next has its turn.
@@ -62,18 +63,18 @@ struct Follow {
     attached: bool,
     /// What the person may see of the room, as the last page told.
     sight: Sight,
-    /// What the pages before have shown of others.
-    people: People,
+    /// What the pages before have shown of others, until the follow is live.
+    people: Option<Box<People>>,
     step: Step,
 }
 
 /// All follows of a session.
 #[derive(Debug, Default)]
 pub struct Follows {
-    rooms: HashMap<RoomId, Follow>,
+    rooms: RoomMap<Follow>,
     generation: u64,
     /// Rooms whose page is under way, maybe for a follow that is over.
-    pages: HashSet<RoomId>,
+    pages: Vec<RoomId>,
     replays: VecDeque<RoomId>,
     live: VecDeque<RoomId>,
     waiting: BTreeSet<(Instant, RoomId)>,
@@ -82,17 +83,17 @@ pub struct Follows {
 impl Follows {
     /// The followed rooms.
     pub fn rooms(&self) -> impl Iterator<Item = RoomId> + '_ {
-        self.rooms.keys().copied()
+        self.rooms.rooms()
     }
 
     /// Whether the follow is live: the person was a member at the room's head, and no entry has ended that since.
     pub(crate) fn is_live(&self, room: RoomId) -> bool {
-        self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Live)
+        self.rooms.get(room).is_some_and(|follow| follow.step == Step::Live)
     }
 
     /// Starts a follow, replacing any existing one of the room. Returns false if the session has too many follows.
     pub fn start(&mut self, room: RoomId, after: u64, from_now: bool, out: &mut Vec<Effect>) -> bool {
-        if !self.rooms.contains_key(&room) && self.rooms.len() >= MAX_FOLLOWS {
+        if self.rooms.get(room).is_none() && self.rooms.len() >= MAX_FOLLOWS {
             return false;
         }
         self.forget(room, out);
@@ -104,7 +105,7 @@ impl Follows {
             standing: false,
             attached: false,
             sight: Sight::default(),
-            people: People::new(REMEMBERED + OF_PAGE),
+            people: None,
             step: Step::Replay,
         };
         self.rooms.insert(room, follow);
@@ -120,7 +121,7 @@ impl Follows {
 
     /// Ends the follow of a room that the person has left but may still read.
     pub fn left(&mut self, room: RoomId, out: &mut Vec<Effect>) {
-        if self.rooms.contains_key(&room) {
+        if self.rooms.get(room).is_some() {
             let text = "you have left this room, which stays yours to read: follow it again to hear of it";
             self.end(room, status::new(Code::PermissionDenied, reason::MEMBERSHIP_ENDED, text), out);
         }
@@ -128,7 +129,7 @@ impl Follows {
 
     /// The hub has news.
     pub fn news(&mut self, room: RoomId) {
-        if self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Live) {
+        if self.rooms.get(room).is_some_and(|follow| follow.step == Step::Live) {
             self.live.push_back(room);
         }
     }
@@ -136,8 +137,8 @@ impl Follows {
     /// Handles the result of a page request.
     pub fn page(&mut self, request: PageRequest, answer: Result<Page, Status>, now: Instant, out: &mut Vec<Effect>) {
         let room = request.room;
-        self.pages.remove(&room);
-        let Some(follow) = self.rooms.get_mut(&room) else { return };
+        self.pages.retain(|paging| *paging != room);
+        let Some(follow) = self.rooms.get_mut(room) else { return };
         if follow.generation != request.generation {
             // This page belongs to an earlier follow. The follow that replaced it may now request its own.
             if follow.step == Step::Held {
@@ -156,7 +157,7 @@ impl Follows {
                     return self.end(room, ahead, out);
                 }
                 stand(follow, room, &page, out);
-                note_people(&mut follow.people, &page);
+                note_people(follow.people.get_or_insert_with(|| Box::new(no_people())), &page);
                 follow.sight = page.sight;
                 let before = follow.cursor;
                 let whole = deliver(follow, room, page.items, out);
@@ -178,7 +179,7 @@ impl Follows {
     pub fn pump(&mut self, person: PersonId, mut budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         while budget > 0 {
             let Some(room) = self.live.pop_front() else { break };
-            let Some(follow) = self.rooms.get_mut(&room).filter(|follow| follow.step == Step::Live) else { continue };
+            let Some(follow) = self.rooms.get_mut(room).filter(|follow| follow.step == Step::Live) else { continue };
             match rings.read(room, follow.cursor, budget.min(TURN)) {
                 Read::NotReady => {}
                 Read::Behind if bug::is(Bug::ResubscribeSkips) => {
@@ -211,22 +212,32 @@ impl Follows {
         }
         while budget > 0 && self.pages.len() < MAX_PAGES {
             let Some(room) = self.replays.pop_front() else { break };
-            let Some(follow) = self.rooms.get_mut(&room).filter(|follow| follow.step == Step::Replay) else { continue };
-            if !self.pages.insert(room) {
+            let Some(follow) = self.rooms.get_mut(room).filter(|follow| follow.step == Step::Replay) else { continue };
+            if self.pages.contains(&room) {
                 follow.step = Step::Held;
                 continue;
             }
+            self.pages.push(room);
             follow.step = Step::Paging;
             let (generation, after, from_now) = (follow.generation, follow.cursor, follow.from_now);
             out.push(Effect::Page(PageRequest { room, generation, after, from_now }));
         }
+        if self.live.is_empty() && self.replays.is_empty() && self.pages.is_empty() {
+            // Idle sessions hold no buffers.
+            (self.live, self.replays, self.pages) = Default::default();
+        }
+    }
+
+    /// Whether `pump` has something to do.
+    pub(super) fn can_pump(&self) -> bool {
+        !self.live.is_empty() || !self.replays.is_empty() && self.pages.len() < MAX_PAGES
     }
 
     /// Takes up the follows whose pause is over.
     pub fn tick(&mut self, now: Instant) {
         while let Some(&(at, room)) = self.waiting.first().filter(|(at, _)| *at <= now) {
             self.waiting.pop_first();
-            if self.rooms.get(&room).is_some_and(|follow| follow.step == Step::Waiting(at)) {
+            if self.rooms.get(room).is_some_and(|follow| follow.step == Step::Waiting(at)) {
                 self.go(room, Step::Replay);
             }
         }
@@ -238,7 +249,7 @@ impl Follows {
     }
 
     fn go(&mut self, room: RoomId, step: Step) {
-        let Some(follow) = self.rooms.get_mut(&room) else { return };
+        let Some(follow) = self.rooms.get_mut(room) else { return };
         follow.step = step;
         match step {
             Step::Replay => self.replays.push_back(room),
@@ -250,12 +261,12 @@ impl Follows {
     /// Switches a follow to live entries. The hub notifies the session as soon as it attaches, so entries that arrived
     /// after the last read are not lost.
     fn go_live(&mut self, room: RoomId, out: &mut Vec<Effect>) {
-        let Some(follow) = self.rooms.get_mut(&room) else { return };
+        let Some(follow) = self.rooms.get_mut(room) else { return };
         if !follow.attached {
             follow.attached = true;
             out.push(Effect::Attach(room));
         }
-        let people = std::mem::replace(&mut follow.people, People::new(REMEMBERED + OF_PAGE));
+        let people = follow.people.take().map_or_else(no_people, |people| *people);
         // This must follow the attach: before it, the room may have no hub to record these people.
         out.push(Effect::Saw(room, follow.cursor, people));
         self.go(room, Step::Live);
@@ -267,7 +278,7 @@ impl Follows {
     }
 
     fn end(&mut self, room: RoomId, status: Status, out: &mut Vec<Effect>) {
-        let standing = self.rooms.get(&room).is_some_and(|follow| follow.standing);
+        let standing = self.rooms.get(room).is_some_and(|follow| follow.standing);
         self.forget(room, out);
         let (room, status) = (room.to_string(), Some(status));
         send(
@@ -280,7 +291,7 @@ impl Follows {
     }
 
     fn forget(&mut self, room: RoomId, out: &mut Vec<Effect>) {
-        let Some(follow) = self.rooms.remove(&room) else { return };
+        let Some(follow) = self.rooms.remove(room) else { return };
         if let Step::Waiting(at) = follow.step {
             self.waiting.remove(&(at, room));
         }
@@ -309,6 +320,10 @@ fn stand(follow: &mut Follow, room: RoomId, page: &Page, out: &mut Vec<Effect>) 
         let (after_seq, head_seq) = (follow.cursor, page.head);
         send(out, Frame::Followed(Followed { room: room.to_string(), after_seq, head_seq }));
     }
+}
+
+fn no_people() -> People {
+    People::new(REMEMBERED + OF_PAGE)
 }
 
 /// Remembers who wrote on a page, and who left or was removed there.

@@ -80,7 +80,7 @@ impl Open {
 
     /// The frame for soft state, if this session is to see it.
     pub(super) fn soft(&self, soft: SoftEvent) -> Option<Frame> {
-        let own = self.admission.principal.person;
+        let own = self.principal.person;
         let mark = |room: RoomId, seq| Some(Frame::ReadMark(ReadMark { room: room.to_string(), seq }));
         match soft {
             SoftEvent::Typing { room, person } => (person != own && self.follows.is_live(room))

@@ -14,12 +14,13 @@ mod page;
 mod pending_follows;
 #[cfg(test)]
 mod rate_tests;
+mod room_map;
 #[cfg(test)]
 mod splice_tests;
 #[cfg(test)]
 mod tests;
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hansard_domain::limits::MAX_FRAME_BYTES;
@@ -33,6 +34,7 @@ use hansard_router_base::inbox::SoftEvent;
 use hansard_router_base::limits::{FOLLOW_COST, HELLO_TIMEOUT, IDLE_TIMEOUT, MAX_MALFORMED, PING_INTERVAL, Rates};
 use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::Pace;
+use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
 use hansard_router_base::{convert, reason, refuse};
 use hansard_runtime::bucket::Bucket;
@@ -54,6 +56,8 @@ pub struct Session {
     heard: Instant,
     /// When the client was last asked for a sign of life.
     probed: Instant,
+    /// Whether the client must show that it lives. On a trunk the connection does so for all.
+    pings: bool,
     malformed: u32,
 }
 
@@ -70,7 +74,9 @@ enum State {
 /// What an open session knows.
 #[derive(Debug)]
 struct Open {
-    admission: Admission,
+    principal: Arc<Principal>,
+    /// The person's rate limiter, shared by all their sessions on this router.
+    rate: Arc<Mutex<Pace>>,
     follows: Follows,
     owed: PendingFollows,
     sends: usize,
@@ -81,7 +87,13 @@ impl Session {
     /// A new connection's session.
     pub fn new(now: Instant, rates: &Rates) -> Self {
         let bucket = Bucket::new(rates.session_per_second, rates.session_burst, now);
-        Self { state: State::New(now + HELLO_TIMEOUT), bucket, heard: now, probed: now, malformed: 0 }
+        Self { state: State::New(now + HELLO_TIMEOUT), bucket, heard: now, probed: now, pings: true, malformed: 0 }
+    }
+
+    /// Makes it a session that may stay silent for ever.
+    #[must_use]
+    pub fn without_pings(self) -> Self {
+        Self { pings: false, ..self }
     }
 
     /// The followed rooms, to be detached when the connection goes.
@@ -158,24 +170,23 @@ impl Session {
     pub fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
         let State::Admitting(cursors) = &mut self.state else { return };
         let cursors = std::mem::take(cursors);
-        let admission = match answer {
+        let Admission { principal, rate, session, alternates } = match answer {
             Ok(admission) => admission,
             Err(status) => {
                 let after = status::retry_after(&status);
                 return self.end(Some(status), after, out);
             }
         };
-        let principal = &admission.principal;
         let welcome = Welcome {
             person: principal.person.to_string(),
-            session: admission.session.clone(),
-            alternates: admission.alternates.clone(),
+            session,
+            alternates,
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
         };
         out.push(Effect::Send(Box::new(Frame::Welcome(welcome))));
         let (follows, owed) = (Follows::default(), PendingFollows::default());
-        let mut open = Open { admission, follows, owed, sends: 0, calls: 0 };
+        let mut open = Open { principal, rate, follows, owed, sends: 0, calls: 0 };
         for v1::Cursor { room, after_seq } in cursors {
             match fields::room(&room) {
                 Ok(room) => open.owed.push(room, after_seq),
@@ -250,13 +261,13 @@ impl Session {
                 let missing = refuse::frame(reason::HELLO_MISSING, "no `hello` came within 10 s");
                 self.end(Some(missing), None, out);
             }
-            State::Open(_) if now >= self.heard + IDLE_TIMEOUT => {
+            State::Open(_) if self.pings && now >= self.heard + IDLE_TIMEOUT => {
                 let text = "nothing was heard for three ping intervals; come back";
                 let idle = status::new(Code::DeadlineExceeded, reason::IDLE, text);
                 self.end(Some(idle), Some(Duration::ZERO), out);
             }
             State::Open(open) => {
-                if now >= probe_at {
+                if self.pings && now >= probe_at {
                     self.probed = now;
                     out.push(Effect::Probe);
                 }
@@ -272,14 +283,17 @@ impl Session {
         self.heard.max(self.probed) + PING_INTERVAL
     }
 
-    /// When `on_tick` is due.
+    /// When `on_tick` is due because the client is silent. It may come a moment later, and the time never moves back.
+    pub fn next_liveness_check(&self) -> Option<Instant> {
+        let is_watched = self.pings && matches!(self.state, State::Open(_));
+        is_watched.then(|| self.probe_at().min(self.heard + IDLE_TIMEOUT))
+    }
+
+    /// When `on_tick` is due for any other reason. An idle session has none.
     pub fn next_tick(&self) -> Option<Instant> {
         match &self.state {
             State::New(by) => Some(*by),
-            State::Open(open) => {
-                let ends = [self.heard + IDLE_TIMEOUT, self.probe_at()];
-                ends.into_iter().chain(open.follows.next_tick()).chain(open.owed.due()).min()
-            }
+            State::Open(open) => open.follows.next_tick().into_iter().chain(open.owed.due()).min(),
             State::Admitting(_) | State::Over => None,
         }
     }
@@ -287,8 +301,13 @@ impl Session {
     /// Delivers at most about `budget` live entries and asks for pages; call it while the client takes frames.
     pub fn pump(&mut self, budget: usize, rings: &dyn Rings, out: &mut Vec<Effect>) {
         if let State::Open(open) = &mut self.state {
-            open.follows.pump(open.admission.principal.person, budget, rings, out);
+            open.follows.pump(open.principal.person, budget, rings, out);
         }
+    }
+
+    /// Whether `pump` has something to do.
+    pub fn can_pump(&self) -> bool {
+        self.follows().is_some_and(Follows::can_pump)
     }
 
     /// Ends the session. `after`: how long the client should wait before it comes back.
@@ -335,7 +354,7 @@ impl Open {
     /// Starts the follows for the hello's cursors, as far as the rate limit allows.
     fn resume(&mut self, bucket: &mut Bucket, now: Instant, out: &mut Vec<Effect>) {
         loop {
-            let rate = &self.admission.rate;
+            let rate = &self.rate;
             let Some((room, after_seq)) = self.owed.next(now, || take(bucket, rate, FOLLOW_COST, now)) else { break };
             self.follow(v1::Follow { room: room.to_string(), after_seq, from_now: false }, out);
         }
@@ -359,7 +378,7 @@ fn cost(frame: &connect_request::Frame) -> u32 {
 }
 
 fn paced(bucket: &mut Bucket, open: &Open, cost: u32, now: Instant) -> Result<(), Duration> {
-    take(bucket, &open.admission.rate, cost, now)
+    take(bucket, &open.rate, cost, now)
 }
 
 /// Takes from the session's bucket and the person's, or from neither.

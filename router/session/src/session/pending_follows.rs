@@ -35,7 +35,11 @@ impl PendingFollows {
             return None;
         }
         self.due = pay().err().map(|wait| now + wait.max(STEP));
-        if self.due.is_none() { self.cursors.pop_front() } else { None }
+        let next = if self.due.is_none() { self.cursors.pop_front() } else { None };
+        if self.cursors.is_empty() {
+            self.cursors.shrink_to_fit();
+        }
+        next
     }
 
     /// When the rate limit will admit the next follow.

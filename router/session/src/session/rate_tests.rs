@@ -70,7 +70,7 @@ fn cursors_of_a_hello_cost_what_follows_cost_and_start_as_they_can_be_paid() {
         session.on_tick(at, &mut Vec::new());
     }
     assert!(at > now + Duration::from_secs(1), "not faster than a client may follow");
-    assert_eq!(session.next_tick(), Some(now + Duration::from_millis(200) + PING_INTERVAL), "no more is owed");
+    assert_eq!(session.next_tick(), None, "no more is owed");
     let mut asked = Vec::new();
     loop {
         let mut out = Vec::new();

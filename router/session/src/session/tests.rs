@@ -50,7 +50,7 @@ pub(super) fn admission(now: Instant) -> Admission {
         owner: None,
     };
     Admission {
-        principal,
+        principal: principal.into(),
         rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), now))),
         session: "s".into(),
         alternates: vec!["http://other".into()],

@@ -1,6 +1,8 @@
 //! The registry of open sessions, indexed by person and by token so that a revocation finds them at once.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+mod index;
+
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -15,23 +17,24 @@ use crate::limits::Rates;
 use crate::pace::{MessageRates, Pace};
 use crate::principal::Principal;
 use crate::{reason, refuse};
+use index::Index;
 
 /// The number of cached rate limiters from which those not in use are periodically evicted.
 const RATES: usize = 65_536;
 
 #[derive(Debug)]
 struct OpenSession {
-    principal: Principal,
+    principal: Arc<Principal>,
     inbox: Arc<Inbox>,
 }
 
 #[derive(Debug, Default)]
 struct State {
     here: HashMap<u64, OpenSession>,
-    by_person: HashMap<PersonId, HashSet<u64>>,
-    by_token: HashMap<Arc<str>, HashSet<u64>>,
+    by_person: Index<PersonId>,
+    by_token: Index<Arc<str>>,
     /// Sessions of bots, by the bot's owner.
-    by_owner: HashMap<PersonId, HashSet<u64>>,
+    by_owner: Index<PersonId>,
     /// When each session's token expires, seconds since 1970, soonest first.
     ends: BTreeSet<(i64, u64)>,
     rates: HashMap<PersonId, Arc<Mutex<Pace>>>,
@@ -78,9 +81,9 @@ impl Sessions {
     ///
     /// # Errors
     /// When there are too many, here or of this person.
-    pub fn enter(&self, principal: Principal, inbox: Arc<Inbox>) -> Result<(), Status> {
+    pub fn enter(&self, principal: Arc<Principal>, inbox: Arc<Inbox>) -> Result<(), Status> {
         let mut state = self.lock();
-        let of_person = state.by_person.get(&principal.person).map_or(0, HashSet::len);
+        let of_person = state.by_person.count(&principal.person);
         for (found, limit, whose) in [
             (state.here.len(), self.rates.sessions, "this router"),
             (of_person, self.rates.person_sessions, "a person here"),
@@ -93,12 +96,12 @@ impl Sessions {
             }
         }
         let session = inbox.session;
-        state.by_person.entry(principal.person).or_default().insert(session);
+        state.by_person.insert(principal.person, session);
         if let Some(token) = &principal.token_id {
-            state.by_token.entry(token.clone()).or_default().insert(session);
+            state.by_token.insert(token.clone(), session);
         }
         if let Some(owner) = principal.owner {
-            state.by_owner.entry(owner).or_default().insert(session);
+            state.by_owner.insert(owner, session);
         }
         state.ends.insert((principal.expires_s, session));
         state.here.insert(session, OpenSession { principal, inbox });
@@ -110,35 +113,19 @@ impl Sessions {
         let mut state = self.lock();
         let here = state.here.remove(&session)?;
         state.ends.remove(&(here.principal.expires_s, session));
-        if let Some(token) = &here.principal.token_id
-            && let Some(others) = state.by_token.get_mut(token)
-        {
-            others.remove(&session);
-            if others.is_empty() {
-                state.by_token.remove(token);
-            }
+        if let Some(token) = &here.principal.token_id {
+            state.by_token.remove(token, session);
         }
-        if let Some(owner) = here.principal.owner
-            && let Some(others) = state.by_owner.get_mut(&owner)
-        {
-            others.remove(&session);
-            if others.is_empty() {
-                state.by_owner.remove(&owner);
-            }
+        if let Some(owner) = &here.principal.owner {
+            state.by_owner.remove(owner, session);
         }
         let person = here.principal.person;
-        let others = state.by_person.get_mut(&person)?;
-        others.remove(&session);
-        if !others.is_empty() {
-            return None;
-        }
-        state.by_person.remove(&person);
-        Some(person)
+        state.by_person.remove(&person, session).then_some(person)
     }
 
     /// Whether the person has a session here.
     pub fn has(&self, person: PersonId) -> bool {
-        self.lock().by_person.contains_key(&person)
+        self.lock().by_person.count(&person) > 0
     }
 
     /// The person's rate limiter on this router, shared by all their sessions and calls.
@@ -156,7 +143,7 @@ impl Sessions {
     /// Sends a soft event to all of a person's sessions on this router, except the session `but`.
     pub fn tell(&self, person: PersonId, but: Option<u64>, soft: &SoftEvent) {
         let state = self.lock();
-        for session in state.by_person.get(&person).into_iter().flatten().filter(|session| Some(**session) != but) {
+        for session in state.by_person.get(&person).filter(|session| Some(**session) != but) {
             if let Some(here) = state.here.get(session) {
                 here.inbox.soft(soft.clone());
             }
@@ -166,7 +153,7 @@ impl Sessions {
     /// Cuts the sessions of a revoked token.
     pub fn revoke_token(&self, token_id: &str) {
         let state = self.lock();
-        for session in state.by_token.get(token_id).into_iter().flatten() {
+        for session in state.by_token.get(token_id) {
             if let Some(here) = state.here.get(session) {
                 here.inbox.order(revoked());
             }
@@ -183,7 +170,7 @@ impl Sessions {
         let status = refuse::unavailable(reason::ROLE_CHANGED, text);
         let order = CloseOrder { status, after: Some(std::time::Duration::ZERO) };
         let state = self.lock();
-        for session in state.by_owner.get(&person).into_iter().flatten() {
+        for session in state.by_owner.get(&person) {
             if let Some(here) = state.here.get(session) {
                 here.inbox.order(order.clone());
             }
@@ -199,7 +186,7 @@ impl Sessions {
 
     fn end_before(&self, person: PersonId, epoch: u64, order: &CloseOrder) {
         let state = self.lock();
-        for session in state.by_person.get(&person).into_iter().flatten() {
+        for session in state.by_person.get(&person) {
             if let Some(here) = state.here.get(session).filter(|here| here.principal.epoch < epoch) {
                 here.inbox.order(order.clone());
             }
@@ -268,7 +255,7 @@ mod tests {
 
     fn enter(sessions: &Sessions, principal: Principal) -> Arc<Inbox> {
         let inbox = Arc::new(Inbox::new(sessions.number()));
-        sessions.enter(principal, inbox.clone()).unwrap();
+        sessions.enter(principal.into(), inbox.clone()).unwrap();
         inbox
     }
 
@@ -286,7 +273,7 @@ mod tests {
         assert!(b.take().order.is_some() && c.take().order.is_none());
         assert_eq!(sessions.leave(a.session), None);
         assert_eq!(sessions.leave(b.session), Some(PersonId::from_bytes([1; 16])));
-        assert_eq!((sessions.len(), sessions.lock().by_token.len()), (1, 1));
+        assert_eq!((sessions.len(), sessions.lock().by_token.get("b").count()), (1, 0));
     }
 
     // Promise tokens-are-checked.
@@ -334,7 +321,7 @@ mod tests {
     fn people_may_have_so_many_sessions() {
         let rates = Rates { person_sessions: 1, sessions: 2, ..Rates::default() };
         let sessions = Sessions::new(rates, MessageRates::default());
-        let enter = |person| sessions.enter(principal(person, "t", 0), Arc::new(Inbox::new(sessions.number())));
+        let enter = |person| sessions.enter(principal(person, "t", 0).into(), Arc::new(Inbox::new(sessions.number())));
         enter(1).unwrap();
         assert!(status::has_reason(&enter(1).unwrap_err(), reason::TOO_MANY_SESSIONS));
         enter(2).unwrap();

@@ -1,0 +1,286 @@
+//! Drives one session over its transport.
+//!
+//! The driver never waits for the client alone. Frames for the client wait in a bounded queue. While that is full,
+//! follows stay at their cursors and no pages are read; beyond it no call starts and no more frames are read. A client
+//! is cut if it reads nothing for 30 s, or too little of a large backlog. So a slow client costs one bounded queue, and
+//! delays no other. Reading also pauses for a client that writes more messages than it may.
+//!
+//! An idle driver holds no buffer, no future and no timer.
+
+use std::ops::ControlFlow;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use hansard_proto::status;
+use hansard_router_base::inbox::CloseOrder;
+use hansard_router_base::limits::{OUTBOUND_BYTES, OUTBOUND_FRAMES, OUTBOUND_HARD_BYTES, OUTBOUND_HARD_FRAMES};
+use hansard_router_base::metrics::Metrics;
+use hansard_router_base::reason;
+use hansard_router_session::codec::ClientFrame;
+use hansard_router_session::session::{Effect, End, Session};
+use tokio::time::{Instant, Sleep, sleep_until};
+use tonic::Code;
+
+use super::perform::Performer;
+use super::read_deadline::ReadDeadline;
+use super::{Connection, Disconnected, Outbound, Transport};
+
+/// Maximum frames read from a client before the session's effects run. It is small, as each frame may cause several.
+const FRAMES_AT_ONCE: usize = 32;
+/// Maximum live entries taken between checks of the outbound size. They hold at most 1 MiB of text.
+const ENTRIES_AT_ONCE: usize = 64;
+/// Steps of a busy session before others have their turn.
+const STEPS_AT_ONCE: usize = 8;
+/// How long a session tries to say why it ends.
+const LAST_WORDS: Duration = Duration::from_secs(2);
+
+/// A session with all that it has under way. Dropping it releases what the session holds at the router.
+pub(crate) struct Driver {
+    session: Session,
+    performer: Performer,
+    outbound: Outbound,
+    read_deadline: ReadDeadline,
+    /// The transport holds frames that it has not handed on.
+    unflushed: bool,
+    /// Set while there is a deadline that the sweep is too coarse for.
+    timer: Option<Pin<Box<Sleep>>>,
+    /// When the sweep wakes this session next.
+    swept_at: Option<Instant>,
+    leaving: Option<Box<Leaving>>,
+}
+
+/// The time after a session's end.
+struct Leaving {
+    /// What the client is still to be told.
+    end: Option<End>,
+    by: Instant,
+}
+
+/// What follows a step that did not end the session.
+#[derive(PartialEq)]
+enum Next {
+    /// There is more to do, of which no waker will tell.
+    Step,
+    Wait,
+}
+
+impl Driver {
+    pub(crate) fn new(connection: Arc<Connection>) -> Self {
+        connection.sessions.inc();
+        let session = Session::new(Instant::now(), connection.edge.sessions.rates());
+        Self {
+            session: if connection.carrier.is_trunk() { session.without_pings() } else { session },
+            performer: Performer::new(connection),
+            outbound: Outbound::default(),
+            read_deadline: ReadDeadline::default(),
+            unflushed: false,
+            timer: None,
+            swept_at: None,
+            leaving: None,
+        }
+    }
+
+    /// Does what can be done now. Ready when the session has ended and the client was told, or can't be.
+    pub(crate) fn poll(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
+        let mut effects = Vec::new();
+        for _ in 0..STEPS_AT_ONCE {
+            if self.leaving.is_some() {
+                return self.poll_leave(cx, transport);
+            }
+            match self.step(cx, transport, &mut effects) {
+                ControlFlow::Continue(Next::Wait) => return Poll::Pending,
+                ControlFlow::Continue(Next::Step) => {}
+                ControlFlow::Break(end) => self.begin_leaving(end),
+            }
+        }
+        cx.waker().wake_by_ref();
+        Poll::Pending
+    }
+
+    /// Takes in what has come, performs its effects, and writes. Breaks with `None` if the client is gone.
+    fn step(
+        &mut self,
+        cx: &mut Context<'_>,
+        transport: &mut impl Transport,
+        effects: &mut Vec<Effect>,
+    ) -> ControlFlow<Option<End>, Next> {
+        let now = Instant::now();
+        let (had_room, listened) = (self.has_room(), self.listens(now));
+        self.take_inbox(cx, had_room, effects);
+        self.performer.poll_work(cx, &mut self.session, effects);
+        let Ok(unread) = self.read(cx, transport, listened, now, effects) else { return self.client_gone(effects) };
+        self.tick(now, effects);
+        if had_room {
+            let room = OUTBOUND_FRAMES.saturating_sub(self.outbound.len());
+            self.session.pump(room.min(ENTRIES_AT_ONCE), &self.performer, effects);
+        }
+        if let Some(end) = self.performer.perform(effects, &mut self.outbound) {
+            return ControlFlow::Break(Some(end));
+        }
+        if let Poll::Ready(Err(Disconnected)) = self.poll_write(cx, transport) {
+            return self.client_gone(effects);
+        }
+        self.read_deadline.waits(self.outbound.len(), self.outbound.bytes(), self.unflushed, || now);
+        self.performer.start_calls(&self.outbound);
+        self.join_sweep();
+        let is_due = self.poll_timer(cx, self.next_tick()).is_ready();
+        let can_deliver = self.has_room() && (!had_room || self.session.can_pump());
+        let can_read = self.listens(now) && (!listened || unread == Next::Step);
+        let more = self.performer.settle() || is_due || can_deliver || can_read;
+        ControlFlow::Continue(if more { Next::Step } else { Next::Wait })
+    }
+
+    /// Whether so little waits for the client that follows may go on.
+    fn has_room(&self) -> bool {
+        self.outbound.bytes() < OUTBOUND_BYTES && self.outbound.len() < OUTBOUND_FRAMES
+    }
+
+    /// Whether the client's frames are read.
+    fn listens(&self, now: Instant) -> bool {
+        self.outbound.len() < OUTBOUND_HARD_FRAMES
+            && self.outbound.bytes() < OUTBOUND_HARD_BYTES
+            && self.performer.paused.is_none_or(|until| until <= now)
+    }
+
+    fn take_inbox(&mut self, cx: &Context<'_>, has_room: bool, effects: &mut Vec<Effect>) {
+        let left = self.performer.inbox.poll(cx.waker(), has_room);
+        self.performer.answered(left.answers, &mut self.session, effects);
+        left.news.into_iter().for_each(|room| self.session.on_news(room));
+        left.soft.into_iter().for_each(|soft| self.session.on_soft(soft, effects));
+        if let Some(CloseOrder { status, after }) = left.order.map(|order| *order) {
+            self.session.end(Some(status), after, effects);
+        }
+    }
+
+    /// Reads the frames that have arrived, so that they are performed as one batch.
+    fn read(
+        &mut self,
+        cx: &mut Context<'_>,
+        transport: &mut impl Transport,
+        listens: bool,
+        now: Instant,
+        effects: &mut Vec<Effect>,
+    ) -> Result<Next, Disconnected> {
+        if !listens {
+            self.session.excuse_silence(now);
+            return Ok(Next::Wait);
+        }
+        self.performer.paused = None;
+        for _ in 0..FRAMES_AT_ONCE {
+            let Poll::Ready(frame) = transport.poll_frame(cx) else { return Ok(Next::Wait) };
+            let frame = frame.ok_or(Disconnected)?;
+            let is_fault = frame.is_err();
+            if !matches!(frame, Ok(ClientFrame::Nothing)) {
+                self.performer.connection.frames_in.inc();
+            }
+            self.session.on_frame(now, frame, effects);
+            if is_fault {
+                // The transport may end after a fault, and the client is to be told why.
+                break;
+            }
+        }
+        Ok(Next::Step)
+    }
+
+    fn tick(&mut self, now: Instant, effects: &mut Vec<Effect>) {
+        let is_swept = self.swept_at.take_if(|at| *at <= now).is_some();
+        if !is_swept && self.next_tick().is_none_or(|at| now < at) {
+            return;
+        }
+        if let Some(text) = self.read_deadline.lost(now) {
+            let stalled = status::new(Code::Aborted, reason::CLIENT_STALLED, text);
+            self.session.end(Some(stalled), Some(Duration::ZERO), effects);
+        }
+        self.session.on_tick(now, effects);
+    }
+
+    fn next_tick(&self) -> Option<Instant> {
+        [self.read_deadline.next_tick(), self.session.next_tick(), self.performer.paused].into_iter().flatten().min()
+    }
+
+    fn join_sweep(&mut self) {
+        if self.swept_at.is_none()
+            && let Some(at) = self.session.next_liveness_check()
+        {
+            self.swept_at = Some(at);
+            self.performer.connection.edge.sweep.wake_at(at, &self.performer.inbox);
+        }
+    }
+
+    /// Has the session woken by `at`. Ready if the timer has fired, which it may do early.
+    fn poll_timer(&mut self, cx: &mut Context<'_>, at: Option<Instant>) -> Poll<()> {
+        let Some(at) = at else {
+            self.timer = None;
+            return Poll::Pending;
+        };
+        let timer = self.timer.get_or_insert_with(|| Box::pin(sleep_until(at)));
+        // A timer that fires too early is cheaper than resetting it for every frame.
+        if at < timer.deadline() || timer.is_elapsed() {
+            timer.as_mut().reset(at);
+        }
+        timer.as_mut().poll(cx)
+    }
+
+    /// Ready when all that waited has been handed on.
+    fn poll_write(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<Result<(), Disconnected>> {
+        while !self.outbound.is_empty() || self.outbound.probe {
+            ready!(transport.poll_ready(cx))?;
+            self.unflushed = true;
+            if let Some(frame) = self.outbound.pop() {
+                self.read_deadline.taken();
+                self.performer.connection.frames_out.inc();
+                transport.push(frame)?;
+            } else {
+                self.outbound.probe = false;
+                transport.probe()?;
+            }
+        }
+        if self.unflushed {
+            ready!(transport.poll_flush(cx))?;
+            self.unflushed = false;
+            self.read_deadline.flushed();
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// Performs what the client had said before it went. If that had ended the session, it may still hear why.
+    fn client_gone(&mut self, effects: &mut Vec<Effect>) -> ControlFlow<Option<End>, Next> {
+        self.session.on_closed(effects);
+        let end = self.performer.perform(effects, &mut self.outbound);
+        ControlFlow::Break(end.filter(|end| end.status.is_some()))
+    }
+
+    fn begin_leaving(&mut self, end: Option<End>) {
+        match end.as_ref().and_then(|end| end.status.as_ref()) {
+            Some(status) => Metrics::count(&self.performer.connection.edge.metrics.ended, status),
+            None => self.outbound = Outbound::default(),
+        }
+        self.outbound.probe = false;
+        self.leaving = Some(Box::new(Leaving { end, by: Instant::now() + LAST_WORDS }));
+    }
+
+    /// Sends what waits, so that earlier acks are not lost, and then the reason for closing. Both on a best-effort basis.
+    fn poll_leave(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
+        let by = self.leaving.as_ref().map(|leaving| leaving.by);
+        let is_late = by.is_some_and(|by| by <= Instant::now()) || self.poll_timer(cx, by).is_ready();
+        match self.poll_write(cx, transport) {
+            Poll::Ready(Err(Disconnected)) => return Poll::Ready(()),
+            Poll::Pending if !is_late => return Poll::Pending,
+            Poll::Ready(Ok(())) | Poll::Pending => self.outbound = Outbound::default(),
+        }
+        if let Some(end) = self.leaving.as_mut().and_then(|leaving| leaving.end.take()) {
+            transport.close(&end);
+        }
+        // Without a reason to tell, this sends the transport's own reply to the client's close.
+        if transport.poll_flush(cx).is_ready() || is_late { Poll::Ready(()) } else { Poll::Pending }
+    }
+}
+
+impl Drop for Driver {
+    fn drop(&mut self) {
+        self.performer.leave(&self.session);
+        self.performer.connection.sessions.dec();
+    }
+}
