@@ -52,6 +52,8 @@ pub struct NodeConfig {
     pub bootstrap_expect: u32,
     /// Shards to found the cluster with.
     pub shards: usize,
+    /// Whether the cluster is founded for load tests; all founders must agree. It counts only at the founding.
+    pub for_load_tests: bool,
     /// If the data directory is that of the node with this id, its files are put aside in it, and the node begins anew.
     pub rejoin: Option<u64>,
     /// Certificates; without them the node speaks plaintext.
@@ -135,6 +137,7 @@ impl NodeConfig {
             seeds: Vec::new(),
             bootstrap_expect: 0,
             shards: DEFAULT_SHARDS,
+            for_load_tests: false,
             rejoin: None,
             tls: None,
             allow_plaintext: false,

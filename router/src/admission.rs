@@ -5,6 +5,7 @@ use std::sync::{Arc, PoisonError};
 
 use hansard_domain::PersonId;
 use hansard_proto::rpc::Status;
+use hansard_proto::status;
 use hansard_router_base::http_util::bearer;
 use hansard_router_base::limits::{ARCHIVES, UNARY_CALLS, UNARY_CALLS_PER_PERSON};
 use hansard_router_base::principal::Principal;
@@ -15,6 +16,7 @@ use hansard_runtime::shares::{Share, Shares};
 use http::HeaderMap;
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
+use tonic::Code;
 use tracing::Span;
 
 /// Bounds the unary calls in flight. A call beyond the bound is refused at once.
@@ -82,6 +84,30 @@ pub(crate) async fn admit(
     let taken = taken.map_err(refuse::rate_limited).and_then(|()| slots.take_of(who.person));
     let of_person = taken.inspect_err(|status| identity.refusals.add(&who, status))?;
     Ok((who, [place, of_person]))
+}
+
+/// Returns who opens a trunk. They are admitted as for a unary call, and keep none of its slots.
+#[allow(dead_code)]
+pub(crate) async fn admit_trunk(
+    identity: &Identity,
+    slots: &CallSlots,
+    headers: &HeaderMap,
+    peer: &PeerInfo,
+) -> Result<Principal, Status> {
+    let (who, _) = admit(identity, slots, headers, Some(peer), false).await?;
+    let refused = if !who.scopes.trunk {
+        let text = "a trunk needs a token with the scope \"trunk\", on a cluster that was founded for load tests: an \
+                    operator makes one by `hansard token create LABEL --scope trunk`";
+        status::new(Code::PermissionDenied, reason::SCOPE_MISSING, text)
+    } else if !identity.directory.is_for_load_tests() {
+        let text = "this cluster was not founded for load tests, and serves no trunks: found another one with \
+                    `hansard dev --for-load-tests`, or with `for_load_tests` on all its nodes";
+        status::new(Code::FailedPrecondition, reason::NOT_FOR_LOAD_TESTS, text)
+    } else {
+        return Ok(who);
+    };
+    identity.refusals.add(&who, &refused);
+    Err(refused)
 }
 
 /// Makes a call's span part of the trace that its caller names.

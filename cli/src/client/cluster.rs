@@ -128,6 +128,9 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     let told = |size: u64| if size == 0 { "-".to_owned() } else { size.to_string() };
     let names = |ids: &[u64]| ids.iter().map(|id| name(*id)).collect::<Vec<_>>().join(" ");
     print::line(&format!("cluster {}", status.cluster))?;
+    if status.for_load_tests {
+        print::line("FOUNDED FOR LOAD TESTS: it takes simulated people, and is no place for a company's record")?;
+    }
     if status.unconfirmed {
         print::line(
             "UNCONFIRMED: no leader of meta answers; this is what one node has heard, and may be of an earlier time",

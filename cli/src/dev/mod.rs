@@ -41,12 +41,19 @@ pub(crate) struct RunArgs {
     /// How many shards to found the cluster with; an existing cluster keeps its own.
     #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
     shards: u16,
+    /// Found the cluster for load tests, for good, and raise the routers' limits for a million people. The ready file
+    /// then has a token for trunks. Data that was founded otherwise is refused.
+    #[arg(long)]
+    for_load_tests: bool,
     /// Seal what the nodes store, with a key that is kept under the data directory. It stays so at later starts.
     #[arg(long)]
     sealed: bool,
     /// Run without an index for searches, which costs some CPU for each message.
     #[arg(long)]
     no_search: bool,
+    /// Run without files, whose workers read each message.
+    #[arg(long, conflicts_with = "scanner")]
+    no_files: bool,
     /// Have files looked into before anybody can open them: by clamd's socket such as /run/clamav/clamd.ctl, clamd://HOST:3310, or
     /// icap://HOST:1344/SERVICE. Else each can be opened at once.
     #[arg(long, value_name = "SCANNER")]

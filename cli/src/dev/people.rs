@@ -34,12 +34,19 @@ pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> 
     files::write(&layout.jwks(), &serde_json::to_vec_pretty(&key.jwks())?)?;
     let mut tokens = BTreeMap::new();
     for (subject, operator) in PEOPLE {
-        let grant = Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject, operator, ttl: TTL };
+        let grant = Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject, operator, trunk: false, ttl: TTL };
         let token = issue(&key, &grant, now_s())?.text;
         files::write_private(&layout.token(subject), token.as_bytes())?;
         tokens.insert(subject.to_owned(), token);
     }
     Ok(tokens)
+}
+
+/// A token of the operator's that opens trunks.
+pub(super) fn issue_trunk_token(layout: &Layout) -> Result<String> {
+    let grant =
+        Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject: OPERATOR, operator: true, trunk: true, ttl: TTL };
+    Ok(issue(&SigningKey::load(&layout.signing_key())?, &grant, now_s())?.text)
 }
 
 /// Who has a token from the start.
@@ -82,7 +89,8 @@ async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<Stri
     {
         eprintln!("note: {person:?} is new here, and no operator");
     }
-    let grant = Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject: person, operator: false, ttl: TTL };
+    let grant =
+        Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject: person, operator: false, trunk: false, ttl: TTL };
     Ok(issue(&key, &grant, now_s())?.text)
 }
 

@@ -24,6 +24,20 @@ const ROUTER_PORTS: &[&str] = &["grpc", "ws", "metrics"];
 /// How long a router's clients get to go elsewhere; a person who types Ctrl-C waits for it.
 const DRAIN_SECONDS: u64 = 2;
 
+/// Sessions of each router in a cluster for load tests: one router may get a million, and as many that come back
+/// before their old sessions have ended.
+const LOAD_TEST_SESSIONS: usize = 2_000_000;
+
+/// What the flags of `hansard dev` change in the settings.
+pub(crate) struct Options {
+    pub(crate) shards: usize,
+    pub(crate) for_load_tests: bool,
+    /// The first node keeps an index for searches.
+    pub(crate) search: bool,
+    /// What looks into files, as the setting `scan` has it; without it there are no files.
+    pub(crate) scan: Option<String>,
+}
+
 /// A process to run.
 #[derive(Debug, Clone)]
 pub(crate) struct Server {
@@ -91,8 +105,8 @@ impl Plan {
         self.nodes.iter().chain(&self.routers)
     }
 
-    /// Makes certificates, and the settings file of every process. The first node keeps the store of files, and with `search` an index; `scan` looks into files.
-    pub(crate) fn write(&self, layout: &Layout, ca: &Ca, shards: usize, search: bool, scan: &str) -> Result<()> {
+    /// Makes certificates, and the settings file of every process. The workers run beside the first node.
+    pub(crate) fn write(&self, layout: &Layout, ca: &Ca, options: &Options) -> Result<()> {
         let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
         ca.ensure(layout, WORKER, Role::Worker)?;
         files::write(&layout.config(WORKER), worker_settings(layout, &nodes).as_bytes())?;
@@ -100,19 +114,21 @@ impl Plan {
             ca.ensure(layout, &server.name, server.role)?;
             let text = match server.role {
                 Role::Node => {
-                    let mut text = node_settings(layout, server, &nodes, shards);
+                    let mut text = node_settings(layout, server, &nodes, options);
                     if server.name == self.nodes[0].name {
-                        if search {
+                        if options.search {
                             put(&mut text, "search_folder", &path(&layout.search()));
                         }
-                        put(&mut text, "files", &path(&layout.files()));
-                        put(&mut text, "scan", &scan);
+                        if let Some(scan) = &options.scan {
+                            put(&mut text, "files", &path(&layout.files()));
+                            put(&mut text, "scan", scan);
+                        }
                         put(&mut text, "worker_tls_cert", &path(&layout.cert(WORKER)));
                         put(&mut text, "worker_tls_key", &path(&layout.key(WORKER)));
                     }
                     text
                 }
-                Role::Router | Role::Worker => router_settings(layout, server, &nodes),
+                Role::Router | Role::Worker => router_settings(layout, server, &nodes, options),
             };
             files::write(&layout.config(&server.name), text.as_bytes())?;
         }
@@ -132,20 +148,23 @@ fn worker_settings(layout: &Layout, nodes: &[String]) -> String {
     text
 }
 
-fn node_settings(layout: &Layout, node: &Server, nodes: &[String], shards: usize) -> String {
+fn node_settings(layout: &Layout, node: &Server, nodes: &[String], options: &Options) -> String {
     let mut text = common_settings(layout, node);
     put(&mut text, "listen", &node.address("rpc"));
     put(&mut text, "data", &path(&layout.node_data(&node.name)));
     put(&mut text, "seeds", nodes);
     put(&mut text, "bootstrap_expect", &nodes.len());
-    put(&mut text, "shards", &shards);
+    put(&mut text, "shards", &options.shards);
+    if options.for_load_tests {
+        put(&mut text, "for_load_tests", &true);
+    }
     if layout.cluster_key().exists() {
         put(&mut text, "cluster_key", &path(&layout.cluster_key()));
     }
     text
 }
 
-fn router_settings(layout: &Layout, router: &Server, nodes: &[String]) -> String {
+fn router_settings(layout: &Layout, router: &Server, nodes: &[String], options: &Options) -> String {
     let mut text = common_settings(layout, router);
     put(&mut text, "grpc_listen", &router.address("grpc"));
     put(&mut text, "ws_listen", &router.address("ws"));
@@ -154,8 +173,13 @@ fn router_settings(layout: &Layout, router: &Server, nodes: &[String]) -> String
     put(&mut text, "issuer", DEV_ISSUER);
     put(&mut text, "audience", AUDIENCE);
     put(&mut text, "demo_people", &people::DEMO);
-    put(&mut text, "files", &path(&layout.files()));
+    if options.scan.is_some() {
+        put(&mut text, "files", &path(&layout.files()));
+    }
     put(&mut text, "drain_seconds", &DRAIN_SECONDS);
+    if options.for_load_tests {
+        put(&mut text, "rates.sessions", &LOAD_TEST_SESSIONS);
+    }
     text
 }
 
@@ -194,7 +218,8 @@ mod tests {
         let sites: Vec<&str> = plan.servers().map(|server| server.site).collect();
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);
         assert_eq!(plan.servers().map(|server| server.name.as_str()).next_back(), Some("router2"));
-        plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), 12, true, "none").unwrap();
+        let options = Options { shards: 12, for_load_tests: false, search: true, scan: Some("none".to_owned()) };
+        plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options).unwrap();
         let text = std::fs::read_to_string(layout.config("node4")).unwrap();
         let hosts = |name| std::fs::read_to_string(layout.config(name)).unwrap().contains("search_folder");
         assert!(hosts("node1") && !hosts("node2"));

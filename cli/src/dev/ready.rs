@@ -16,6 +16,7 @@ use super::people;
 use super::plan::Plan;
 use crate::lookup::rooms::rooms;
 use crate::os::files;
+use crate::signing::{AUDIENCE, DEV_ISSUER};
 
 /// The interval between two probes.
 pub(super) const POLL: Duration = Duration::from_millis(50);
@@ -46,6 +47,8 @@ pub(super) struct ClusterInfo {
     pub(super) ids: BTreeMap<String, u64>,
     /// Whether the room in the commands that are shown is there, of an earlier run.
     pub(super) has_room: bool,
+    /// Whether it was founded for load tests.
+    pub(super) for_load_tests: bool,
 }
 
 /// Returns once every router answers `token`'s person with their rooms and every shard has a leader.
@@ -88,7 +91,7 @@ async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInf
     for person in people::DEMO {
         client.resolve_person(person).await?;
     }
-    Ok(Some(ClusterInfo { ids, has_room }))
+    Ok(Some(ClusterInfo { ids, has_room, for_load_tests: status.for_load_tests }))
 }
 
 #[derive(Serialize)]
@@ -97,6 +100,25 @@ struct ReadyFile<'a> {
     nodes: Vec<NodeEntry>,
     tokens: &'a BTreeMap<String, String>,
     ca: PathBuf,
+    for_load_tests: bool,
+    #[serde(flatten)]
+    load_tests: Option<&'a LoadTestEntry>,
+}
+
+/// What a load test needs to open trunks, and to sign the tokens of its people.
+#[derive(Serialize)]
+pub(super) struct LoadTestEntry {
+    trunk_token: String,
+    issuer_key: PathBuf,
+    issuer: &'static str,
+    audience: &'static str,
+}
+
+impl LoadTestEntry {
+    pub(super) fn new(layout: &Layout) -> Result<Self> {
+        let trunk_token = people::issue_trunk_token(layout)?;
+        Ok(Self { trunk_token, issuer_key: layout.signing_key(), issuer: DEV_ISSUER, audience: AUDIENCE })
+    }
 }
 
 #[derive(Serialize)]
@@ -129,6 +151,7 @@ pub(super) fn write(
     plan: &Plan,
     ids: &BTreeMap<String, u64>,
     tokens: &BTreeMap<String, String>,
+    load_tests: Option<&LoadTestEntry>,
     pid: impl Fn(&str) -> u32,
 ) -> Result<()> {
     let routers = plan.routers.iter().map(|router| RouterEntry {
@@ -149,7 +172,14 @@ pub(super) fn write(
         pid: pid(&node.name),
         data: layout.node_data(&node.name),
     });
-    let file = ReadyFile { routers: routers.collect(), nodes: nodes.collect(), tokens, ca: layout.ca_cert() };
+    let file = ReadyFile {
+        routers: routers.collect(),
+        nodes: nodes.collect(),
+        tokens,
+        ca: layout.ca_cert(),
+        for_load_tests: load_tests.is_some(),
+        load_tests,
+    };
     if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
         std::fs::create_dir_all(parent).with_context(|| format!("cannot make the directory {}", parent.display()))?;
     }

@@ -11,7 +11,8 @@ use hansard_runtime::stop_signal;
 use super::ca::Ca;
 use super::control::{self, ControlCommand};
 use super::layout::Layout;
-use super::plan::Plan;
+use super::plan::{Options, Plan};
+use super::ready::LoadTestEntry;
 use super::supervisor::{Event, Supervisor};
 use super::{RunArgs, people, process, ready, screen};
 use crate::os::{files, parent};
@@ -40,7 +41,13 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         key::make(&layout.cluster_key())?;
     }
     let scan = args.scanner.as_ref().map_or_else(|| "none".to_owned(), ToString::to_string);
-    plan.write(&layout, &ca, args.shards.into(), !args.no_search, &scan)?;
+    let options = Options {
+        shards: args.shards.into(),
+        for_load_tests: args.for_load_tests,
+        search: !args.no_search,
+        scan: (!args.no_files).then_some(scan),
+    };
+    plan.write(&layout, &ca, &options)?;
     let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {
@@ -50,10 +57,11 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         tokens,
         ready_file: args.ready_file,
         ids: None,
+        load_tests: None,
     };
     screen::starting(&cluster.plan, &cluster.layout);
     let served = match cluster.supervisor.start_all() {
-        Ok(()) => cluster.serve(commands, args.exit_with_parent).await,
+        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests).await,
         Err(error) => Err(error),
     };
     screen::stopping();
@@ -69,6 +77,8 @@ struct Cluster {
     ready_file: Option<PathBuf>,
     /// The nodes' ids by name, once the cluster serves.
     ids: Option<BTreeMap<String, u64>>,
+    /// Once the cluster serves, if it was founded for load tests.
+    load_tests: Option<LoadTestEntry>,
 }
 
 impl Cluster {
@@ -76,6 +86,7 @@ impl Cluster {
         &mut self,
         mut commands: tokio::sync::mpsc::Receiver<ControlCommand>,
         with_parent: bool,
+        for_load_tests: bool,
     ) -> Result<()> {
         let began = Instant::now();
         let token = self.tokens.get("alice").cloned().unwrap_or_default();
@@ -87,6 +98,7 @@ impl Cluster {
                 found = &mut serving, if self.ids.is_none() => {
                     let late = || format!("the cluster does not serve after {} s; see {}", START_BOUND.as_secs(), self.layout.logs().display());
                     let found = found.with_context(late)?;
+                    self.learn_purpose(for_load_tests, found.for_load_tests)?;
                     self.ids = Some(found.ids);
                     self.write_ready()?;
                     screen::ready(&self.plan, &self.layout, found.has_room, began.elapsed());
@@ -100,6 +112,18 @@ impl Cluster {
                 _ = async { parent.as_mut().expect("guarded by the branch's condition").await }, if parent.is_some() => return Ok(()),
             }
         }
+    }
+
+    /// Only the cluster knows what it was founded for, so a wrong flag shows once it serves.
+    fn learn_purpose(&mut self, wanted: bool, for_load_tests: bool) -> Result<()> {
+        if wanted && !for_load_tests {
+            bail!(
+                "the cluster in {} was not founded for load tests, and never becomes one: name another directory with --data",
+                self.layout.data().display()
+            );
+        }
+        self.load_tests = for_load_tests.then(|| LoadTestEntry::new(&self.layout)).transpose()?;
+        Ok(())
     }
 
     fn notice(&mut self, event: Option<Event>) -> Result<()> {
@@ -151,7 +175,9 @@ impl Cluster {
         let (Some(path), Some(ids)) = (&self.ready_file, &self.ids) else {
             return Ok(());
         };
-        ready::write(path, &self.layout, &self.plan, ids, &self.tokens, |name| self.supervisor.pid(name))
+        ready::write(path, &self.layout, &self.plan, ids, &self.tokens, self.load_tests.as_ref(), |name| {
+            self.supervisor.pid(name)
+        })
     }
 }
 

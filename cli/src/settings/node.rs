@@ -25,6 +25,7 @@ settings! {
         bootstrap_expect: u32, "N", "0", "How many nodes found the cluster, once all of them say that their disks are empty; 0 never founds one";
         rejoin: Option<String>, "NODE_ID", "", "Begin anew, as a new node, if the data directory is that of the node with this id: its files are put aside in the same directory. With any other node's directory it does nothing, so it may stay set";
         shards: usize, "N", "12", "How many shards to found the cluster with";
+        for_load_tests: bool, "BOOL", "false", "Found the cluster for load tests, so that it serves trunks and simulated people; all founders must agree. It counts only at the founding, and is on the cluster's record for good";
         tls_cert: Option<PathBuf>, "FILE", "", "This node's certificate, a PEM chain with the DNS name node.hansard.internal";
         tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
         tls_ca: Option<PathBuf>, "FILE", "", "The authorities that nodes' and routers' certificates come from, PEM";
@@ -81,6 +82,7 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         bootstrap_expect: settings.bootstrap_expect,
         rejoin: settings.rejoin.as_deref().map(node_id).transpose()?,
         shards: settings.shards,
+        for_load_tests: settings.for_load_tests,
         tls: settings::mutual_tls(tls_cert, tls_key, tls_ca)?,
         allow_plaintext: settings.allow_plaintext,
         heartbeat: Duration::from_millis(settings.heartbeat_ms),

@@ -17,6 +17,8 @@ pub(crate) struct Grant<'a> {
     pub(crate) audience: &'a str,
     pub(crate) subject: &'a str,
     pub(crate) operator: bool,
+    /// It may open trunks, if it is an operator's.
+    pub(crate) trunk: bool,
     pub(crate) ttl: Duration,
 }
 
@@ -39,6 +41,8 @@ struct Claims<'a> {
     jti: &'a str,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     roles: &'a [&'a str],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    scope: Option<&'a str>,
 }
 
 /// Unix time in seconds.
@@ -59,6 +63,7 @@ pub(crate) fn issue(key: &SigningKey, grant: &Grant<'_>, now_s: u64) -> Result<I
         exp: expires_s,
         jti: &id,
         roles,
+        scope: grant.trunk.then_some("trunk"),
     };
     let mut header = Header::new(Algorithm::EdDSA);
     header.kid = Some(key.id());
@@ -78,7 +83,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let key = SigningKey::load_or_create(&directory.path().join("key")).unwrap();
         let ttl = Duration::from_secs(60);
-        let grant = Grant { issuer: "https://i", audience: "hansard", subject: "carol", operator, ttl };
+        let grant = Grant { issuer: "https://i", audience: "hansard", subject: "carol", operator, trunk: false, ttl };
         let issued = issue(&key, &grant, now_s()).unwrap();
         let jwks: JwkSet = serde_json::from_value(key.jwks()).unwrap();
         let kid = decode_header(&issued.text).unwrap().kid.unwrap();

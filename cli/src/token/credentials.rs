@@ -16,7 +16,7 @@ use crate::parse::duration;
 pub(crate) struct CreateArgs {
     /// What it is for, as the list of tokens shows it.
     label: String,
-    /// What it may be used for, separated by commas: chat, and for operators provision and operate.
+    /// What it may be used for, separated by commas: chat, and for operators provision, operate and trunk.
     #[arg(long, value_delimiter = ',', default_value = "chat", value_name = "SCOPE,...")]
     scope: Vec<String>,
     /// How long it holds, such as 12h or 90d, at most 400 days.

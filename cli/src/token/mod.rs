@@ -51,6 +51,13 @@ pub(crate) enum RoleName {
     Operator,
 }
 
+/// What a signed token may be used for beyond its person's rights.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum ScopeName {
+    /// Open trunks, on a cluster that was founded for load tests.
+    Trunk,
+}
+
 #[derive(Debug, Args)]
 pub(crate) struct IssueArgs {
     /// Whom the token speaks for, by the name the issuer knows them by.
@@ -59,6 +66,9 @@ pub(crate) struct IssueArgs {
     /// What the person may do beyond talking.
     #[arg(long, value_enum)]
     role: Option<RoleName>,
+    /// What else the token may be used for; only with --role operator.
+    #[arg(long, value_enum, requires = "role")]
+    scope: Option<ScopeName>,
     /// How long the token holds, such as 15m, 12h or 30d.
     #[arg(long, default_value = "30d", value_parser = duration::parse, value_name = "TIME")]
     ttl: std::time::Duration,
@@ -122,6 +132,7 @@ fn issue_token(args: &IssueArgs) -> Result<()> {
         audience: &args.audience,
         subject: &args.subject,
         operator: args.role == Some(RoleName::Operator),
+        trunk: args.scope == Some(ScopeName::Trunk),
         ttl: args.ttl,
     };
     let token = issue(&key, &grant, now_s())?;

@@ -52,6 +52,7 @@ fn records(cluster: ClusterId, texts: &[&str]) -> Records {
         nodes: voters.iter().copied().map(node).collect(),
         meta: voters.clone(),
         shards: vec![(SHARD, voters)],
+        for_load_tests: false,
     };
     let actions = [founded, key(cluster, 1), key(cluster, 2), key(cluster, 3)];
     let meta =

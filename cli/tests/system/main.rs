@@ -46,6 +46,7 @@ mod people;
 mod policy;
 mod production;
 mod program_of_60b0943;
+mod purpose;
 mod record;
 mod releases;
 mod requests;

@@ -79,7 +79,7 @@ impl Ledger {
     /// It can't be read, or somebody else than the node has set its key.
     pub fn take(&mut self, kind: Kind, content: &[u8]) -> Result<(), LedgerError> {
         match MetaAction::of_entry(kind, content)? {
-            MetaAction::Found { cluster, nodes, meta, shards } => {
+            MetaAction::Found { cluster, nodes, meta, shards, .. } => {
                 self.cluster = Some(cluster);
                 self.names.extend(nodes.into_iter().map(|node| (node.id, node.name)));
                 self.voters.insert(ShardId::META, meta);
@@ -210,6 +210,7 @@ mod tests {
             nodes: vec![node(1), node(2), node(3)],
             meta: vec![1, 2, 3],
             shards: vec![(SHARD, vec![1, 2, 3])],
+            for_load_tests: false,
         };
         take(&mut ledger, founded).unwrap();
         for node in 1..=3 {

@@ -14,7 +14,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Sealed;
 use crate::dedup::{DedupRow, Fingerprint};
-use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, SECOND_PEOPLE};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::stage::Stage;
@@ -69,8 +69,12 @@ fn effect(
         return Ok(Err(Refusal::NotFounded));
     }
     let result = match &command.action {
-        MetaAction::Found { cluster, nodes, meta, shards } => {
+        MetaAction::Found { for_load_tests: true, .. } if command.level < LOAD_TESTS => Err(Refusal::LevelTooLow),
+        MetaAction::Found { cluster, nodes, meta, shards, for_load_tests } => {
             let found = places::found(stage, view, *cluster, nodes, meta, shards);
+            if found.is_ok() {
+                view.for_load_tests = *for_load_tests;
+            }
             if found.is_ok() && command.level > FIRST {
                 raise(view, command, command.level, time_us);
             }
@@ -133,8 +137,8 @@ fn effect(
     if result.is_ok() && changes_view {
         view.revision += 1;
         let cluster = view.cluster.expect("founded, by now");
-        let &mut MetaView { raised_to, raised_us, revision, ref before, .. } = view;
-        let row = ClusterRow { cluster, raised_to, raised_us, revision, before: before.clone() };
+        let &mut MetaView { raised_to, raised_us, revision, ref before, for_load_tests, .. } = view;
+        let row = ClusterRow { cluster, raised_to, raised_us, revision, before: before.clone(), for_load_tests };
         stage.put(Table::Cluster, keys::SINGLE, Some(encode_cluster(&row)));
     }
     Ok(result)

@@ -302,7 +302,7 @@ mod tests {
         let Ok(mut meta) = Meta::load(&rows);
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
         let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
-        let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards };
+        let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
         let enroll = MetaAction::EnrollPerson { person: ANN, issuer: "i".into(), subject: "ann".into() };
         let mut run = |at_us, actor, action| run(&mut meta, &mut rows, at_us, actor, action);
         assert_eq!(run(1, PersonId::SYSTEM, found), Ok(()));

@@ -24,6 +24,9 @@ use crate::proposal::command::MIN_COMMAND_BYTES;
 /// Of the first feature level.
 const FIRST_VERSION: u8 = 1;
 
+/// The last byte of a founding for load tests. Other foundings end before it.
+const FOR_LOAD_TESTS: u8 = 1;
+
 /// A requested change to the state of `meta`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MetaCommand {
@@ -56,6 +59,8 @@ pub enum MetaAction {
         meta: Vec<NodeId>,
         /// The room shards, by ordinal, and their voters.
         shards: Vec<(ShardId, Vec<NodeId>)>,
+        /// Of the third feature level: it is for load tests, and stays so.
+        for_load_tests: bool,
     },
     /// Gives a person an id, unless the person has one.
     EnrollPerson {
@@ -194,7 +199,7 @@ impl MetaAction {
     pub fn content(&self) -> Bytes {
         let mut out = Vec::new();
         match self {
-            Self::Found { cluster, nodes, meta, shards } => {
+            Self::Found { cluster, nodes, meta, shards, for_load_tests } => {
                 out.put_array(cluster.as_bytes());
                 out.put_varint(nodes.len() as u64);
                 nodes.iter().for_each(|node| encode_node(node, &mut out));
@@ -204,6 +209,7 @@ impl MetaAction {
                     out.put_array(shard.as_bytes());
                     encode_voters(voters, &mut out);
                 }
+                out.extend(for_load_tests.then_some(FOR_LOAD_TESTS));
             }
             Self::EnrollPerson { person, issuer, subject } => {
                 out.put_array(person.as_bytes());
@@ -424,7 +430,11 @@ fn decode_found(r: &mut Reader<'_>) -> Result<MetaAction, CodecError> {
     for _ in 0..count {
         shards.push((ShardId::from_bytes(r.array()?), decode_voters(r)?));
     }
-    Ok(MetaAction::Found { cluster, nodes, meta, shards })
+    let for_load_tests = !r.rest().is_empty();
+    if for_load_tests && r.u8()? != FOR_LOAD_TESTS {
+        return Err(r.malformed());
+    }
+    Ok(MetaAction::Found { cluster, nodes, meta, shards, for_load_tests })
 }
 
 pub(super) fn encode_node(node: &NodeInfo, out: &mut Vec<u8>) {

@@ -62,8 +62,13 @@ mod tests {
     fn a_restored_cluster_is_another_one_that_finds_its_rooms() {
         let (mut rows, old, new) = (MemRows::default(), [1, 2].map(node), ClusterId::from_bytes([9; 16]));
         let (first, shard) = (ClusterId::from_bytes([8; 16]), ShardId::from_bytes([5; 16]));
-        let found =
-            MetaAction::Found { cluster: first, nodes: old.to_vec(), meta: vec![1], shards: vec![(shard, vec![1, 2])] };
+        let found = MetaAction::Found {
+            cluster: first,
+            nodes: old.to_vec(),
+            meta: vec![1],
+            shards: vec![(shard, vec![1, 2])],
+            for_load_tests: false,
+        };
         run(&mut rows, 1, PersonId::SYSTEM, found);
         let restore = |cluster, id| MetaAction::Restore { cluster, node: node(id), statement: "why".into() };
         let by_somebody = run(&mut rows, 2, PersonId::from_bytes([3; 16]), restore(new, 7)).0;

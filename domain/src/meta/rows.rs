@@ -188,15 +188,19 @@ pub(super) struct ClusterRow {
     pub(super) raised_us: i64,
     pub(super) revision: u64,
     pub(super) before: Vec<ClusterId>,
+    pub(super) for_load_tests: bool,
 }
 
 /// Of rows that say since when a feature level is in force.
 const RAISED_VERSION: u8 = 2;
 /// Of rows that also say, up to their end, what the cluster's ids were before it was restored.
 const RESTORED_VERSION: u8 = 3;
+/// Of the rows of a cluster that was founded for load tests: the same, but there may be no id of before.
+const LOAD_TESTS_VERSION: u8 = 4;
 
 pub(super) fn encode_cluster(row: &ClusterRow) -> Vec<u8> {
     let version = match row.raised_us {
+        _ if row.for_load_tests => LOAD_TESTS_VERSION,
         _ if !row.before.is_empty() => RESTORED_VERSION,
         0 => VERSION,
         _ => RAISED_VERSION,
@@ -215,21 +219,28 @@ pub(super) fn encode_cluster(row: &ClusterRow) -> Vec<u8> {
 }
 
 pub(super) fn decode_cluster(bytes: &[u8]) -> Result<ClusterRow, CodecError> {
-    let version = bytes.first().copied().filter(|version| (VERSION..=RESTORED_VERSION).contains(version));
+    let version = bytes.first().copied().filter(|version| (VERSION..=LOAD_TESTS_VERSION).contains(version));
     let version = version.unwrap_or(VERSION);
     let mut r = Reader::new(bytes, "cluster row");
     r.version(version)?;
     let (cluster, raised_to, revision) = (ClusterId::from_bytes(r.array()?), r.varint()?, r.varint()?);
     let raised_us = if version == VERSION { 0 } else { r.i64()? };
     let mut before = Vec::new();
-    while version == RESTORED_VERSION && (before.is_empty() || !r.rest().is_empty()) {
+    while version >= RESTORED_VERSION && !r.rest().is_empty() {
         before.push(ClusterId::from_bytes(r.array()?));
     }
     r.end()?;
-    if version == RAISED_VERSION && raised_us == 0 {
+    if (version == RAISED_VERSION && raised_us == 0) || (version == RESTORED_VERSION && before.is_empty()) {
         Err(r.malformed())
     } else {
-        Ok(ClusterRow { cluster, raised_to, raised_us, revision, before })
+        Ok(ClusterRow {
+            cluster,
+            raised_to,
+            raised_us,
+            revision,
+            before,
+            for_load_tests: version == LOAD_TESTS_VERSION,
+        })
     }
 }
 

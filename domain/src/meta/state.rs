@@ -102,9 +102,9 @@ impl Meta {
 fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     let mut view = MetaView::default();
     if let Some(row) = rows.get(Table::Cluster, keys::SINGLE)? {
-        let ClusterRow { cluster, raised_to, raised_us, revision, before } =
+        let ClusterRow { cluster, raised_to, raised_us, revision, before, for_load_tests } =
             expect_intact(decode_cluster(&row), Table::Cluster);
-        (view.cluster, view.before) = (Some(cluster), before);
+        (view.cluster, view.before, view.for_load_tests) = (Some(cluster), before, for_load_tests);
         (view.raised_to, view.raised_us, view.revision) = (raised_to, raised_us, revision);
     }
     if let Some((version, row)) = book::in_force(rows)? {

@@ -23,7 +23,13 @@ fn node(id: u64) -> NodeInfo {
 fn found() -> MetaAction {
     let shards = (1..=3).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 2, 3])).collect();
     let nodes = vec![node(1), node(2), node(3)];
-    MetaAction::Found { cluster: ClusterId::from_bytes([8; 16]), nodes, meta: vec![1, 2, 3], shards }
+    MetaAction::Found {
+        cluster: ClusterId::from_bytes([8; 16]),
+        nodes,
+        meta: vec![1, 2, 3],
+        shards,
+        for_load_tests: false,
+    }
 }
 
 fn enroll(person: PersonId, subject: &str) -> MetaAction {

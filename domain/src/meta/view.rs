@@ -125,6 +125,8 @@ pub struct MetaView {
     /// What its id was before each time that it was restored, oldest first: rooms of those days have ids that were made
     /// with it.
     pub before: Vec<ClusterId>,
+    /// It was founded for load tests. Nothing changes that, a restore included.
+    pub for_load_tests: bool,
     /// All nodes, those that are gone included.
     pub nodes: BTreeMap<NodeId, Node>,
     /// The room shards, by ordinal.

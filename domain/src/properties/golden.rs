@@ -275,6 +275,7 @@ fn every_meta_action() -> Vec<MetaAction> {
             nodes: vec![node(1), node(2)],
             meta: vec![1, 2],
             shards,
+            for_load_tests: false,
         },
         MetaAction::EnrollPerson { person: ANN, issuer: "https://id".into(), subject: "ann".into() },
         MetaAction::RevokeToken { token: "jti-1".into(), expires_s: 1_800_000_000 },

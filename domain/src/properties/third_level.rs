@@ -82,6 +82,7 @@ fn the_believed_time_least_times_and_nodes_that_held_nothing() {
             nodes: vec![node(1)],
             meta: vec![1],
             shards: vec![(ShardId::from_bytes([1; 16]), vec![1])],
+            for_load_tests: false,
         },
         MetaAction::EnrollPerson { person: ANN, issuer: "https://id".into(), subject: "ann".into() },
         MetaAction::RegisterNode(node(2)),
@@ -123,7 +124,13 @@ fn what_operators_order_of_placement() {
     let (shard, cluster) = (ShardId::from_bytes([1; 16]), ClusterId::from_bytes([8; 16]));
     let (nodes, voters) = ([1, 2, 3, 4].map(node).to_vec(), vec![1, 2, 3]);
     let order = |order| MetaAction::OrderPlacement { shard, order };
-    let found = MetaAction::Found { cluster, nodes, meta: voters.clone(), shards: vec![(shard, voters)] };
+    let found = MetaAction::Found {
+        cluster,
+        nodes,
+        meta: voters.clone(),
+        shards: vec![(shard, voters)],
+        for_load_tests: false,
+    };
     let actions = [
         (found, 2),
         (MetaAction::RaiseLevel(3), 3),
@@ -161,4 +168,52 @@ fn what_operators_order_of_placement() {
     let (outcome, .., row) = run(7, (order(Order::Release), 3));
     assert!(!matches!(outcome, MetaOutcome::Refused(_)));
     assert_eq!(row.expect("it is there").1[0], 1, "a row of the first form again");
+}
+
+#[test]
+fn a_cluster_is_for_load_tests_by_its_founding_alone_and_for_good() {
+    let node = |id: u64| NodeInfo { id, name: format!("node{id}"), site: "boston".into(), address: format!("h{id}:1") };
+    let found = |for_load_tests| MetaAction::Found {
+        cluster: ClusterId::from_bytes([8; 16]),
+        nodes: vec![node(1)],
+        meta: vec![1],
+        shards: vec![(ShardId::from_bytes([1; 16]), vec![1])],
+        for_load_tests,
+    };
+    // Returns the refusal, what the rows say afterwards, and the bytes of the command.
+    let run = |rows: &mut MemRows, n: u8, level: u64, action: MetaAction| {
+        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
+        let command =
+            MetaCommand { request, actor: PersonId::SYSTEM, stamp_us: n.into(), level, rule: 18, salt, action };
+        let batch = MetaBatch { commands: vec![command] };
+        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        let Ok(mut meta) = Meta::load(rows);
+        let Ok(applied) = meta.apply(rows, &[&batch]);
+        rows.commit(&applied.changes);
+        let Ok(again) = Meta::load(rows);
+        assert_eq!(again.view(), meta.view(), "rows say all");
+        let refusal = if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Some(refusal) } else { None };
+        (refusal, again.view().for_load_tests, batch.encode().to_vec())
+    };
+    let restore =
+        MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(2), statement: "why".into() };
+    let (mut rows, mut lines) = (MemRows::default(), Vec::new());
+    for (n, action, refusal) in
+        [(1, found(true), None), (2, found(false), Some(Refusal::AlreadyFounded)), (3, restore, None)]
+    {
+        let name = format!("{:?}", action.kind());
+        let (refused, for_load_tests, batch) = run(&mut rows, n, 3, action);
+        assert_eq!((refused, for_load_tests), (refusal, true), "{name}");
+        lines.push((name, batch));
+        lines.extend(rows_of(&rows).into_iter().filter(|(name, _)| name.starts_with("Cluster")));
+    }
+    golden("level3_load_tests.hex", &lines);
+
+    let mut rows = MemRows::default();
+    let steps =
+        [(1, 2, true, Some(Refusal::LevelTooLow)), (2, 3, false, None), (3, 3, true, Some(Refusal::AlreadyFounded))];
+    for (n, level, asked, refusal) in steps {
+        let (refused, for_load_tests, _) = run(&mut rows, n, level, found(asked));
+        assert_eq!((refused, for_load_tests), (refusal, false), "step {n}");
+    }
 }

@@ -66,6 +66,7 @@ async fn situation(node: &ClusterMember) -> Situation {
         id: node.local.id,
         bound: node.binding.cluster(),
         expect: node.config.bootstrap_expect,
+        for_load_tests: node.config.for_load_tests,
         seeds: join_all(greetings).await,
     }
 }

@@ -59,7 +59,13 @@ mod tests {
 
     fn seed(id: u64, cluster: Option<u8>) -> Greeting {
         let node = NodeInfo { id, name: format!("n{id}"), site: "s".into(), address: format!("n{id}:1") };
-        Greeting { node, cluster: cluster.map(|byte| ClusterId::from_bytes([byte; 16])), before: Vec::new(), expect: 3 }
+        Greeting {
+            node,
+            cluster: cluster.map(|byte| ClusterId::from_bytes([byte; 16])),
+            before: Vec::new(),
+            expect: 3,
+            for_load_tests: false,
+        }
     }
 
     #[test]

@@ -17,6 +17,8 @@ pub(crate) struct Greeting {
     pub(crate) before: Vec<ClusterId>,
     /// How many founders it expects.
     pub(crate) expect: u32,
+    /// Whether it would found a cluster for load tests.
+    pub(crate) for_load_tests: bool,
 }
 
 /// What a node that has no state knows.
@@ -28,6 +30,8 @@ pub(crate) struct Situation {
     pub(crate) bound: Option<ClusterId>,
     /// How many founders it expects; 0: it founds nothing.
     pub(crate) expect: u32,
+    /// Whether it would found a cluster for load tests.
+    pub(crate) for_load_tests: bool,
     /// A greeting per seed, or why there is none.
     pub(crate) seeds: Vec<Result<Greeting, String>>,
 }
@@ -85,6 +89,13 @@ fn found(situation: &Situation, answers: &[&Greeting]) -> Decision {
             other.node, other.expect, situation.expect
         ));
     }
+    if let Some(other) = answers.iter().find(|answer| answer.for_load_tests != situation.for_load_tests) {
+        let (theirs, ours) = if other.for_load_tests { ("has", "has not") } else { ("does not have", "has") };
+        return wait(format!(
+            "{} {theirs} the setting for-load-tests, and this node {ours}: give it to all founders, or to none",
+            other.node
+        ));
+    }
     let nodes: BTreeMap<u64, NodeInfo> = answers.iter().map(|answer| (answer.node.id, answer.node.clone())).collect();
     if nodes.len() != situation.expect as usize {
         return wait(format!("the seeds are {} nodes, {} are expected", nodes.len(), situation.expect));
@@ -107,7 +118,7 @@ mod tests {
     type Seed = Result<Greeting, String>;
 
     fn empty(id: u64) -> Seed {
-        Ok(Greeting { node: node(id), cluster: None, before: Vec::new(), expect: 3 })
+        Ok(Greeting { node: node(id), cluster: None, before: Vec::new(), expect: 3, for_load_tests: false })
     }
 
     fn silent() -> Seed {
@@ -120,7 +131,7 @@ mod tests {
 
     fn decide_as(id: u64, bound: Option<u8>, seeds: Vec<Seed>) -> Decision {
         let bound = bound.map(|byte| ClusterId::from_bytes([byte; 16]));
-        decide(&Situation { id, bound, expect: 3, seeds })
+        decide(&Situation { id, bound, expect: 3, for_load_tests: false, seeds })
     }
 
     #[test]
@@ -137,6 +148,18 @@ mod tests {
         let other = Ok(Greeting { expect: 5, ..empty(3).unwrap() });
         assert!(matches!(decide_as(1, None, vec![empty(1), empty(2), other]), Decision::Wait(_)));
         assert!(matches!(decide_as(1, None, vec![empty(1), empty(2), empty(2)]), Decision::Wait(_)));
+    }
+
+    #[test]
+    fn a_cluster_for_load_tests_is_founded_only_if_all_founders_say_so() {
+        let willing = |id| Ok(Greeting { for_load_tests: true, ..empty(id).unwrap() });
+        let decide_with =
+            |for_load_tests, seeds| decide(&Situation { id: 1, bound: None, expect: 3, for_load_tests, seeds });
+        assert!(matches!(decide_with(true, vec![willing(1), willing(2), willing(3)]), Decision::Found(_)));
+        for (ours, seeds) in [(true, [willing(1), willing(2), empty(3)]), (false, [empty(1), empty(2), willing(3)])] {
+            let Decision::Wait(why) = decide_with(ours, seeds.to_vec()) else { panic!("it waits") };
+            assert!(why.contains("n3") && why.contains("for-load-tests"), "{why}");
+        }
     }
 
     #[test]

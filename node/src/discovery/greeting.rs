@@ -61,6 +61,7 @@ pub(crate) async fn greet(node: &ClusterMember, address: &str) -> Result<Greetin
         cluster: ClusterId::from_slice(&answer.cluster).ok(),
         before: answer.before.iter().filter_map(|before| ClusterId::from_slice(before).ok()).collect(),
         expect: answer.bootstrap_expect,
+        for_load_tests: answer.for_load_tests,
     })
 }
 

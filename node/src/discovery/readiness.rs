@@ -14,12 +14,29 @@ const BEHIND: u64 = 64;
 /// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
 /// aborted.
 pub(crate) async fn run(node: &ClusterMember) {
+    let mut unchecked = true;
     loop {
         // Until the cluster exists, the bootstrap job reports why the node is not ready.
         if let Some(view) = node.view().filter(|view| view.cluster.is_some()) {
+            if std::mem::take(&mut unchecked) {
+                tell_purpose(node, &view);
+            }
             node.lifecycle.health.set_ready(readiness(node, &view).map_err(|why| unless_expired(node, why)));
         }
         tokio::time::sleep(PERIOD).await;
+    }
+}
+
+/// Says when the cluster is not what the setting `for_load_tests` would let one think. The node goes on all the same: a
+/// setting that was rolled out by mistake must not stop a company's cluster.
+fn tell_purpose(node: &ClusterMember, view: &MetaView) {
+    match (node.config.for_load_tests, view.for_load_tests) {
+        (true, false) => tracing::warn!(
+            "for-load-tests has no effect: this cluster was not founded for load tests, and never becomes one. Remove \
+             the setting; for load tests, found another cluster on empty data directories"
+        ),
+        (false, true) => tracing::warn!("this cluster was founded for load tests, and stays so without for-load-tests"),
+        _ => {}
     }
 }
 

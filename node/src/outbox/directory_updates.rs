@@ -12,7 +12,13 @@ use hansard_proto::{
 /// Builds the full directory for a router, except for revocations.
 pub(crate) fn all(view: &MetaView) -> Directory {
     let (placement, notice) = (view.cluster.map(|_| placement(view)), view.notice.as_ref().map(notice));
-    Directory { revision: view.revision, placement, notice, ..Directory::default() }
+    Directory {
+        revision: view.revision,
+        placement,
+        notice,
+        for_load_tests: view.for_load_tests,
+        ..Directory::default()
+    }
 }
 
 /// What is new, if anything is.
@@ -31,6 +37,7 @@ pub(crate) fn since(before: Option<&MetaView>, now: &MetaView) -> Option<Directo
     Some(Directory {
         revision: now.revision,
         placement: moved.then(|| placement(now)),
+        for_load_tests: now.for_load_tests,
         revoked: revoked_since(before, now),
         notice: now.notice.as_ref().filter(|_| before.notice != now.notice).map(notice),
         ..Directory::default()

@@ -45,6 +45,7 @@ impl PendingDirectory {
         };
         waiting.revision = waiting.revision.max(news.revision);
         waiting.fresh |= news.fresh;
+        waiting.for_load_tests |= news.for_load_tests;
         if news.placement.is_some() {
             waiting.placement = news.placement;
         }

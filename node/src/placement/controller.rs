@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use hansard_domain::{
     NodeId, ShardId,
-    level::FIRST,
+    level::{FIRST, LOAD_TESTS},
     limits::{CROWDED_NODES, MAX_NODES},
     meta::{MetaAction, MetaCommand, MetaOutcome, MetaView, ShardPlace},
 };
@@ -89,11 +89,17 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     let shards = (0..node.config.shards).map(|_| ShardId::from_bytes(node.random_bytes())).collect();
     let nodes = meta.status().voters;
     let level = greeting::founding_level(node, &nodes).await;
+    let for_load_tests = node.config.for_load_tests;
+    if for_load_tests && level < LOAD_TESTS {
+        return Err(format!(
+            "a cluster for load tests waits until all founders say that they serve feature level {LOAD_TESTS}"
+        ));
+    }
     // A command of the first level names no level: see `MetaView::raised_to`.
     let level = if level > FIRST { level } else { 0 };
-    let command = meta::by_system(node, steps::found(cluster, shards, nodes));
+    let command = meta::by_system(node, steps::found(cluster, shards, nodes, for_load_tests));
     done(propose(node, MetaCommand { level, ..command }).await)?;
-    tracing::info!(%cluster, shards = node.config.shards, feature_level = level, "the cluster is founded");
+    tracing::info!(%cluster, shards = node.config.shards, feature_level = level, for_load_tests, "the cluster is founded");
     Ok(())
 }
 

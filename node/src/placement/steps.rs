@@ -52,7 +52,12 @@ pub(super) enum Next {
 }
 
 /// The founding of a cluster by these nodes.
-pub(super) fn found(cluster: ClusterId, shards: Vec<ShardId>, nodes: Vec<NodeInfo>) -> MetaAction {
+pub(super) fn found(
+    cluster: ClusterId,
+    shards: Vec<ShardId>,
+    nodes: Vec<NodeInfo>,
+    for_load_tests: bool,
+) -> MetaAction {
     let meta = nodes.iter().map(|node| node.id).collect();
     let nodes = nodes.into_iter().fold(Vec::new(), |mut known: Vec<Listed>, node| {
         let node = match known.iter().any(|other| other.name == node.name) {
@@ -63,5 +68,5 @@ pub(super) fn found(cluster: ClusterId, shards: Vec<ShardId>, nodes: Vec<NodeInf
         known
     });
     let places = placement::initial(&nodes, shards.len());
-    MetaAction::Found { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect() }
+    MetaAction::Found { cluster, nodes, meta, shards: shards.into_iter().zip(places).collect(), for_load_tests }
 }

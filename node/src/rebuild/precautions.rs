@@ -91,7 +91,7 @@ mod tests {
             let mut world = Self { rows, meta, drawn: 0 };
             let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
             let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
-            let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards };
+            let found = MetaAction::Found { cluster, nodes: vec![node], meta: vec![1], shards, for_load_tests: false };
             world.run(PersonId::SYSTEM, RuleId::ClusterKeepsItself, vec![found]);
             world
         }

@@ -329,7 +329,7 @@ mod tests {
             level: NEWEST,
             rule: RuleId::ClusterKeepsItself.number(),
             salt: Salt([7; 32]),
-            action: MetaAction::Found { cluster: CLUSTER, nodes, meta: vec![1, 2, 3], shards },
+            action: MetaAction::Found { cluster: CLUSTER, nodes, meta: vec![1, 2, 3], shards, for_load_tests: false },
         };
         let mut payload = batch_payload(0);
         payload.extend_from_slice(&MetaBatch { commands: vec![command] }.encode());

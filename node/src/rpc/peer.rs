@@ -71,6 +71,7 @@ impl PeerService for Peer {
             release: levels::RELEASE.to_owned(),
             levels: Some(levels::to_wire(&node.member)),
             bootstrap_expect: node.member.config.bootstrap_expect,
+            for_load_tests: node.member.config.for_load_tests,
             known: known.into_iter().map(Into::into).collect(),
             full: !node.member.may_lead(node.member.local.id),
             leads: led.collect(),

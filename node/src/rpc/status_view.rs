@@ -62,6 +62,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         revision: view.revision,
         level: levels::number(view.level()),
         level_since_us: view.raised_us,
+        for_load_tests: view.for_load_tests,
         upgrade_waits_for: levels::waits_for(&node.member, view),
         doubted_time: node.member.clocks.disbelieved().map(|found| wire::DoubtedTime {
             said_us: found.said_us,

@@ -70,6 +70,9 @@ pub struct GreetResponse {
     /// The clusters that the answerer's was restored from, 16 bytes each: whoever is of one of these still has no part any more.
     #[prost(bytes = "bytes", repeated, tag = "41")]
     pub before: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+    /// The answerer would found a cluster for load tests; all founders must say the same.
+    #[prost(bool, tag = "42")]
+    pub for_load_tests: bool,
 }
 impl ::prost::Name for GreetResponse {
     const NAME: &'static str = "GreetResponse";
@@ -5514,6 +5517,9 @@ pub struct Status {
     /// What most clocks say, if it is not believed.
     #[prost(message, optional, tag = "8")]
     pub doubted_time: ::core::option::Option<DoubtedTime>,
+    /// The cluster was founded for load tests.
+    #[prost(bool, tag = "9")]
+    pub for_load_tests: bool,
 }
 impl ::prost::Name for Status {
     const NAME: &'static str = "Status";
@@ -5904,6 +5910,9 @@ pub struct Directory {
     /// The notice that is in force, if one was published.
     #[prost(message, optional, tag = "50")]
     pub notice: ::core::option::Option<NoticeHead>,
+    /// The cluster was founded for load tests. Said with each `placement`; it holds from then on.
+    #[prost(bool, tag = "51")]
+    pub for_load_tests: bool,
 }
 impl ::prost::Name for Directory {
     const NAME: &'static str = "Directory";

@@ -518,6 +518,9 @@ pub struct Welcome {
     /// When the token expires, and the session with it.
     #[prost(message, optional, tag = "5")]
     pub expires: ::core::option::Option<::prost_types::Timestamp>,
+    /// The cluster was founded for load tests: it serves trunks, and is no place for a company's record.
+    #[prost(bool, tag = "6")]
+    pub for_load_tests: bool,
 }
 impl ::prost::Name for Welcome {
     const NAME: &'static str = "Welcome";
@@ -7171,7 +7174,7 @@ pub struct Credential {
     /// The day on which it last let somebody in, if it did.
     #[prost(message, optional, tag = "6")]
     pub last_used: ::core::option::Option<::prost_types::Timestamp>,
-    /// What it may be used for: "chat", "provision", "operate". Empty: all that the person may.
+    /// What it may be used for: "chat", "provision", "operate", "trunk". Empty: all that the person may.
     #[prost(string, repeated, tag = "7")]
     pub scopes: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// Whom it lets in; for an invitation, who invited.
@@ -7381,7 +7384,7 @@ pub struct CreateTokenRequest {
     /// When it ends: at most 400 days from now.
     #[prost(message, optional, tag = "4")]
     pub expires: ::core::option::Option<::prost_types::Timestamp>,
-    /// What it may be used for: "chat", and for operators "provision" and "operate".
+    /// What it may be used for: "chat", and for operators "provision", "operate" and "trunk".
     #[prost(string, repeated, tag = "5")]
     pub scopes: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// A bot of the caller's. Empty: the caller.
@@ -16990,6 +16993,9 @@ pub struct GetClusterStatusResponse {
     /// What the clocks say, if it is not believed.
     #[prost(message, optional, tag = "8")]
     pub doubted_time: ::core::option::Option<DoubtedTime>,
+    /// The cluster was founded for load tests. That never changes.
+    #[prost(bool, tag = "9")]
+    pub for_load_tests: bool,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";

@@ -34,8 +34,8 @@ pub struct Principal {
     pub owner: Option<PersonId>,
 }
 
-/// The subset of its person's rights that a token may use. Tokens from the company's identity provider have all of
-/// them.
+/// The subset of its person's rights that a token may use. Tokens from the company's identity provider have
+/// [`Scopes::ALL`].
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Scopes {
     /// Rooms, messages and people.
@@ -44,23 +44,31 @@ pub struct Scopes {
     pub provision: bool,
     /// What operators do.
     pub operate: bool,
+    /// Opening trunks, which operators must give in so many words.
+    pub trunk: bool,
     /// The person's own account, and tokens for others.
     pub account: bool,
 }
 
 impl Scopes {
     /// The scopes of an unrestricted token.
-    pub const ALL: Self = Self { chat: true, provision: false, operate: true, account: true };
+    pub const ALL: Self = Self { chat: true, provision: false, operate: true, trunk: false, account: true };
 
     /// The scope names that a token may carry.
-    pub const WORDS: [&str; 3] = ["chat", "provision", "operate"];
+    pub const WORDS: [&str; 4] = ["chat", "provision", "operate", "trunk"];
 
     /// Parses space-separated scope names; an empty list means unrestricted.
     pub fn read(words: &str) -> Self {
         let has = |scope: &str| words.split_ascii_whitespace().any(|word| word == scope);
         match words.trim().is_empty() {
             true => Self::ALL,
-            false => Self { chat: has("chat"), provision: has("provision"), operate: has("operate"), account: false },
+            false => Self {
+                chat: has("chat"),
+                provision: has("provision"),
+                operate: has("operate"),
+                trunk: has("trunk"),
+                account: false,
+            },
         }
     }
 
@@ -77,8 +85,8 @@ impl Scopes {
 
     /// The scope names as shown to clients; empty for an unrestricted token.
     pub fn words(self) -> Vec<String> {
-        let Self { chat, provision, operate, account } = self;
-        let said = Self::WORDS.iter().zip([chat, provision, operate]).filter(|(_, has)| *has && !account);
+        let Self { chat, provision, operate, trunk, account } = self;
+        let said = Self::WORDS.iter().zip([chat, provision, operate, trunk]).filter(|(_, has)| *has && !account);
         said.map(|(word, _)| (*word).to_owned()).collect()
     }
 }

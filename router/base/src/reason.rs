@@ -38,6 +38,8 @@ pub const PERSON_UNKNOWN: &str = "PERSON_UNKNOWN";
 pub const ROLE_CHANGED: &str = "ROLE_CHANGED";
 /// The token lacks the scope that the call needs.
 pub const SCOPE_MISSING: &str = "SCOPE_MISSING";
+/// The call is for load tests, and the cluster was not founded for them.
+pub const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
 /// The request's origin is another site, or an address that the router does not know as its own.
 pub const FOREIGN_ORIGIN: &str = "FOREIGN_ORIGIN";
 /// A rule book is invalid; the metadata say where.

@@ -106,7 +106,7 @@ pub(super) async fn create_token(cx: &Cx<'_>, asked: v1::CreateTokenRequest) -> 
     let label = fields::line("label", &asked.label, 128)?;
     if let Some(unknown) = asked.scopes.iter().find(|scope| !Scopes::WORDS.contains(&scope.as_str())) {
         let unknown: String = unknown.chars().take(32).collect();
-        let text = format!("`scopes` has {unknown:?}; there are \"chat\", \"provision\" and \"operate\"");
+        let text = format!("`scopes` has {unknown:?}; there are \"chat\", \"provision\", \"operate\" and \"trunk\"");
         return Err(field(reason::INVALID_ARGUMENT, "scopes", text));
     }
     let expires_s = fields::end("expires", asked.expires)?;

@@ -54,6 +54,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         level: view.level.max(1),
         level_since: (view.level_since_us != 0).then(|| wire::timestamp(view.level_since_us)),
         upgrade_waits_for: view.upgrade_waits_for,
+        for_load_tests: view.for_load_tests,
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
             believed: Some(wire::timestamp(doubted.believed_us)),

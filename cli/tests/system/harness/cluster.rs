@@ -200,6 +200,12 @@ impl Cluster {
         self.ready = ready;
     }
 
+    /// The same with other arguments, which hold from now on.
+    pub fn restart_with(&mut self, args: &[&str]) {
+        self.args = args.iter().map(|a| (*a).to_owned()).collect();
+        self.restart();
+    }
+
     /// Stops the whole cluster as Ctrl-C does.
     pub fn stop(&mut self) -> Option<ExitStatus> {
         let mut child = self.child.take()?;

@@ -34,8 +34,13 @@ impl World {
         let mut world = Self { meta, rows, drawn: 0 };
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
         let shards = vec![(ShardId::from_bytes([1; 16]), vec![1])];
-        let found =
-            MetaAction::Found { cluster: ClusterId::from_bytes([8; 16]), nodes: vec![node], meta: vec![1], shards };
+        let found = MetaAction::Found {
+            cluster: ClusterId::from_bytes([8; 16]),
+            nodes: vec![node],
+            meta: vec![1],
+            shards,
+            for_load_tests: false,
+        };
         assert_eq!(world.run(PersonId::SYSTEM, OPERATE, found), Ok(()));
         for (person, name) in [(ANN, "ann"), (BEN, "ben"), (CID, "cid")] {
             let attributes = Attributes::default().with(Attribute::UserName, name);

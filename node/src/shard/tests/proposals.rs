@@ -191,7 +191,8 @@ async fn meta_is_a_group_like_the_others() {
     meta.wait_leadership(PATIENCE, |now| now.serving).await.expect("serves");
     let id = ClusterId::from_bytes([9; 16]);
     let nodes = vec![MetaNode { id: 1, name: "n1".into(), site: "s1".into(), address: "n1:1".into() }];
-    let action = MetaAction::Found { cluster: id, nodes, meta: vec![1], shards: vec![(SHARD, vec![1])] };
+    let action =
+        MetaAction::Found { cluster: id, nodes, meta: vec![1], shards: vec![(SHARD, vec![1])], for_load_tests: false };
     let command = MetaCommand {
         request: RequestId::from_bytes([1; 16]),
         actor: PersonId::SYSTEM,

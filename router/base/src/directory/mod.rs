@@ -91,6 +91,11 @@ impl Directory {
         self.read().cluster().cloned().ok_or_else(unknown)
     }
 
+    /// Whether the cluster was founded for load tests. That is known before anybody is admitted.
+    pub fn is_for_load_tests(&self) -> bool {
+        self.read().for_load_tests
+    }
+
     /// How many shards there are, without meta.
     pub fn shards(&self) -> usize {
         self.read().shards()

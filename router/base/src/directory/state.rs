@@ -87,6 +87,8 @@ struct Led {
 pub struct State {
     /// Its id, and those that it had before it was restored.
     cluster: Option<(ClusterId, Vec<ClusterId>)>,
+    /// A node has said that the cluster was founded for load tests, which never changes.
+    pub(super) for_load_tests: bool,
     revision: u64,
     placement: Option<edge::Placement>,
     moved: HashMap<RoomId, usize>,
@@ -164,6 +166,7 @@ impl State {
         if !message.routers.is_empty() {
             (self.routers, self.ws_routers) = (message.routers, message.ws_routers);
         }
+        self.for_load_tests |= message.for_load_tests;
         self.revision = self.revision.max(message.revision);
         changes
     }

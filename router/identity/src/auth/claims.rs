@@ -153,6 +153,8 @@ pub struct Checked {
     pub issued_s: i64,
     pub expires_s: i64,
     pub operator: bool,
+    /// Its `scope` has the word `trunk`.
+    pub(crate) trunk: bool,
 }
 
 /// The issuer and audience that tokens must have, and the claims that name people and operators.
@@ -235,6 +237,7 @@ impl Claims {
             issued_s: issued_at(&wanted.issuer, issued_s, expires_s, now_us.div_euclid(1_000_000)),
             expires_s,
             operator: wanted.operators.holds(&self.0),
+            trunk: self.text("scope").is_some_and(|scope| scope.split_ascii_whitespace().any(|word| word == "trunk")),
         })
     }
 

@@ -206,15 +206,17 @@ impl Auth {
             Presented::Signed(checked) => checked,
         };
         let known = self.resolve(&checked, upstream).await?;
+        let operator = (checked.operator && !known.denied) || known.operator;
         let principal = Principal {
             person: known.person,
             epoch: known.epoch.max(self.directory.person_revoked(known.person).1),
-            operator: (checked.operator && !known.denied) || known.operator,
+            operator,
             issuer: checked.issuer,
             token_id: checked.token_id,
             issued_s: checked.issued_s,
             expires_s: checked.expires_s,
-            scopes: Scopes::ALL,
+            // Some providers give everybody the scopes that they ask for, so this one counts for operators alone.
+            scopes: Scopes { trunk: checked.trunk && operator, ..Scopes::ALL },
             notice: known.notice,
             program: true,
             owner: None,

@@ -172,6 +172,7 @@ impl Session {
             alternates: admission.alternates.clone(),
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
+            for_load_tests: false,
         };
         out.push(Effect::Send(Box::new(Frame::Welcome(welcome))));
         let (follows, owed) = (Follows::default(), PendingFollows::default());

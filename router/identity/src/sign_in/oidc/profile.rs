@@ -104,6 +104,7 @@ mod tests {
             issued_s: 0,
             expires_s: 0,
             operator: false,
+            trunk: false,
         }
     }
 

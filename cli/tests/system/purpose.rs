@@ -1,0 +1,58 @@
+//! Clusters that are founded for load tests, and the others, which never become one.
+
+use serde_json::Value;
+
+use crate::harness::{Cluster, hansard};
+
+const SMALL: [&str; 8] = ["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-files"];
+
+fn ready_file(cluster: &Cluster) -> Value {
+    serde_json::from_slice(&std::fs::read(cluster.data().with_file_name("ready.json")).unwrap()).unwrap()
+}
+
+/// What the status tells somebody who is no operator.
+fn is_for_load_tests(cluster: &Cluster) -> bool {
+    let status: Value =
+        serde_json::from_str(&cluster.run("bob", 0, &["cluster", "status", "--output", "json"])).unwrap();
+    let said = status["forLoadTests"] == true;
+    assert_eq!(cluster.run("bob", 0, &["cluster", "status"]).contains("FOUNDED FOR LOAD TESTS"), said);
+    said
+}
+
+#[test]
+fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
+    let mut cluster = Cluster::start(&[&SMALL[..], &["--for-load-tests"]].concat());
+    assert!(is_for_load_tests(&cluster));
+
+    let ready = ready_file(&cluster);
+    let text = |key: &str| ready[key].as_str().unwrap();
+    let (key, issuer, audience) = (text("issuer_key"), text("issuer"), text("audience"));
+    let person = cluster.issue(&["--subject", "ann", "--key", key, "--issuer", issuer, "--audience", audience]);
+    for token in [&person, text("trunk_token")] {
+        let output = cluster.command("bob", 0, &["rooms"]).env("HANSARD_TOKEN", token).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+
+    let create = ["token", "create", "load", "--scope", "trunk"];
+    let refused = cluster.try_run("bob", 0, &create);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_OPERATOR"), "{refused:?}");
+    cluster.run("alice", 0, &create);
+
+    cluster.restart_with(&SMALL);
+    assert!(is_for_load_tests(&cluster), "without the flag, too");
+    assert_eq!(ready_file(&cluster)["for_load_tests"], true);
+}
+
+#[test]
+fn another_cluster_never_becomes_one_for_load_tests() {
+    let mut cluster = Cluster::start(&SMALL);
+    assert!(!is_for_load_tests(&cluster));
+    let ready = ready_file(&cluster);
+    assert!(ready["for_load_tests"] == false && ready.get("trunk_token").is_none(), "{ready}");
+    cluster.stop();
+
+    let refused = hansard().args(["dev", "--for-load-tests"]).args(SMALL).arg("--data").arg(cluster.data()).output();
+    let refused = refused.unwrap();
+    assert!(!refused.status.success());
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("was not founded for load tests"), "{refused:?}");
+}
