@@ -170,6 +170,16 @@ pub const REFUSALS_INTERVAL: Duration = Duration::from_secs(5);
 pub const GRPC_FRAMES: usize = 128;
 /// Their bytes; one frame may cross it.
 pub const GRPC_BYTES: usize = 64 << 10;
+/// Largest message that a client sends on a trunk, bytes.
+pub const TRUNK_MESSAGE_BYTES: usize = 1 << 20;
+/// Bytes of frames that may wait on one trunk for their sessions to read them.
+pub const TRUNK_INBOUND_BYTES: usize = 64 << 20;
+/// Of these, for one session.
+pub const CHANNEL_INBOUND_BYTES: usize = 1 << 20;
+/// The same bound in frames: more than a session may have under way.
+pub const CHANNEL_INBOUND_FRAMES: usize = 512;
+/// Frames that a session on a trunk is sent before the client has given it any credit.
+pub const CHANNEL_CREDIT: u32 = 256;
 /// Largest HTTP header list, bytes.
 pub const HEADER_BYTES: u32 = 32 << 10;
 /// The age at which a gRPC connection stops accepting streams; it closes once it has none.

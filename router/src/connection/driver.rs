@@ -82,6 +82,11 @@ impl Driver {
         }
     }
 
+    /// Ends the session at its next poll.
+    pub(crate) fn order(&self, order: CloseOrder) {
+        self.performer.inbox.order(order);
+    }
+
     /// Does what can be done now. Ready when the session has ended and the client was told, or can't be.
     pub(crate) fn poll(&mut self, cx: &mut Context<'_>, transport: &mut impl Transport) -> Poll<()> {
         let mut effects = Vec::new();

@@ -1,4 +1,4 @@
-//! The gRPC adapter: sessions, unary calls and health on one port.
+//! The gRPC adapter: sessions, trunks, unary calls and health on one port.
 
 mod body_deadline;
 mod layers;
@@ -7,6 +7,7 @@ mod reflection;
 mod session;
 #[cfg(test)]
 mod tests;
+mod trunk;
 
 use std::convert::Infallible;
 use std::future::ready;
@@ -18,7 +19,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use hansard_proto::hot::BytesCodec;
 use hansard_proto::status;
-use hansard_router_base::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, UNARY_BODY_TIMEOUT};
+use hansard_router_base::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, TRUNK_MESSAGE_BYTES, UNARY_BODY_TIMEOUT};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_runtime::Drain;
@@ -46,6 +47,8 @@ const CONNECTION_WINDOW: u32 = 1 << 20;
 const ERROR_RESETS: usize = 64;
 /// The session's path.
 const CONNECT: &str = "/hansard.v1.SessionService/Connect";
+/// The trunk's path.
+const OPEN_TRUNK: &str = "/hansard.v1.TrunkService/OpenTrunk";
 
 /// Serves until the drain has begun and all streams have ended.
 ///
@@ -91,9 +94,9 @@ fn server(connection_age: Duration) -> Server {
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
 }
 
-/// Whether a path needs no token of its own: sessions bring theirs in the hello.
+/// Whether a path admits its callers by itself: sessions bring their token in the hello, and trunks have a credential.
 pub(crate) fn is_session(path: &str) -> bool {
-    path == CONNECT
+    path == CONNECT || path == OPEN_TRUNK
 }
 
 /// Dispatches by path.
@@ -122,7 +125,12 @@ where
         let edge = self.edge.clone();
         let most = unary::request_bytes(request.uri().path());
         let mut grpc = Grpc::new(BytesCodec).max_decoding_message_size(most);
-        if is_session(request.uri().path()) {
+        if request.uri().path() == OPEN_TRUNK {
+            let open = service_fn(move |request| trunk::open(edge.clone(), request));
+            let mut grpc = grpc.max_decoding_message_size(TRUNK_MESSAGE_BYTES);
+            return Box::pin(async move { Ok(grpc.streaming(open, request).await) });
+        }
+        if request.uri().path() == CONNECT {
             let connect = service_fn(move |request| ready(session::connect(edge.clone(), request)));
             return Box::pin(async move { Ok(grpc.streaming(connect, request).await) });
         }

@@ -1,0 +1,234 @@
+//! `TrunkService.OpenTrunk`: one stream, and one task, that carry many sessions.
+//!
+//! Each session has the driver that it would have on a connection of its own. What a socket's buffers do there, credit
+//! does here: a session that gets none falls behind alone. Only if the client reads nothing at all does the whole wait.
+
+mod batch;
+mod channel;
+mod ready;
+
+use std::collections::HashMap;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use futures_util::StreamExt;
+use hansard_proto::rpc::Status;
+use hansard_proto::status::{self, to_tonic};
+use hansard_proto::v1::trunk_input::Input;
+use hansard_proto::v1::{OpenTrunkRequest, TrunkInput};
+use hansard_router_base::inbox::Inbox;
+use hansard_router_base::limits::{STALLED_TIMEOUT, TRUNK_INBOUND_BYTES};
+use hansard_router_base::metrics::Carrier;
+use hansard_router_base::{reason, refuse};
+use hansard_router_session::codec::Codec;
+use hansard_runtime::net::PeerInfo;
+use prost::Message;
+use tokio::task::coop;
+use tokio::time::{Sleep, sleep};
+use tonic::{Code, Request, Response, Streaming};
+
+use super::queue::{QueueReceiver, queue};
+use crate::admission;
+use crate::connection::{Connection, Disconnected};
+use crate::edge::Edge;
+use batch::Batch;
+use channel::Channel;
+use ready::ReadyQueue;
+
+/// Sessions that are driven before the trunk reads again and other tasks have their turn.
+const SESSIONS_AT_ONCE: usize = 256;
+
+/// Starts a trunk over a pair of streams.
+///
+/// # Errors
+/// The credential is not one for trunks, or the cluster not one for load tests.
+pub(super) async fn open(
+    edge: Arc<Edge>,
+    request: Request<Streaming<Bytes>>,
+) -> Result<Response<QueueReceiver>, tonic::Status> {
+    let (headers, extensions, inbound) = request.into_parts();
+    let peer = extensions.get::<PeerInfo>().cloned();
+    let peer = peer.ok_or_else(|| tonic::Status::internal("a trunk came without a connection"))?;
+    let credential = admit(&edge, &headers.into_headers(), &peer).await.map_err(|status| to_tonic(&status))?;
+    let (outbound, response) = queue();
+    let trunk = Trunk {
+        connection: Connection::new(edge, peer, Codec::Proto, Carrier::TRUNK),
+        credential,
+        inbound,
+        batch: Batch::new(outbound),
+        channels: HashMap::new(),
+        ready: Arc::default(),
+        unread_bytes: 0,
+        draining: None,
+        stalled: None,
+    };
+    #[expect(clippy::disallowed_methods, reason = "serves one trunk")]
+    tokio::spawn(trunk.serve());
+    Ok(Response::new(response))
+}
+
+/// The trunk's credential, registered like a session, so that its expiry, its revocation and a drain reach the trunk.
+struct Credential {
+    edge: Arc<Edge>,
+    inbox: Arc<Inbox>,
+}
+
+async fn admit(edge: &Arc<Edge>, headers: &http::HeaderMap, peer: &PeerInfo) -> Result<Credential, Status> {
+    let principal = Arc::new(admission::admit_trunk(edge, headers, peer).await?);
+    let credential = Credential { edge: edge.clone(), inbox: Arc::new(Inbox::new(edge.sessions.number())) };
+    edge.sessions.enter(principal.clone(), credential.inbox.clone())?;
+    // Check again: a revocation that arrived before the trunk was registered would have missed it.
+    edge.identity.auth.check_revoked(&principal, 0).map_err(|error| error.into_status())?;
+    Ok(credential)
+}
+
+impl Drop for Credential {
+    fn drop(&mut self) {
+        if let Some(person) = self.edge.sessions.leave(self.inbox.session) {
+            self.edge.presence.gone(person);
+        }
+    }
+}
+
+struct Trunk {
+    connection: Arc<Connection>,
+    credential: Credential,
+    inbound: Streaming<Bytes>,
+    batch: Batch,
+    /// Boxed, so that the table's empty places and its growth cost little.
+    channels: HashMap<u32, Box<Channel>>,
+    ready: Arc<ReadyQueue>,
+    /// Bytes of the frames that have come and that their sessions have not read.
+    unread_bytes: usize,
+    /// Why no more sessions are opened. Those that are open are sent elsewhere one by one, as all others are.
+    draining: Option<Status>,
+    /// Runs while the client takes nothing.
+    stalled: Option<Pin<Box<Sleep>>>,
+}
+
+/// Why a trunk ends; `None` if the client is gone.
+type Ending = Option<Status>;
+
+impl Trunk {
+    async fn serve(mut self) {
+        let ending = poll_fn(|cx| self.poll(cx)).await;
+        self.batch.end(ending.as_ref());
+        for channel in self.channels.into_values() {
+            drop(channel);
+            coop::consume_budget().await;
+        }
+    }
+
+    fn poll(&mut self, cx: &mut Context<'_>) -> Poll<Ending> {
+        if let Some(order) = self.credential.inbox.poll(cx.waker(), true).order {
+            if !status::has_reason(&order.status, reason::DRAINING) {
+                return Poll::Ready(Some(order.status));
+            }
+            self.draining = Some(order.status);
+        }
+        let stepped = self.poll_step(cx);
+        self.batch.flush();
+        match stepped {
+            Poll::Ready(Err(ending)) => Poll::Ready(ending),
+            _ if self.draining.is_some() && self.channels.is_empty() => Poll::Ready(self.draining.take()),
+            Poll::Ready(Ok(())) => {
+                cx.waker().wake_by_ref();
+                Poll::Pending
+            }
+            Poll::Pending => Poll::Pending,
+        }
+    }
+
+    /// Reads one message and drives some sessions. Ready if there may be more to do.
+    fn poll_step(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
+        ready!(self.poll_room(cx))?;
+        let read = self.poll_read(cx)?;
+        for _ in 0..SESSIONS_AT_ONCE {
+            // Without budget, nothing that a session waits for would be ready.
+            if !coop::has_budget_remaining() {
+                break;
+            }
+            let Some(number) = self.ready.pop(cx.waker()) else { return read.map(Ok) };
+            self.drive(number);
+            ready!(self.poll_room(cx))?;
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    /// Ready while the client takes what is sent.
+    fn poll_room(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
+        if let Poll::Ready(room) = self.batch.poll_ready(cx) {
+            self.stalled = None;
+            return Poll::Ready(room.map_err(|Disconnected| None));
+        }
+        ready!(self.stalled.get_or_insert_with(|| Box::pin(sleep(STALLED_TIMEOUT))).as_mut().poll(cx));
+        let text = "the client took nothing from the trunk for 30 s";
+        Poll::Ready(Err(Some(status::new(Code::Aborted, reason::CLIENT_STALLED, text))))
+    }
+
+    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Ending>> {
+        let message = match ready!(self.inbound.poll_next_unpin(cx)) {
+            Some(Ok(message)) => message,
+            Some(Err(status)) if status.code() == Code::OutOfRange => {
+                let text = "a message on a trunk may have at most 1 MiB";
+                return Poll::Ready(Err(Some(refuse::frame(reason::FRAME_TOO_LARGE, text))));
+            }
+            Some(Err(_)) | None => return Poll::Ready(Err(None)),
+        };
+        let malformed = |error| refuse::frame(reason::FRAME_MALFORMED, format!("this is no OpenTrunkRequest: {error}"));
+        let request = OpenTrunkRequest::decode(message).map_err(malformed)?;
+        Poll::Ready(request.inputs.into_iter().try_for_each(|input| self.take(input)).map_err(Some))
+    }
+
+    fn take(&mut self, TrunkInput { session: number, input }: TrunkInput) -> Result<(), Status> {
+        if matches!(input, Some(Input::Open(_))) {
+            self.open(number)?;
+        }
+        // The session may have ended while this was on its way.
+        let Some(channel) = self.channels.get_mut(&number) else { return Ok(()) };
+        self.unread_bytes -= channel.unread_bytes();
+        match input {
+            Some(Input::Open(frame) | Input::Frame(frame)) => {
+                channel.receive(frame, self.unread_bytes < TRUNK_INBOUND_BYTES);
+            }
+            Some(Input::Credit(frames)) => channel.grant(frames),
+            Some(Input::Close(_)) => channel.close(),
+            // A step that a later release has is passed over.
+            None => {}
+        }
+        self.unread_bytes += channel.unread_bytes();
+        Ok(())
+    }
+
+    fn open(&mut self, number: u32) -> Result<(), Status> {
+        if self.channels.contains_key(&number) {
+            let text = format!("session {number} is open: wait for its `closed` before you use the number again");
+            return Err(refuse::frame(reason::FRAME_OUT_OF_ORDER, text));
+        }
+        // Sessions count at the router only once they are admitted, so those that wait for it are bounded here.
+        let most = self.credential.edge.sessions.rates().sessions;
+        let full = || (self.channels.len() >= most).then(|| refuse::overloaded("sessions of a trunk", most));
+        match self.draining.clone().or_else(full) {
+            Some(status) => self.batch.closed(number, Some(status)),
+            None => {
+                let channel = Channel::new(self.connection.clone(), self.ready.entry(number));
+                self.channels.insert(number, Box::new(channel));
+            }
+        }
+        Ok(())
+    }
+
+    /// Lets a session do what it can.
+    fn drive(&mut self, number: u32) {
+        let Some(channel) = self.channels.get_mut(&number) else { return };
+        self.unread_bytes -= channel.unread_bytes();
+        if channel.poll(&mut self.batch).is_ready() {
+            self.channels.remove(&number);
+        } else {
+            self.unread_bytes += channel.unread_bytes();
+        }
+    }
+}
