@@ -31,6 +31,8 @@ pub enum LoadCommand {
     Recovery(RecoveryArgs),
     /// Rooms full of words: how long searches take, and how large the index is.
     Search(SearchArgs),
+    /// Make the HTML report of a run of simulated people anew, from its JSON.
+    Report(crate::results::ReportArgs),
 }
 
 /// What every load test takes.

@@ -47,6 +47,7 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::History(args) => history::run(args).await,
             LoadCommand::Recovery(args) => recovery::run(args).await,
             LoadCommand::Search(args) => search::run(args).await,
+            LoadCommand::Report(args) => results::rerender(&args).map(|()| true),
         }
     })
 }

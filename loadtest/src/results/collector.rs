@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{
-    figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Results, ServerFigures, Totals, WorkerFigures},
+    figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Point, Results, ServerFigures, Totals, WorkerFigures},
     histogram::Histogram,
     interval::{Correctness, Interval, Operation, Operations, Sessions, Violation},
     servers::{Role, ServerSample},
@@ -41,7 +41,7 @@ pub(super) struct Worker {
     /// set wrong put two intervals into one second.
     end: Option<f64>,
     pub(super) latest: Interval,
-    cpu_us: u64,
+    pub(super) cpu_us: u64,
     peak_rss_bytes: u64,
     /// These three are of the phases that count.
     lag: Histogram,
@@ -87,8 +87,8 @@ pub(super) struct Collector {
     /// Never empty.
     phases: Vec<OpenPhase>,
     pub(super) marks: Vec<Mark>,
-    warnings: Vec<String>,
-    failures: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    pub(super) failures: Vec<String>,
     pub(super) workers: Vec<Worker>,
     /// Of all phases.
     pub(super) operations: Operations,
@@ -197,7 +197,7 @@ impl Collector {
     }
 
     /// The last interval of every worker that is still heard, and the last sample of the servers.
-    pub(super) fn latest(&self, at: f64) -> super::figures::Point {
+    pub(super) fn latest(&self, at: f64) -> Point {
         const SILENT_SECONDS: f64 = 5.0;
         let mut stretch = self.sampled.1.clone();
         for (index, worker) in self.workers.iter().enumerate() {

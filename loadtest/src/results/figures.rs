@@ -1,14 +1,15 @@
 //! The results of a run, as JSON has them. Names only ever get more: docs/load-testing.md describes them.
 
-use std::collections::BTreeMap;
+use std::{cmp::Reverse, collections::BTreeMap};
 
+use anyhow::{Context, Result, ensure};
 use serde::{Deserialize, Serialize};
 
 use super::{
     histogram::Histogram,
     interval::{Correctness, Operation, Operations, Reasons, Sessions},
     servers::Role,
-    units::rounded,
+    units::{self, rounded},
 };
 
 /// The version of the JSON. It rises only if a name goes or changes its meaning.
@@ -66,6 +67,38 @@ impl Results {
     /// One line of JSON.
     pub fn json(&self) -> String {
         serde_json::to_string(self).expect("all keys are strings")
+    }
+
+    /// Reads what [`Self::json`] wrote.
+    pub fn from_json(json: &str) -> Result<Self> {
+        #[derive(Deserialize)]
+        struct Header {
+            format: u32,
+        }
+        const NO_RESULTS: &str = "this is not what `hansard load users --output json` prints";
+        let Header { format } = serde_json::from_str(json).context(NO_RESULTS)?;
+        ensure!(format == FORMAT, "these results have format {format}; use the version of hansard that wrote them");
+        serde_json::from_str(json).context(NO_RESULTS)
+    }
+
+    /// In any phase.
+    pub(super) fn peak_sessions(&self) -> Sessions {
+        self.phases.iter().map(|phase| phase.totals.peak_sessions).max_by_key(|open| open.total()).unwrap_or_default()
+    }
+
+    /// Of all phases, the most frequent first: an operation, `failed` or `refused`, why, and how often.
+    pub(super) fn reasons(&self) -> Vec<(Operation, &'static str, &str, u64)> {
+        let mut counts = BTreeMap::<_, u64>::new();
+        for (operation, figures) in self.phases.iter().flat_map(|phase| &phase.totals.operations) {
+            for (kind, reasons) in [("failed", &figures.errors_by_reason), ("refused", &figures.refusals_by_reason)] {
+                for (reason, count) in &reasons.0 {
+                    *counts.entry((*operation, kind, reason.as_str())).or_default() += count;
+                }
+            }
+        }
+        let mut all: Vec<_> = counts.into_iter().map(|((of, kind, reason), count)| (of, kind, reason, count)).collect();
+        all.sort_by_key(|(.., count)| Reverse(*count));
+        all
     }
 }
 
@@ -167,6 +200,19 @@ pub(super) struct Costs {
     pub(super) server_cpu_us_per_delivery: Option<f64>,
 }
 
+impl Costs {
+    /// Those that are known, with their names.
+    pub(super) fn for_people(&self) -> impl Iterator<Item = (&'static str, String)> {
+        let time = |us: f64| units::time(us / 1e3);
+        let costs = [
+            ("routers' memory for each session", self.router_bytes_per_session.map(units::bytes)),
+            ("servers' CPU for each connect", self.server_cpu_us_per_connect.map(time)),
+            ("servers' CPU for each delivery", self.server_cpu_us_per_delivery.map(time)),
+        ];
+        costs.into_iter().filter_map(|(name, cost)| Some((name, cost?)))
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(super) struct Phase {
     pub(super) name: String,
@@ -189,6 +235,17 @@ pub enum MarkKind {
     Hook,
     /// Anything else that explains a bend in the plots.
     Note,
+}
+
+impl MarkKind {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Storm => "storm",
+            Self::Kill => "kill",
+            Self::Hook => "hook",
+            Self::Note => "note",
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

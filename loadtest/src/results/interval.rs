@@ -1,10 +1,10 @@
 //! What a worker hands over each second.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt};
 
 use serde::{Deserialize, Serialize};
 
-use super::histogram::Histogram;
+use super::{histogram::Histogram, units};
 
 /// Reasons that are kept apart for one operation; further ones count as [`OTHER_REASONS`].
 const MOST_REASONS: usize = 16;
@@ -123,6 +123,13 @@ impl Sessions {
     }
 }
 
+/// Always both figures: a session on a trunk spares the servers a socket, so their sum alone would boast.
+impl fmt::Display for Sessions {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} on trunks, {} on sockets", units::count(self.on_trunks), units::count(self.on_sockets))
+    }
+}
+
 impl std::iter::Sum for Sessions {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
         all.fold(Self::default(), |sum, one| Self {
@@ -191,6 +198,11 @@ impl Operations {
             ours.refusals.merge(&theirs.refusals);
             ours.errors.merge(&theirs.errors);
         }
+    }
+
+    pub(super) fn refusals_and_errors(&self) -> (u64, u64) {
+        let sum = |of: fn(&Outcomes) -> &Reasons| self.0.values().map(|outcomes| of(outcomes).total()).sum();
+        (sum(|outcomes| &outcomes.refusals), sum(|outcomes| &outcomes.errors))
     }
 
     /// How many succeeded.

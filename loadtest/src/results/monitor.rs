@@ -2,19 +2,23 @@
 
 use std::{
     fs,
+    io::{self, Write},
     net::SocketAddr,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    thread,
     time::{Duration, Instant, SystemTime},
 };
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use chrono::{DateTime, SecondsFormat, Utc};
-use tokio::{task::JoinSet, time::MissedTickBehavior};
+use tokio::{net::TcpListener, task::JoinSet, time::MissedTickBehavior};
 
 use super::{
     collector::Collector,
     figures::{About, MarkKind, Results},
     interval::Interval,
+    live::{LiveView, Screen},
+    prometheus::{self, Exposition},
     servers::{Sampler, Server},
     threshold::Threshold,
     units,
@@ -40,6 +44,40 @@ pub struct Monitor {
     shared: Arc<Shared>,
     started: SystemTime,
     tasks: JoinSet<()>,
+    display: Option<DisplayThread>,
+}
+
+/// Draws the live view until it is dropped. It is a thread, so that a terminal that stalls holds up no load.
+struct DisplayThread {
+    stop: mpsc::Sender<()>,
+    thread: Option<thread::JoinHandle<()>>,
+}
+
+impl DisplayThread {
+    fn start(shared: Arc<Shared>) -> Self {
+        let (stop, stopped) = mpsc::channel();
+        let thread = thread::spawn(move || {
+            let mut view = LiveView::new(Screen::of_stderr());
+            // A reader that has enough changes nothing of the run.
+            let show = |text: String| drop(io::stderr().write_all(text.as_bytes()));
+            while stopped.recv_timeout(Duration::from_secs_f64(1.0 - shared.now().fract())).is_err() {
+                let state = shared.state();
+                let text = view.next(&state.collector, shared.now(), state.planned_end);
+                drop(state);
+                show(text);
+            }
+            let text = view.clear(&shared.state().collector);
+            show(text);
+        });
+        Self { stop, thread: Some(thread) }
+    }
+}
+
+impl Drop for DisplayThread {
+    fn drop(&mut self) {
+        let _ = self.stop.send(());
+        let _ = self.thread.take().map(thread::JoinHandle::join);
+    }
 }
 
 struct Shared {
@@ -77,9 +115,18 @@ impl Monitor {
         let collector = Collector::new(setup.about, setup.thresholds);
         let state = State { collector, servers: setup.servers, planned_end: None };
         let shared = Arc::new(Shared { since: Instant::now(), state: Mutex::new(state) });
-        let mut monitor = Self { shared: shared.clone(), started: SystemTime::now(), tasks: JoinSet::new() };
+        let (started, mut tasks) = (SystemTime::now(), JoinSet::new());
+        if let Some(address) = setup.prometheus {
+            let listener = TcpListener::bind(address).await;
+            let listener =
+                listener.with_context(|| format!("can't serve metrics on {address}; name another address"))?;
+            let shared = shared.clone();
+            tasks.spawn(prometheus::serve(listener, move || Exposition(&shared.state().collector).to_string()));
+        }
         let mut sampler = Sampler::default();
         shared.sample(&mut sampler).await;
+        let display = (!setup.quiet).then(|| DisplayThread::start(shared.clone()));
+        let mut monitor = Self { shared: shared.clone(), started, tasks, display };
         monitor.tasks.spawn(async move {
             let mut seconds = each_second(shared.since + Duration::from_secs(1));
             loop {
@@ -128,6 +175,7 @@ impl Monitor {
     /// Ends the run, after the workers' last intervals.
     pub async fn finish(mut self) -> Results {
         self.tasks.shutdown().await;
+        drop(self.display.take());
         let started = DateTime::<Utc>::from(self.started).to_rfc3339_opts(SecondsFormat::Secs, true);
         std::mem::take(&mut self.shared.state().collector).finish(self.shared.now(), started, machine())
     }

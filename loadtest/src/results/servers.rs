@@ -19,6 +19,16 @@ pub enum Role {
     Other,
 }
 
+impl Role {
+    pub(super) fn plural(self) -> &'static str {
+        match self {
+            Self::Router => "routers",
+            Self::Node => "nodes",
+            Self::Other => "others",
+        }
+    }
+}
+
 /// A server to measure.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Server {

@@ -1,0 +1,148 @@
+//! Which plots the report has.
+
+use super::{
+    markup::{Markup, markup},
+    plot::{Axis, Quantity, Series, percent},
+};
+use crate::results::{
+    figures::{PointFigures, Results, Usage},
+    interval::Operation,
+    servers::Role,
+};
+
+/// Operations that share a plot, each with its colour.
+const MESSAGES: [(Operation, &str); 3] =
+    [(Operation::Delivery, "c1"), (Operation::Send, "c2"), (Operation::Fanout, "c3")];
+const SESSIONS: [(Operation, &str); 3] =
+    [(Operation::Connect, "c1"), (Operation::Resume, "c2"), (Operation::Join, "c3")];
+const READS_AND_FILES: [(Operation, &str); 5] = [
+    (Operation::History, "c1"),
+    (Operation::ReadMark, "c2"),
+    (Operation::Search, "c3"),
+    (Operation::Upload, "c4"),
+    (Operation::Download, "c5"),
+];
+
+fn grid(plots: impl IntoIterator<Item = Markup>) -> Markup {
+    let plots: Markup = plots.into_iter().collect();
+    if plots.0.is_empty() { plots } else { markup!("<div class=plots>{}</div>", plots) }
+}
+
+fn latency(run: &Results, time: &Axis, operation: Operation) -> Markup {
+    let (title, note) = match operation {
+        Operation::Connect => ("Connect", "a new session, until its welcome"),
+        Operation::Resume => ("Resume", "a session that comes back"),
+        Operation::Join => ("Join", "entering a room"),
+        Operation::Send => ("Send", "until the ack"),
+        Operation::Delivery => ("Delivery", "from the intended send to each reader"),
+        Operation::Fanout => ("Fan-out", "from the commit to each reader"),
+        Operation::History => ("History", "a page of a room"),
+        Operation::ReadMark => ("Read mark", "until the answer"),
+        Operation::Search => ("Search", "until the results"),
+        Operation::Upload => ("Upload", "a whole file"),
+        Operation::Download => ("Download", "a whole file"),
+    };
+    let series = |name, style, pick: fn(&PointFigures) -> f64| {
+        Series::over_time(run, name, style, |point| point.operations.get(&operation).map(pick))
+    };
+    let series = vec![
+        series("median", "c1", |figures| figures.p50_ms),
+        series("p99", "c2", |figures| figures.p99_ms),
+        series("slowest", "faint thin", |figures| figures.max_ms),
+    ];
+    time.plot(title, note, Quantity::Time, series)
+}
+
+/// The operation that the largest plot shows: deliveries, or else the first that there was.
+fn headline_operation(run: &Results) -> Option<Operation> {
+    let happened = |operation: &Operation| run.timeline.iter().any(|point| point.operations.contains_key(operation));
+    [Operation::Delivery].into_iter().chain(Operation::ALL).find(happened)
+}
+
+/// The largest plot, with the names of the phases beneath it.
+pub(super) fn headline(run: &Results, time: &Axis) -> Markup {
+    let Some(operation) = headline_operation(run) else { return Markup::default() };
+    let phases = run.phases.iter().map(|phase| {
+        markup!(
+            "<li class={0} style=\"left:{1}%;width:{2}%\" title=\"{3}\"><span>{3}</span>",
+            if phase.counts { "counted" } else { "uncounted" },
+            percent(phase.at / run.seconds),
+            percent(phase.totals.seconds / run.seconds),
+            phase.name,
+        )
+    });
+    let (plot, phases) = (latency(run, time, operation), phases.collect::<Markup>());
+    markup!("<div class=\"card headline\">{}<ol class=phases aria-label=Phases>{}</ol></div>", plot, phases)
+}
+
+pub(super) fn latencies(run: &Results, time: &Axis) -> Markup {
+    let headline = headline_operation(run);
+    let all = MESSAGES.into_iter().chain(SESSIONS).chain(READS_AND_FILES);
+    grid(all.filter(|(of, _)| Some(*of) != headline).map(|(operation, _)| latency(run, time, operation)))
+}
+
+pub(super) fn percentiles(run: &Results) -> Markup {
+    let axis = Axis::of_percentiles();
+    let figures = |operation| run.totals.operations.get(operation);
+    let latencies = |operations: &'static [(Operation, &'static str)]| {
+        let series = operations.iter().filter_map(|(operation, colour)| {
+            Some(Series::by_percentile(operation.name(), colour, &figures(operation)?.latency.as_ref()?.histogram))
+        });
+        series.collect::<Vec<_>>()
+    };
+    let mut messages = latencies(&MESSAGES);
+    let service = figures(&Operation::Send).and_then(|sends| sends.service.as_ref());
+    messages.extend(service.map(|times| Series::by_percentile("send, service time", "c2 dashed", &times.histogram)));
+    let plots =
+        [("Messages", messages), ("Sessions", latencies(&SESSIONS)), ("Reads and files", latencies(&READS_AND_FILES))];
+    grid(plots.map(|(title, series)| axis.plot(title, "by percentile", Quantity::Time, series)))
+}
+
+pub(super) fn rates(run: &Results, time: &Axis) -> Markup {
+    let rates = |title, operations: &[(Operation, &'static str)]| {
+        let series = operations.iter().map(|(operation, style)| {
+            Series::over_time(run, operation.name(), style, |point| {
+                Some(point.operations.get(operation).map_or(0.0, |figures| figures.rate))
+            })
+        });
+        time.plot(title, "a second", Quantity::Number, series.collect())
+    };
+    let sessions = vec![
+        Series::over_time(run, "on trunks", "c1 area", |point| Some(point.sessions.on_trunks as f64)),
+        Series::over_time(run, "on sockets", "c2 area", |point| Some(point.sessions.on_sockets as f64)),
+    ];
+    let failures = vec![
+        Series::over_time(run, "violations", "c4", |point| Some(point.violations as f64 / point.seconds)),
+        Series::over_time(run, "errors", "alarm", |point| Some(point.error_rate)),
+        Series::over_time(run, "refusals", "c5", |point| Some(point.refusal_rate)),
+    ];
+    grid([
+        time.plot("Sessions", "open", Quantity::Number, sessions),
+        rates("Arrivals", &SESSIONS),
+        rates("Messages", &[(Operation::Send, "c2 area")]),
+        rates("Deliveries", &[(Operation::Delivery, "c1 area")]),
+        rates("Reads and files", &READS_AND_FILES),
+        time.plot("Failures", "a second", Quantity::Number, failures),
+    ])
+}
+
+pub(super) fn servers(run: &Results, time: &Axis) -> Markup {
+    let by_role = |pick: fn(&Usage) -> f64| {
+        Vec::from([(Role::Router, "c1"), (Role::Node, "c2"), (Role::Other, "c3")].map(|(role, colour)| {
+            Series::over_time(run, role.plural(), colour, |point| point.servers.get(&role).map(pick))
+        }))
+    };
+    grid([
+        time.plot("CPU", "busy cores", Quantity::Number, by_role(|usage| usage.cores)),
+        time.plot("Memory", "resident", Quantity::Bytes, by_role(|usage| usage.rss_bytes as f64)),
+    ])
+}
+
+pub(super) fn generator(run: &Results, time: &Axis) -> Markup {
+    let cores = Series::over_time(run, "all workers", "c4 area", |point| Some(point.generator.cores));
+    let lag = Series::over_time(run, "p99", "c4", |point| Some(point.lag_p99_ms).filter(|lag| *lag > 0.0));
+    grid([
+        time.plot("CPU", "busy cores", Quantity::Number, vec![cores]),
+        time.plot("Lag", "how late the workers acted", Quantity::Time, vec![lag]),
+    ])
+}

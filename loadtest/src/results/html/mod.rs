@@ -1,0 +1,152 @@
+//! The report as one page of HTML that needs nothing else: no script, no font, no picture from elsewhere.
+
+mod charts;
+mod markup;
+mod plot;
+mod tables;
+
+use markup::{Markup, markup};
+use plot::Axis;
+
+use super::{
+    figures::Results,
+    interval::{Operation, Violation},
+    units,
+};
+
+impl Results {
+    /// The report, a whole page.
+    pub fn html(&self) -> String {
+        let time = Axis::of_time(self);
+        let sections = [
+            section("Correctness", "In all phases. One violation fails the run.", [correctness(self)]),
+            section("Thresholds", "", [tables::thresholds(self)]),
+            section("At a glance", "Rates and latencies are those of the phases that count.", [glance(self)]),
+            section(
+                "Latency over time",
+                "From when an operation was meant to begin, so that a stall counts for all who waited. Shaded phases \
+                 do not count; numbered lines are the events listed here.",
+                [charts::headline(self, &time), tables::marks(self), charts::latencies(self, &time)],
+            ),
+            section(
+                "Latency by percentile",
+                "In the phases that count. Service time begins when the generator really acted: where latency is far \
+                 above it, work was queueing up.",
+                [charts::percentiles(self), tables::operations(self)],
+            ),
+            section("Sessions and rates", "", [charts::rates(self, &time)]),
+            section("Errors and refusals", "In all phases.", [tables::reasons(self)]),
+            servers(self, &time),
+            section(
+                "Load generator",
+                "While it keeps up, the figures above are the servers'.",
+                [charts::generator(self, &time), tables::workers(self)],
+            ),
+            section("Phases", "", [tables::phases(self)]),
+            section("This run", "", [about(self)]),
+        ];
+        let page = markup!(
+            "<!doctype html>\n<html lang=en><meta charset=utf-8>\
+             <meta name=viewport content=\"width=device-width,initial-scale=1\">\
+             <meta http-equiv=Content-Security-Policy content=\"default-src 'none'; style-src 'unsafe-inline'\">\
+             <title>{0}: {1} · Hansard load test</title>\n<style>{2}</style>\n\
+             <main><header><p class=kicker>Hansard load test</p><h1>{0}</h1><p class=lead>{3}</p>\
+             <p class=note>{4} · {5} · seed {6}</p></header>\n{7}{8}</main></html>\n",
+            self.about.scenario,
+            if self.passed { "passed" } else { "failed" },
+            Markup(include_str!("style.css").to_owned()),
+            self.about.description,
+            self.started.replace('T', " ").replace('Z', " UTC"),
+            units::span(self.seconds),
+            self.about.seed,
+            verdict(self),
+            sections.into_iter().collect::<Markup>(),
+        );
+        page.0
+    }
+}
+
+/// A section, or nothing if it has nothing to show.
+fn section<const N: usize>(title: &str, note: &str, parts: [Markup; N]) -> Markup {
+    let body: Markup = parts.into_iter().collect();
+    if body.0.is_empty() {
+        return body;
+    }
+    markup!("<section><h2>{}</h2><p class=note>{}</p>{}</section>\n", title, note, body)
+}
+
+fn verdict(run: &Results) -> Markup {
+    let verdict = if run.passed {
+        let thresholds = match run.thresholds.len() {
+            0 => "No threshold was set.".to_owned(),
+            1 => "The threshold held.".to_owned(),
+            2 => "Both thresholds held.".to_owned(),
+            count => format!("All {count} thresholds held."),
+        };
+        markup!(
+            "<div class=\"banner good\"><h2>✓ Passed</h2><p>Nothing was lost, doubled, reordered, skipped, or shown to \
+             the wrong person. {}</p></div>",
+            thresholds,
+        )
+    } else {
+        let failures: Markup = run.failures.iter().map(|failure| markup!("<li>{}", failure)).collect();
+        markup!("<div class=\"banner bad\"><h2>✗ Failed</h2><ul>{}</ul></div>", failures)
+    };
+    let warnings = run.warnings.iter().map(|text| markup!("<p class=\"banner warning\"><b>Warning.</b> {}</p>", text));
+    markup!("{}{}", verdict, warnings.collect::<Markup>())
+}
+
+fn tile(style: &str, name: &str, value: &str, note: &str) -> Markup {
+    markup!("<div class=\"card {}\"><dt>{}<dd class=value>{}<dd>{}</div>", style, name, value, note)
+}
+
+fn correctness(run: &Results) -> Markup {
+    let tiles = Violation::ALL.into_iter().map(|kind| {
+        let (name, meaning) = match kind {
+            Violation::Lost => ("Lost", "acked, yet never arrived"),
+            Violation::Doubled => ("Doubled", "arrived more than once"),
+            Violation::Reordered => ("Reordered", "arrived after a later one"),
+            Violation::Hole => ("Holes", "numbers skipped in a room"),
+            Violation::Forbidden => ("Forbidden", "seen without the right to"),
+        };
+        let count = run.correctness.count(kind);
+        tile(if count == 0 { "good" } else { "bad" }, name, &units::count(count), meaning)
+    });
+    markup!("<dl class=\"tiles five\">{}</dl>{}", tiles.collect::<Markup>(), tables::examples(run))
+}
+
+fn glance(run: &Results) -> Markup {
+    let sessions = run.peak_sessions();
+    let mut tiles = vec![tile("", "Sessions at most", &units::count(sessions.total()), &sessions.to_string())];
+    let of = |operation| run.totals.operations.get(&operation);
+    if let Some(deliveries) = of(Operation::Delivery) {
+        let messages = of(Operation::Send).map_or(0, |sends| sends.count);
+        let note = format!("{} in all, of {} messages", units::count(deliveries.count), units::count(messages));
+        tiles.push(tile("", "Deliveries a second", &units::number(deliveries.rate), &note));
+    }
+    for (operation, name) in [(Operation::Delivery, "Delivery, p99"), (Operation::Send, "Send until ack, p99")] {
+        tiles.extend(of(operation).and_then(|figures| figures.latency.as_ref()).map(|times| {
+            let note = format!("median {}, slowest {}", units::time(times.p50_ms), units::time(times.max_ms));
+            tile("", name, &units::time(times.p99_ms), &note)
+        }));
+    }
+    markup!("<dl class=tiles>{}</dl>", tiles.into_iter().collect::<Markup>())
+}
+
+fn servers(run: &Results, time: &Axis) -> Markup {
+    if run.servers.is_empty() {
+        let why = markup!("<p class=card>Not measured: neither their processes nor their metrics could be read.</p>");
+        return section("Servers", "", [why]);
+    }
+    let tiles: Markup = run.costs.for_people().map(|(name, cost)| tile("", name, &cost, "")).collect();
+    let costs = markup!("<dl class=\"tiles costs\">{}</dl>", tiles);
+    let note = "Each cost holds all else that the servers did meanwhile, so it is an upper bound.";
+    section("Servers", note, [costs, charts::servers(run, time), tables::servers(run)])
+}
+
+fn about(run: &Results) -> Markup {
+    let ours = [("seed", &run.about.seed.to_string()), ("controller", &run.machine), ("version", &run.version)];
+    let facts = run.about.facts.iter().map(|(name, value)| (name.as_str(), value)).chain(ours);
+    let facts: Markup = facts.map(|(name, value)| markup!("<dt>{}<dd>{}", name, value)).collect();
+    markup!("<dl class=\"card facts\">{}</dl><pre class=card>{}</pre>", facts, run.about.definition.trim())
+}

@@ -1,0 +1,221 @@
+//! Plots as inline SVG that needs no script. Lines stretch with the page, while labels, which are placed by percent,
+//! keep their size: the same plot can be read on a phone and on paper.
+
+use std::collections::BTreeSet;
+
+use super::markup::{Markup, markup};
+use crate::results::{
+    figures::{Point, Results},
+    histogram::Histogram,
+    units,
+};
+
+/// Steps from the top of a plot to its bottom. Whole numbers keep a page small.
+const HEIGHT: f64 = 400.0;
+/// A plot by percentile ends at four nines, and has so many points for each.
+const NINES: usize = 4;
+const POINTS_PER_NINE: usize = 30;
+/// Marks that are closer than this percentage of the run get no number, as it could not be read.
+const MARK_DISTANCE: f64 = 5.0;
+
+/// What the vertical axis measures. Times have a logarithmic scale.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Quantity {
+    Time,
+    Number,
+    Bytes,
+}
+
+impl Quantity {
+    fn label(self, value: f64) -> String {
+        match (self, value) {
+            (Self::Time, _) => units::time(value),
+            (Self::Bytes, 1.0..) => units::bytes(value),
+            (_, 1e6..) => format!("{}M", units::short(value / 1e6)),
+            (_, 1e3..) => format!("{}k", units::short(value / 1e3)),
+            _ => units::short(value),
+        }
+    }
+}
+
+/// Values at equal distances, with gaps.
+pub(super) struct Series {
+    name: &'static str,
+    /// Classes of the style sheet: a colour, and maybe `dashed`, `thin` or `area`.
+    style: &'static str,
+    values: Vec<Option<f64>>,
+}
+
+impl Series {
+    pub(super) fn over_time(
+        run: &Results,
+        name: &'static str,
+        style: &'static str,
+        value: impl Fn(&Point) -> Option<f64>,
+    ) -> Self {
+        Self { name, style, values: run.timeline.iter().map(value).collect() }
+    }
+
+    /// It ends where there are too few values to tell a percentile from the maximum.
+    pub(super) fn by_percentile(name: &'static str, style: &'static str, histogram: &Histogram) -> Self {
+        let values = (0..=NINES * POINTS_PER_NINE).map(|step| {
+            let one_in = 10_f64.powf(step as f64 / POINTS_PER_NINE as f64);
+            (one_in <= histogram.count() as f64).then(|| histogram.percentile_ms(100.0 - 100.0 / one_in))
+        });
+        Self { name, style, values: values.collect() }
+    }
+
+    fn is_empty(&self) -> bool {
+        !self.values.iter().flatten().any(|value| *value > 0.0)
+    }
+
+    /// The line, and the area below it if its style has one. A value between two gaps is a dot.
+    fn draw(&self, scale: &Scale) -> Markup {
+        let heights = self.values.iter().map(|value| value.map(|value| (scale.depth(value) * HEIGHT).round() as i64));
+        let points: Vec<_> = heights.enumerate().collect();
+        let (mut line, mut area) = (String::new(), String::new());
+        for stretch in points.split(|(_, y)| y.is_none()) {
+            let [(x, Some(y)), ..] = stretch else { continue };
+            let rises = stretch.windows(2).filter_map(|pair| Some(pair[1].1? - pair[0].1?));
+            let steps: String = rises.map(|rise| format!(" 1{}{rise}", if rise < 0 { "" } else { " " })).collect();
+            let path = if steps.is_empty() { format!("M{x} {y}h0") } else { format!("M{x} {y}l{}", &steps[1..]) };
+            area += &format!("{path}V{HEIGHT}H{x}z");
+            line += &path;
+        }
+        let area = self.style.contains("area").then(|| markup!("<path class=fill d=\"{}\"/>", area));
+        markup!("<g class=\"{}\">{}<path class=line d=\"{}\"/></g>", self.style, area.unwrap_or_default(), line)
+    }
+}
+
+/// The vertical axis, from its first tick to its last.
+struct Scale {
+    ticks: Vec<f64>,
+    logarithmic: bool,
+}
+
+impl Scale {
+    fn around(series: &[Series], quantity: Quantity) -> Self {
+        let values = || series.iter().flat_map(|series| series.values.iter().flatten().copied());
+        let most = values().fold(0.0, f64::max).clamp(0.01, 1e15);
+        if quantity == Quantity::Time {
+            let least = values().fold(most, f64::min).max(0.01);
+            let low = least.log10().floor() as i32;
+            let high = (most.log10().ceil() as i32).max(low + 1);
+            return Self { ticks: (low..=high).map(|power| 10_f64.powi(power)).collect(), logarithmic: true };
+        }
+        let power = 10_f64.powf((most / 4.0).log10().floor());
+        let step = [1.0, 2.0, 5.0].map(|step| step * power).into_iter().find(|step| most / step <= 5.0);
+        let step = step.unwrap_or(power * 10.0).max(0.01);
+        Self {
+            ticks: (0..=(most / step).ceil() as u32).map(|tick| f64::from(tick) * step).collect(),
+            logarithmic: false,
+        }
+    }
+
+    /// 0 at the top and 1 at the bottom.
+    fn depth(&self, value: f64) -> f64 {
+        let (low, high) = (self.ticks[0], self.ticks[self.ticks.len() - 1]);
+        let along = |value: f64| if self.logarithmic { value.ln() } else { value };
+        (along(high) - along(value.clamp(low, high))) / (along(high) - along(low))
+    }
+}
+
+/// A horizontal axis, which many plots share.
+pub(super) struct Axis {
+    /// Ticks and whatever else lies behind the lines.
+    backdrop: Markup,
+    /// The part of the width that lines are drawn in, in the distances of their values.
+    left: f64,
+    width: f64,
+}
+
+/// A share of the width or height as a percentage.
+pub(super) fn percent(share: f64) -> f64 {
+    (share.clamp(0.0, 1.0) * 1e3).round() / 10.0
+}
+
+fn tick(share: f64, label: &str) -> Markup {
+    markup!("<text class=x x={}% y=100% dy=17>{}</text>", percent(share), label)
+}
+
+impl Axis {
+    pub(super) fn of_percentiles() -> Self {
+        let ticks = [(0.0, "0"), (2_f64.log10(), "50"), (1.0, "90"), (2.0, "99"), (3.0, "99.9"), (4.0, "99.99")];
+        let ticks = ticks.into_iter().map(|(nines, label)| {
+            let share = nines / NINES as f64;
+            markup!("<line class=grid x1={0}% x2={0}% y2=100% />{1}", percent(share), tick(share, label))
+        });
+        Self { backdrop: ticks.collect(), left: 0.0, width: (NINES * POINTS_PER_NINE) as f64 }
+    }
+
+    /// The time of the run, with its phases and its marks.
+    pub(super) fn of_time(run: &Results) -> Self {
+        let seconds = run.seconds.clamp(1.0, 1e9);
+        let mut backdrop = Vec::new();
+        for phase in &run.phases {
+            let (x, width) = (percent(phase.at / seconds), percent(phase.totals.seconds / seconds));
+            if !phase.counts {
+                backdrop.push(markup!("<rect class=uncounted x={}% width={}% height=100% />", x, width));
+            }
+        }
+        let starts: BTreeSet<_> = run.phases.iter().skip(1).map(|phase| (phase.at / seconds * 1e3) as u32).collect();
+        let marks: BTreeSet<_> = run.marks.iter().map(|mark| (mark.at / seconds * 1e3) as u32).collect();
+        let lines = |all: BTreeSet<u32>| all.iter().map(|x| format!("M{x} 0v1")).collect::<String>();
+        backdrop.push(markup!(
+            "<svg viewBox=\"0 0 1000 1\" preserveAspectRatio=none><path class=grid d=\"{}\"/>\
+             <path class=mark d=\"{}\"/></svg>",
+            lines(starts),
+            lines(marks),
+        ));
+        let mut free_from = 0.0;
+        for (index, mark) in run.marks.iter().enumerate() {
+            let x = percent(mark.at / seconds);
+            if x >= free_from {
+                free_from = x + MARK_DISTANCE;
+                let pin = markup!("<circle cx={0}% cy=-9 r=7.5 /><text x={0}% y=-5.5>{1}</text>", x, index + 1);
+                backdrop.push(markup!("<g class=pin>{}</g>", pin));
+            }
+        }
+        let steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];
+        let step = steps.map(f64::from).into_iter().find(|step| seconds / step < 6.0);
+        let step = step.unwrap_or((seconds / 5.0 / 86_400.0).ceil() * 86_400.0);
+        for at in (0..=(seconds / step) as u32).map(|tick| f64::from(tick) * step) {
+            let label = if step >= 3_600.0 { format!("{} h", at / 3_600.0) } else { units::clock(at) };
+            backdrop.push(tick(at / seconds, &label));
+        }
+        // A value stands in the middle of its stretch.
+        let width = seconds / run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
+        Self { backdrop: backdrop.into_iter().collect(), left: -0.5, width: units::rounded(width) }
+    }
+
+    /// A plot with its title and legend, or nothing if there is nothing to see. The first series lies on top.
+    pub(super) fn plot(&self, title: &str, note: &str, quantity: Quantity, mut series: Vec<Series>) -> Markup {
+        series.retain(|series| !series.is_empty());
+        if series.is_empty() {
+            return Markup::default();
+        }
+        let scale = Scale::around(&series, quantity);
+        let grid = scale.ticks.iter().map(|tick| {
+            markup!(
+                "<line class=grid x2=100% y1={0}% y2={0}% /><text class=y x=-8 y={0}% dy=4>{1}</text>",
+                percent(scale.depth(*tick)),
+                quantity.label(*tick),
+            )
+        });
+        let legend = series.iter().map(|series| markup!("<li class=\"{}\">{}", series.style, series.name));
+        markup!(
+            "<figure class=card><figcaption><h3>{0}</h3><p>{1}</p></figcaption><ul class=legend>{2}</ul>\
+             <div class=plot><svg role=img aria-label=\"{0}: {1}\">{3}{4}\
+             <svg viewBox=\"{5} 0 {6} {7}\" preserveAspectRatio=none>{8}</svg></svg></div></figure>\n",
+            title,
+            note,
+            legend.collect::<Markup>(),
+            self.backdrop,
+            grid.collect::<Markup>(),
+            self.left,
+            self.width,
+            HEIGHT,
+            series.iter().rev().map(|series| series.draw(&scale)).collect::<Markup>(),
+        )
+    }
+}
