@@ -16,6 +16,8 @@ mod recorder;
 mod rerender;
 mod servers;
 mod summary;
+#[cfg(test)]
+mod tests;
 mod threshold;
 mod timeline;
 mod units;
