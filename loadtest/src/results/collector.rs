@@ -72,8 +72,8 @@ fn is_saturated(interval: &Interval) -> bool {
     interval.cpu_us as f64 > interval.elapsed_us as f64 * f64::from(interval.threads) * SATURATED
 }
 
-/// The sessions and the routers' memory at one moment.
-#[derive(Clone, Copy)]
+/// The sessions and the routers' memory at one moment. Of two with as many sessions, the larger has more memory.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Footprint {
     sessions: u64,
     router_bytes: u64,
@@ -190,9 +190,7 @@ impl Collector {
         let now = Footprint { sessions: self.sessions().total(), router_bytes: routers.map(|one| one.rss_bytes).sum() };
         if now.router_bytes > 0 {
             let (_, most) = self.footprints.get_or_insert((now, now));
-            if now.sessions > most.sessions {
-                *most = now;
-            }
+            *most = now.max(*most);
         }
     }
 
@@ -255,10 +253,10 @@ impl Collector {
         let mut failures = Vec::new();
         for kind in Violation::ALL {
             let count = self.correctness.0.entry(kind).or_default().count;
-            failures.extend((count > 0).then(|| format!("{}: {}", kind.name(), units::count(count))));
+            failures.extend((count > 0).then(|| format!("correctness: {} {}", units::count(count), kind.name())));
         }
         let broken = thresholds.iter().filter(|verdict| !verdict.passed);
-        failures.extend(broken.map(|verdict| format!("{}: {}", verdict.threshold, verdict.measured)));
+        failures.extend(broken.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
         failures.append(&mut self.failures);
         if self.operations.0.values().all(|outcomes| outcomes.latency.is_empty()) {
             failures.push("no operation succeeded, so the run shows nothing".to_owned());
@@ -297,14 +295,18 @@ fn keep<T: PartialEq>(notes: &mut Vec<T>, note: T) {
 fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
     let behind = || workers.iter().filter(|worker| worker.bottleneck);
     let worst = behind().max_by(|a, b| a.lag_p99_ms.total_cmp(&b.lag_p99_ms))?;
+    let why = if worst.lag_p99_ms > MOST_LAG_MS {
+        format!("began one action in a hundred at least {} late", units::time(worst.lag_p99_ms))
+    } else {
+        format!("had no CPU to spare for {}", units::span(worst.saturated_seconds))
+    };
+    let others = match behind().count() - 1 {
+        0 => String::new(),
+        others => format!(", and {others} more fell behind"),
+    };
     Some(format!(
-        "The load generator was a bottleneck, so the latencies hold its delays as well as the servers'. \
-         {} of {} workers fell behind: {} began one action in a hundred {} late or more, and had no CPU to spare \
-         for {:.0} s. Add workers, on machines of their own.",
-        behind().count(),
-        workers.len(),
-        worst.name,
-        units::time(worst.lag_p99_ms),
-        worst.saturated_seconds,
+        "The load generator was a bottleneck: {} {why}{others}. The latencies hold its delays as well as the \
+         servers'. Add workers, on machines of their own.",
+        worst.name
     ))
 }

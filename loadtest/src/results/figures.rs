@@ -1,4 +1,4 @@
-//! The results of a run, as JSON has them. Names only ever get more: docs/load-testing.md describes them.
+//! The results of a run, as JSON has them. Their names stay: docs/load-testing.md describes them.
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
@@ -189,7 +189,7 @@ impl Totals {
     }
 }
 
-/// What the load cost the servers. Each holds all else that they did meanwhile, so it is an upper bound.
+/// What the load cost the servers. Each holds all else that they did meanwhile.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Costs {
     /// How much the routers had grown when most sessions were open.

@@ -25,7 +25,7 @@ impl Results {
             section(
                 "Latency over time",
                 "From when an operation was meant to begin, so that a stall counts for all who waited. Shaded phases \
-                 do not count; numbered lines are the events listed here.",
+                 do not count; numbered lines are events.",
                 [charts::headline(self, &time), tables::marks(self), charts::latencies(self, &time)],
             ),
             section(
@@ -106,27 +106,28 @@ fn correctness(run: &Results) -> Markup {
             Violation::Lost => ("Lost", "acked, yet never arrived"),
             Violation::Doubled => ("Doubled", "arrived more than once"),
             Violation::Reordered => ("Reordered", "arrived after a later one"),
-            Violation::Hole => ("Holes", "numbers skipped in a room"),
-            Violation::Forbidden => ("Forbidden", "seen without the right to"),
+            Violation::Hole => ("Holes", "skipped in a sequence"),
+            Violation::Forbidden => ("Forbidden", "seen without the right"),
         };
         let count = run.correctness.count(kind);
         tile(if count == 0 { "good" } else { "bad" }, name, &units::count(count), meaning)
     });
-    markup!("<dl class=\"tiles five\">{}</dl>{}", tiles.collect::<Markup>(), tables::examples(run))
+    markup!("<dl class=\"tiles\">{}</dl>{}", tiles.collect::<Markup>(), tables::examples(run))
 }
 
 fn glance(run: &Results) -> Markup {
     let sessions = run.peak_sessions();
-    let mut tiles = vec![tile("", "Sessions at most", &units::count(sessions.total()), &sessions.to_string())];
+    let mut tiles =
+        vec![tile("", "Sessions at most", &units::count(sessions.total()), &sessions.to_string().replace(", ", "\n"))];
     let of = |operation| run.totals.operations.get(&operation);
     if let Some(deliveries) = of(Operation::Delivery) {
         let messages = of(Operation::Send).map_or(0, |sends| sends.count);
-        let note = format!("{} in all, of {} messages", units::count(deliveries.count), units::count(messages));
+        let note = format!("{} in all\nof {} messages", units::count(deliveries.count), units::count(messages));
         tiles.push(tile("", "Deliveries a second", &units::number(deliveries.rate), &note));
     }
     for (operation, name) in [(Operation::Delivery, "Delivery, p99"), (Operation::Send, "Send until ack, p99")] {
         tiles.extend(of(operation).and_then(|figures| figures.latency.as_ref()).map(|times| {
-            let note = format!("median {}, slowest {}", units::time(times.p50_ms), units::time(times.max_ms));
+            let note = format!("median {}\nslowest {}", units::time(times.p50_ms), units::time(times.max_ms));
             tile("", name, &units::time(times.p99_ms), &note)
         }));
     }
@@ -140,7 +141,7 @@ fn servers(run: &Results, time: &Axis) -> Markup {
     }
     let tiles: Markup = run.costs.for_people().map(|(name, cost)| tile("", name, &cost, "")).collect();
     let costs = markup!("<dl class=\"tiles costs\">{}</dl>", tiles);
-    let note = "Each cost holds all else that the servers did meanwhile, so it is an upper bound.";
+    let note = "Each cost holds all else that the servers did meanwhile.";
     section("Servers", note, [costs, charts::servers(run, time), tables::servers(run)])
 }
 

@@ -12,9 +12,9 @@ use crate::results::{
 
 /// Steps from the top of a plot to its bottom. Whole numbers keep a page small.
 const HEIGHT: f64 = 400.0;
-/// A plot by percentile ends at four nines, and has so many points for each.
-const NINES: usize = 4;
-const POINTS_PER_NINE: usize = 30;
+/// A plot by percentile goes from the slowest of 2 to the slowest of 10,000, logarithmically, in so many steps.
+const PERCENTILE_STEPS: u32 = 120;
+const PERCENTILE_RANGE: f64 = 5_000.0;
 /// Marks that are closer than this percentage of the run get no number, as it could not be read.
 const MARK_DISTANCE: f64 = 5.0;
 
@@ -58,8 +58,8 @@ impl Series {
 
     /// It ends where there are too few values to tell a percentile from the maximum.
     pub(super) fn by_percentile(name: &'static str, style: &'static str, histogram: &Histogram) -> Self {
-        let values = (0..=NINES * POINTS_PER_NINE).map(|step| {
-            let one_in = 10_f64.powf(step as f64 / POINTS_PER_NINE as f64);
+        let values = (0..=PERCENTILE_STEPS).map(|step| {
+            let one_in = 2.0 * PERCENTILE_RANGE.powf(f64::from(step) / f64::from(PERCENTILE_STEPS));
             (one_in <= histogram.count() as f64).then(|| histogram.percentile_ms(100.0 - 100.0 / one_in))
         });
         Self { name, style, values: values.collect() }
@@ -73,17 +73,22 @@ impl Series {
     fn draw(&self, scale: &Scale) -> Markup {
         let heights = self.values.iter().map(|value| value.map(|value| (scale.depth(value) * HEIGHT).round() as i64));
         let points: Vec<_> = heights.enumerate().collect();
-        let (mut line, mut area) = (String::new(), String::new());
+        let (mut line, mut dots, mut area) = (String::new(), String::new(), String::new());
         for stretch in points.split(|(_, y)| y.is_none()) {
             let [(x, Some(y)), ..] = stretch else { continue };
             let rises = stretch.windows(2).filter_map(|pair| Some(pair[1].1? - pair[0].1?));
             let steps: String = rises.map(|rise| format!(" 1{}{rise}", if rise < 0 { "" } else { " " })).collect();
-            let path = if steps.is_empty() { format!("M{x} {y}h0") } else { format!("M{x} {y}l{}", &steps[1..]) };
+            let Some(steps) = steps.strip_prefix(' ') else {
+                dots += &format!("M{x} {y}h0");
+                continue;
+            };
+            let path = format!("M{x} {y}l{steps}");
             area += &format!("{path}V{HEIGHT}H{x}z");
             line += &path;
         }
         let area = self.style.contains("area").then(|| markup!("<path class=fill d=\"{}\"/>", area));
-        markup!("<g class=\"{}\">{}<path class=line d=\"{}\"/></g>", self.style, area.unwrap_or_default(), line)
+        let strokes = markup!("<path class=line d=\"{}\"/><path class=dots d=\"{}\"/>", line, dots);
+        markup!("<g class=\"{}\">{}{}</g>", self.style, area.unwrap_or_default(), strokes)
     }
 }
 
@@ -140,12 +145,12 @@ fn tick(share: f64, label: &str) -> Markup {
 
 impl Axis {
     pub(super) fn of_percentiles() -> Self {
-        let ticks = [(0.0, "0"), (2_f64.log10(), "50"), (1.0, "90"), (2.0, "99"), (3.0, "99.9"), (4.0, "99.99")];
-        let ticks = ticks.into_iter().map(|(nines, label)| {
-            let share = nines / NINES as f64;
+        let ticks = [(2.0_f64, "p50"), (10.0, "p90"), (1e2, "p99"), (1e3, "p99.9"), (1e4, "p99.99")];
+        let ticks = ticks.into_iter().map(|(one_in, label)| {
+            let share = (one_in / 2.0).log(PERCENTILE_RANGE);
             markup!("<line class=grid x1={0}% x2={0}% y2=100% />{1}", percent(share), tick(share, label))
         });
-        Self { backdrop: ticks.collect(), left: 0.0, width: (NINES * POINTS_PER_NINE) as f64 }
+        Self { backdrop: ticks.collect(), left: 0.0, width: f64::from(PERCENTILE_STEPS) }
     }
 
     /// The time of the run, with its phases and its marks.

@@ -84,7 +84,7 @@ fn warm_up_is_left_out_of_the_figures_but_not_of_correctness() {
     run.add(2.1, "worker", second(10, lose));
     run.add(3.0, "worker", sends(7, 10));
     let results = finish(run, 3.0);
-    assert_eq!((results.passed(), &results.failures[..]), (false, &["lost: 18".to_owned()][..]));
+    assert_eq!((results.passed(), &results.failures[..]), (false, &["correctness: 18 lost".to_owned()][..]));
     assert_eq!(results.correctness.0[&Violation::Lost].examples, ["0", "1", "2", "3", "4"]);
     assert_eq!(results.totals.operations[&Operation::Send].rate, 7.0);
 }
@@ -134,8 +134,8 @@ fn thresholds_hold_or_break() {
     let results = finish(run, 1.0);
     let found = results.thresholds.iter().filter(|verdict| !verdict.passed).map(|verdict| &verdict.threshold);
     assert_eq!(found.collect::<Vec<_>>(), broken);
-    assert_eq!(results.failures[0], "send.p99 < 200ms: 500 ms");
-    assert_eq!(results.failures[3], "search.p99 < 1s: not measured");
+    assert_eq!(results.failures[0], "threshold send.p99 < 200ms: 500 ms");
+    assert_eq!(results.failures[3], "threshold search.p99 < 1s: not measured");
 }
 
 #[test]
