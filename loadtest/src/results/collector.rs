@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{
-    figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Results, ServerFigures, Totals, WorkerFigures},
+    figures::{About, Costs, FORMAT, Mark, MarkKind, Phase, Point, Results, ServerFigures, Totals, WorkerFigures},
     histogram::Histogram,
     interval::{Correctness, Interval, Operation, Operations, Sessions, Violation},
     servers::{Role, ServerSample},
@@ -41,7 +41,7 @@ pub(super) struct Worker {
     /// set wrong put two intervals into one second.
     end: Option<f64>,
     pub(super) latest: Interval,
-    cpu_us: u64,
+    pub(super) cpu_us: u64,
     peak_rss_bytes: u64,
     /// These three are of the phases that count.
     lag: Histogram,
@@ -72,8 +72,8 @@ fn is_saturated(interval: &Interval) -> bool {
     interval.cpu_us as f64 > interval.elapsed_us as f64 * f64::from(interval.threads) * SATURATED
 }
 
-/// The sessions and the routers' memory at one moment.
-#[derive(Clone, Copy)]
+/// The sessions and the routers' memory at one moment. Of two with as many sessions, the larger has more memory.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Footprint {
     sessions: u64,
     router_bytes: u64,
@@ -87,8 +87,8 @@ pub(super) struct Collector {
     /// Never empty.
     phases: Vec<OpenPhase>,
     pub(super) marks: Vec<Mark>,
-    warnings: Vec<String>,
-    failures: Vec<String>,
+    pub(super) warnings: Vec<String>,
+    pub(super) failures: Vec<String>,
     pub(super) workers: Vec<Worker>,
     /// Of all phases.
     pub(super) operations: Operations,
@@ -190,14 +190,12 @@ impl Collector {
         let now = Footprint { sessions: self.sessions().total(), router_bytes: routers.map(|one| one.rss_bytes).sum() };
         if now.router_bytes > 0 {
             let (_, most) = self.footprints.get_or_insert((now, now));
-            if now.sessions > most.sessions {
-                *most = now;
-            }
+            *most = now.max(*most);
         }
     }
 
     /// The last interval of every worker that is still heard, and the last sample of the servers.
-    pub(super) fn latest(&self, at: f64) -> super::figures::Point {
+    pub(super) fn latest(&self, at: f64) -> Point {
         const SILENT_SECONDS: f64 = 5.0;
         let mut stretch = self.sampled.1.clone();
         for (index, worker) in self.workers.iter().enumerate() {
@@ -255,10 +253,10 @@ impl Collector {
         let mut failures = Vec::new();
         for kind in Violation::ALL {
             let count = self.correctness.0.entry(kind).or_default().count;
-            failures.extend((count > 0).then(|| format!("{}: {}", kind.name(), units::count(count))));
+            failures.extend((count > 0).then(|| format!("correctness: {} {}", units::count(count), kind.name())));
         }
         let broken = thresholds.iter().filter(|verdict| !verdict.passed);
-        failures.extend(broken.map(|verdict| format!("{}: {}", verdict.threshold, verdict.measured)));
+        failures.extend(broken.map(|verdict| format!("threshold {}: {}", verdict.threshold, verdict.measured)));
         failures.append(&mut self.failures);
         if self.operations.0.values().all(|outcomes| outcomes.latency.is_empty()) {
             failures.push("no operation succeeded, so the run shows nothing".to_owned());
@@ -297,14 +295,18 @@ fn keep<T: PartialEq>(notes: &mut Vec<T>, note: T) {
 fn bottleneck_warning(workers: &[WorkerFigures]) -> Option<String> {
     let behind = || workers.iter().filter(|worker| worker.bottleneck);
     let worst = behind().max_by(|a, b| a.lag_p99_ms.total_cmp(&b.lag_p99_ms))?;
+    let why = if worst.lag_p99_ms > MOST_LAG_MS {
+        format!("began one action in a hundred at least {} late", units::time(worst.lag_p99_ms))
+    } else {
+        format!("had no CPU to spare for {}", units::span(worst.saturated_seconds))
+    };
+    let others = match behind().count() - 1 {
+        0 => String::new(),
+        others => format!(", and {others} more fell behind"),
+    };
     Some(format!(
-        "The load generator was a bottleneck, so the latencies hold its delays as well as the servers'. \
-         {} of {} workers fell behind: {} began one action in a hundred {} late or more, and had no CPU to spare \
-         for {:.0} s. Add workers, on machines of their own.",
-        behind().count(),
-        workers.len(),
-        worst.name,
-        units::time(worst.lag_p99_ms),
-        worst.saturated_seconds,
+        "The load generator was a bottleneck: {} {why}{others}. The latencies hold its delays as well as the \
+         servers'. Add workers, on machines of their own.",
+        worst.name
     ))
 }

@@ -7,10 +7,17 @@
 mod collector;
 mod figures;
 mod histogram;
+mod html;
 mod interval;
+mod live;
 mod monitor;
+mod prometheus;
 mod recorder;
+mod rerender;
 mod servers;
+mod summary;
+#[cfg(test)]
+mod tests;
 mod threshold;
 mod timeline;
 mod units;
@@ -19,5 +26,7 @@ pub use figures::{About, MarkKind, Results};
 pub use interval::{Interval, Operation, Sessions, Violation};
 pub use monitor::{Monitor, Setup};
 pub use recorder::Recorder;
+pub use rerender::ReportArgs;
+pub(crate) use rerender::rerender;
 pub use servers::{Role, Server};
 pub use threshold::Threshold;
