@@ -31,6 +31,12 @@ pub enum LoadCommand {
     Recovery(RecoveryArgs),
     /// Rooms full of words: how long searches take, and how large the index is.
     Search(SearchArgs),
+    /// Simulated people by a scenario, up to millions, with every delivery checked.
+    Users(Box<crate::users::UsersArgs>),
+    /// Print a ready scenario of `load users`, to start one's own from; without a name, list them.
+    Scenario(crate::users::ScenarioArgs),
+    /// Play a share of the people of a `load users --listen` on another machine.
+    Worker(crate::users::WorkerArgs),
     /// Make the HTML report of a run of simulated people anew, from its JSON.
     Report(crate::results::ReportArgs),
 }

@@ -7,6 +7,7 @@
 mod append;
 mod args;
 mod connect;
+mod dev;
 mod disk;
 mod failover;
 mod fanout;
@@ -27,6 +28,7 @@ mod scrape;
 mod search;
 mod target;
 mod transcript;
+mod users;
 
 use anyhow::Result;
 
@@ -47,6 +49,9 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::History(args) => history::run(args).await,
             LoadCommand::Recovery(args) => recovery::run(args).await,
             LoadCommand::Search(args) => search::run(args).await,
+            LoadCommand::Users(args) => users::run(*args).await,
+            LoadCommand::Scenario(args) => users::print_scenario(&args).map(|()| true),
+            LoadCommand::Worker(args) => users::work(args).await.map(|()| true),
             LoadCommand::Report(args) => results::rerender(&args).map(|()| true),
         }
     })

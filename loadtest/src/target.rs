@@ -2,8 +2,7 @@
 
 use std::{
     collections::BTreeMap,
-    path::{Path, PathBuf},
-    process::Stdio,
+    path::Path,
     time::{Duration, Instant},
 };
 
@@ -11,20 +10,14 @@ use anyhow::{Context, Result, bail, ensure};
 use hansard_client::{Client, Config};
 use rustix::process::{Pid, Signal, kill_process};
 use serde::Deserialize;
-use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::{args::Common, disk, meter::Meter, process};
-
-/// How long a cluster may take to serve.
-const START: Duration = Duration::from_secs(120);
-/// How long it may take to stop.
-const STOP: Duration = Duration::from_secs(60);
-
-/// The ready file of a cluster of our own, in its directory.
-const READY: &str = "ready.json";
-/// Its data.
-const DATA: &str = "data";
+use crate::{
+    args::Common,
+    dev::{Dev, STOP, Size},
+    meter::Meter,
+    process,
+};
 
 /// A cluster under load.
 pub(crate) struct Target {
@@ -48,13 +41,6 @@ impl DevNode {
         let pid = i32::try_from(self.pid).ok().and_then(Pid::from_raw).context("the node is down")?;
         Ok(kill_process(pid, if in_order { Signal::TERM } else { Signal::KILL })?)
     }
-}
-
-/// A cluster of our own.
-struct Dev {
-    child: Child,
-    directory: PathBuf,
-    keep: bool,
 }
 
 /// What `hansard dev --ready-file` tells.
@@ -150,7 +136,7 @@ impl Target {
 
     /// A node of a cluster of our own, as it runs now.
     pub(crate) fn node(&self, index: usize) -> Result<DevNode> {
-        let path = self.dev()?.directory.join(READY);
+        let path = self.dev()?.ready_file();
         let ready = read_ready(&path)?;
         let Some(node) = ready.nodes.into_iter().nth(index) else { bail!("there is no node {index}") };
         let id = node.id.parse().with_context(|| format!("{} names no node {index}", path.display()))?;
@@ -159,11 +145,7 @@ impl Target {
 
     /// Starts a process of a cluster of our own again, and waits until it is ready.
     pub(crate) async fn restart(&self, name: &str) -> Result<()> {
-        let mut command = Command::new(std::env::current_exe()?);
-        command.args(["dev", "restart", name, "--data"]).arg(self.dev()?.directory.join(DATA));
-        let said = command.stdin(Stdio::null()).output().await?;
-        ensure!(said.status.success(), "{name} does not start again: {}", String::from_utf8_lossy(&said.stderr));
-        Ok(())
+        self.dev()?.control("restart", name).await
     }
 
     /// Removes the data of a node of a cluster of our own whose process is ending.
@@ -173,13 +155,13 @@ impl Target {
             ensure!(begun.elapsed() < STOP, "{} does not end", node.name);
             tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        let data = self.dev()?.directory.join(DATA).join(&node.name);
+        let data = self.dev()?.data().join(&node.name);
         std::fs::remove_dir_all(&data).with_context(|| format!("can't remove {}", data.display()))
     }
 
     /// Bytes of the search index of a cluster of our own.
     pub(crate) fn search_bytes(&self) -> Option<u64> {
-        let files = std::fs::read_dir(self.dev.as_ref()?.directory.join(DATA).join("search/index")).ok()?;
+        let files = std::fs::read_dir(self.dev.as_ref()?.data().join("search/index")).ok()?;
         Some(files.filter_map(|file| file.ok()?.metadata().ok()).map(|file| file.len()).sum())
     }
 
@@ -195,39 +177,11 @@ impl Target {
 }
 
 async fn start_dev(common: &Common) -> Result<Target> {
-    std::fs::create_dir_all(&common.data).with_context(|| format!("can't make {}", common.data.display()))?;
-    disk::require_disk(&common.data)?;
-    let started = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
-    let directory = common.data.canonicalize()?.join(format!("{}-{}", started.as_millis(), std::process::id()));
-    std::fs::create_dir(&directory).with_context(|| format!("can't make {}", directory.display()))?;
-    let ready = directory.join(READY);
-    let log = std::fs::File::create(directory.join("dev.log"))?;
-    let child = Command::new(std::env::current_exe()?)
-        .arg("dev")
-        .args(["--nodes", &common.nodes.to_string(), "--routers", &common.routers.to_string()])
-        .args(["--shards", &common.shards.to_string()])
-        .args((!common.search).then_some("--no-search"))
-        .arg("--data")
-        .arg(directory.join(DATA))
-        .arg("--ready-file")
-        .arg(&ready)
-        .stdin(Stdio::null())
-        .stdout(log.try_clone()?)
-        .stderr(log)
-        // Ctrl-C reaches this process alone, which then stops the cluster in order.
-        .process_group(0)
-        .kill_on_drop(true)
-        .spawn()
-        .context("can't start `hansard dev`")?;
-    let mut dev = Dev { child, directory, keep: common.keep };
-    if let Err(error) = dev.wait_until_ready(&ready).await {
-        dev.keep = true;
-        let directory = dev.directory.display().to_string();
-        dev.stop().await;
-        return Err(error.context(format!("its log and data are in {directory}")));
-    }
-    let mut target = from_ready(&ready)?;
-    target.meter.servers.extend(dev.child.id().map(|pid| (pid, "dev".to_owned())));
+    let size = Size { nodes: common.nodes, routers: common.routers, shards: common.shards };
+    let flags: &[&str] = if common.search { &[] } else { &["--no-search"] };
+    let dev = Dev::start(&common.data, common.keep, size, flags).await?;
+    let mut target = from_ready(&dev.ready_file())?;
+    target.meter.servers.extend(dev.pid().map(|pid| (pid, "dev".to_owned())));
     target.dev = Some(dev);
     Ok(target)
 }
@@ -252,40 +206,6 @@ fn from_ready(path: &Path) -> Result<Target> {
     };
     let routers = ready.routers.into_iter().map(|router| router.grpc).collect();
     Ok(Target { routers, token, ca: None, meter, dev: None })
-}
-
-impl Dev {
-    async fn wait_until_ready(&mut self, ready: &Path) -> Result<()> {
-        let begun = Instant::now();
-        while !ready.exists() {
-            if let Some(status) = self.child.try_wait()? {
-                let log = std::fs::read_to_string(self.directory.join("dev.log")).unwrap_or_default();
-                let tail: Vec<_> = log.lines().rev().take(5).collect();
-                bail!("`hansard dev` ended ({status}): {}", tail.into_iter().rev().collect::<Vec<_>>().join(" | "));
-            }
-            if begun.elapsed() > START {
-                bail!("the cluster did not serve within {START:?}");
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-        Ok(())
-    }
-
-    async fn stop(mut self) {
-        let pid = self.child.id().and_then(|pid| Pid::from_raw(pid as i32));
-        // One that is gone already needs no signal.
-        let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
-        if tokio::time::timeout(STOP, self.child.wait()).await.is_err() {
-            eprintln!("hansard: the cluster did not stop within {STOP:?} and is killed");
-            // Its servers end with it.
-            let _ = self.child.kill().await;
-        }
-        if self.keep {
-            eprintln!("hansard: the data is kept in {}", self.directory.display());
-        } else if let Err(error) = std::fs::remove_dir_all(&self.directory) {
-            eprintln!("hansard: can't remove {}: {error}", self.directory.display());
-        }
-    }
 }
 
 #[cfg(test)]

@@ -34,6 +34,7 @@ mod identity;
 mod kept_back;
 mod keys;
 mod ldap;
+mod load;
 mod looks;
 mod manager;
 mod manual;

@@ -1,0 +1,70 @@
+//! `hansard load users`: simulated people, with controller, workers and cluster as real processes.
+
+use serde_json::Value;
+
+use crate::harness::{Cluster, hansard};
+
+/// No threshold is about time, and everybody who is hit comes back at once, so the machine's speed decides nothing.
+const SCENARIO: &str = r#"
+count = 40
+sockets = 10
+duration = "2s"
+thresholds = ["send.count > 1000000"]
+rooms = [{ name = "open", speak_every = "25%" }, { name = "closed", private = true }]
+habits = [{ think = "1s", actions = { write = 4, history = 1, probe = 1 }, read_marks = 0.2 }]
+storms = [{ at = "30%", share = 0.5 }]
+hooks = [{ at = "60%", kill = "router1" }]
+pace = { patience = "5m" }
+"#;
+
+#[test]
+fn people_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies() {
+    // A cluster for a load test insists on a real disk, which the usual place for temporary files may not be.
+    let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
+    std::fs::write(dir.path().join("small.toml"), SCENARIO).unwrap();
+    let line = "load users --dev --nodes 1 --shards 2 --workers 2 --scenario small.toml --output json --report r.html";
+    let output = hansard().args(line.split(' ')).current_dir(dir.path()).output().unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    let results: Value = serde_json::from_slice(&output.stdout).expect(&said);
+
+    let failures = results["failures"].as_array().unwrap();
+    assert!(failures.len() == 1 && failures[0].as_str().unwrap().starts_with("send.count"), "{failures:?}\n{said}");
+    assert_eq!(output.status.code(), Some(99), "the threshold is out of reach");
+    for kind in ["lost", "doubled", "reordered", "holes", "forbidden"] {
+        assert_eq!(results["correctness"][kind]["count"], 0, "{kind}");
+    }
+    let all = |list: &str| results[list].as_array().unwrap().iter();
+    let texts = |list: &str, key: &str| all(list).map(|item| item[key].as_str().unwrap()).collect::<Vec<_>>();
+    assert_eq!(texts("phases", "name"), ["rooms", "join", "follow", "run", "check"]);
+    assert_eq!(texts("workers", "name").len(), 2);
+    assert_eq!(texts("marks", "kind"), ["storm", "kill", "note"]);
+    assert!(texts("marks", "text")[2].contains("tries to read others' rooms were refused"));
+    let most = |carrier: &str| all("phases").filter_map(|phase| phase["peak_sessions"][carrier].as_u64()).max();
+    assert_eq!((most("on_trunks"), most("on_sockets")), (Some(40), Some(10)));
+    for operation in ["connect", "join", "resume", "send", "delivery", "history"] {
+        assert!(all("phases").any(|phase| phase["operations"][operation]["count"].as_u64() > Some(0)), "{operation}");
+    }
+    assert!(std::fs::read_to_string(dir.path().join("r.html")).unwrap().contains("<svg"));
+    assert_eq!(std::fs::read_dir(dir.path().join("data/load")).unwrap().count(), 0, "the cluster's data is removed");
+}
+
+#[test]
+fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
+    let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-files"]);
+    let people = || cluster.run("alice", 0, &["people", "list", "--output", "json"]);
+    let (before, router) = (people(), &cluster.ready.routers[0]);
+    let mut by_address = hansard();
+    by_address.args(["load", "users", "--router", &router.grpc, "--websocket", &router.ws]);
+    by_address
+        .args(["--trunk-token", &cluster.ready.tokens["alice"], "--issuer-key"])
+        .arg(cluster.data().join("dev/signing.key"));
+    let mut by_file = hansard();
+    by_file.args(["load", "users", "--ready-file"]).arg(cluster.data().join("../ready.json"));
+    for mut command in [by_address, by_file] {
+        let output = command.output().unwrap();
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(3), "{said}");
+        assert!(said.contains("was not founded for load tests") && said.contains("--for-load-tests"), "{said}");
+    }
+    assert_eq!(people(), before);
+}

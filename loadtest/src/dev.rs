@@ -1,0 +1,129 @@
+//! A development cluster that a load test starts for itself.
+
+use std::{
+    path::{Path, PathBuf},
+    process::Stdio,
+    time::{Duration, Instant},
+};
+
+use anyhow::{Context, Result, bail, ensure};
+use rustix::process::{Pid, Signal, kill_process};
+use tokio::process::{Child, Command};
+
+use crate::disk;
+
+/// How long a cluster may take to serve.
+const START: Duration = Duration::from_secs(120);
+/// How long it may take to stop.
+pub(crate) const STOP: Duration = Duration::from_secs(60);
+
+/// The ready file of a cluster of our own, in its directory.
+const READY: &str = "ready.json";
+/// Its data.
+const DATA: &str = "data";
+
+/// How many of each a cluster has.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Size {
+    pub(crate) nodes: u16,
+    pub(crate) routers: u16,
+    pub(crate) shards: u16,
+}
+
+/// A cluster of our own.
+pub(crate) struct Dev {
+    child: Child,
+    directory: PathBuf,
+    keep: bool,
+}
+
+impl Dev {
+    /// Starts `hansard dev` in a fresh directory under `parent`, and waits until it serves.
+    pub(crate) async fn start(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
+        std::fs::create_dir_all(parent).with_context(|| format!("can't make {}", parent.display()))?;
+        disk::require_disk(parent)?;
+        let started = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
+        let directory = parent.canonicalize()?.join(format!("{}-{}", started.as_millis(), std::process::id()));
+        std::fs::create_dir(&directory).with_context(|| format!("can't make {}", directory.display()))?;
+        let ready = directory.join(READY);
+        let log = std::fs::File::create(directory.join("dev.log"))?;
+        let child = Command::new(std::env::current_exe()?)
+            .args(["dev", "--exit-with-parent"])
+            .args(["--nodes", &size.nodes.to_string(), "--routers", &size.routers.to_string()])
+            .args(["--shards", &size.shards.to_string()])
+            .args(flags)
+            .arg("--data")
+            .arg(directory.join(DATA))
+            .arg("--ready-file")
+            .arg(&ready)
+            .stdin(Stdio::piped())
+            .stdout(log.try_clone()?)
+            .stderr(log)
+            // Ctrl-C reaches this process alone, which then stops the cluster in order.
+            .process_group(0)
+            .kill_on_drop(true)
+            .spawn()
+            .context("can't start `hansard dev`")?;
+        let mut dev = Self { child, directory, keep };
+        if let Err(error) = dev.wait_until_ready(&ready).await {
+            dev.keep = true;
+            let directory = dev.directory.display().to_string();
+            dev.stop().await;
+            return Err(error.context(format!("its log and data are in {directory}")));
+        }
+        Ok(dev)
+    }
+
+    pub(crate) fn ready_file(&self) -> PathBuf {
+        self.directory.join(READY)
+    }
+
+    pub(crate) fn data(&self) -> PathBuf {
+        self.directory.join(DATA)
+    }
+
+    pub(crate) fn pid(&self) -> Option<u32> {
+        self.child.id()
+    }
+
+    /// Runs `hansard dev kill` or `hansard dev restart` for one of its processes.
+    pub(crate) async fn control(&self, verb: &str, name: &str) -> Result<()> {
+        let mut command = Command::new(std::env::current_exe()?);
+        command.args(["dev", verb, name, "--data"]).arg(self.data());
+        let said = command.stdin(Stdio::null()).output().await?;
+        ensure!(said.status.success(), "can't {verb} {name}: {}", String::from_utf8_lossy(&said.stderr).trim());
+        Ok(())
+    }
+
+    async fn wait_until_ready(&mut self, ready: &Path) -> Result<()> {
+        let begun = Instant::now();
+        while !ready.exists() {
+            if let Some(status) = self.child.try_wait()? {
+                let log = std::fs::read_to_string(self.directory.join("dev.log")).unwrap_or_default();
+                let tail: Vec<_> = log.lines().rev().take(5).collect();
+                bail!("`hansard dev` ended ({status}): {}", tail.into_iter().rev().collect::<Vec<_>>().join(" | "));
+            }
+            if begun.elapsed() > START {
+                bail!("the cluster did not serve within {START:?}");
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+        Ok(())
+    }
+
+    pub(crate) async fn stop(mut self) {
+        let pid = self.child.id().and_then(|pid| Pid::from_raw(pid as i32));
+        // One that is gone already needs no signal.
+        let _ = pid.map(|pid| kill_process(pid, Signal::TERM));
+        if tokio::time::timeout(STOP, self.child.wait()).await.is_err() {
+            eprintln!("hansard: the cluster did not stop within {STOP:?} and is killed");
+            // Its servers end with it.
+            let _ = self.child.kill().await;
+        }
+        if self.keep {
+            eprintln!("hansard: the data is kept in {}", self.directory.display());
+        } else if let Err(error) = std::fs::remove_dir_all(&self.directory) {
+            eprintln!("hansard: can't remove {}: {error}", self.directory.display());
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! How many processes and addresses a run needs on this machine.
+
+use std::net::{IpAddr, Ipv4Addr};
+
+use super::scenario::Scenario;
+use crate::process;
+
+/// Open files that are left for all but sockets: trunks, links, files, logs.
+const OTHER_FILES: u64 = 300;
+/// People whom one worker's thread plays with ease.
+const PEOPLE_PER_WORKER: u32 = 250_000;
+/// Sockets from one loopback address: so few of its ports that the kernel finds a free one at once, and fewer than the
+/// connections that a router lets wait from one address.
+const SOCKETS_PER_ADDRESS: u32 = 4_000;
+
+/// By the limit of open files of this process, which those that it starts inherit.
+pub(super) fn sockets_per_process() -> u32 {
+    let limit = process::open_files_limit().unwrap_or(u64::MAX);
+    u32::try_from(limit.saturating_sub(OTHER_FILES)).unwrap_or(u32::MAX).max(1)
+}
+
+/// Workers that leave half of the cores to the cluster, unless the sockets need more.
+pub(super) fn workers(scenario: &Scenario, per_process: u32, cores: u32) -> u32 {
+    let for_cpu = scenario.people().div_ceil(PEOPLE_PER_WORKER).min(cores / 2);
+    scenario.sockets().div_ceil(per_process).max(for_cpu).max(1)
+}
+
+/// Routers that hold all sockets, also without those that the scenario ends. People choose theirs by chance, so a tenth
+/// of each is left free.
+pub(super) fn routers(scenario: &Scenario, per_process: u32) -> u32 {
+    let mut ended: Vec<_> = scenario.hooks.iter().filter_map(|hook| hook.process()).collect();
+    ended.retain(|name| name.starts_with("router"));
+    ended.sort_unstable();
+    ended.dedup();
+    let needed = scenario.sockets().div_ceil(per_process - per_process / 10).max(1);
+    (needed + ended.len() as u32).max(2)
+}
+
+/// The addresses from which so many sockets go to routers on the loopback interface; none if one will do.
+pub(super) fn loopback_sources(sockets: u32) -> Vec<IpAddr> {
+    let addresses = Some(sockets.div_ceil(SOCKETS_PER_ADDRESS)).filter(|addresses| *addresses > 1).unwrap_or(0);
+    (0..addresses).map(|index| Ipv4Addr::from_bits(Ipv4Addr::LOCALHOST.to_bits() + 1 + index).into()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::users::scenario::Source;
+
+    #[test]
+    fn spreads_sockets_over_as_many_processes_as_their_limit_demands() {
+        let read = |name, count| Source { count: Some(count), ..Source::find(name).unwrap() }.read().unwrap();
+        let million = read("million-users", 1_000_000);
+        assert_eq!((workers(&million, 19_700, 2), routers(&million, 19_700)), (6, 6));
+        assert_eq!((workers(&million, 1 << 20, 64), routers(&million, 1 << 20)), (5, 2));
+        let mut killing = Source::find("million-users").unwrap();
+        killing.text += "[[hooks]]\nat = \"1s\"\nkill = \"router1\"\n[[hooks]]\nat = \"2s\"\nrestart = \"router1\"";
+        assert_eq!(routers(&killing.read().unwrap(), 19_700), 7);
+        assert_eq!(workers(&read("office-day", 100), 700, 1), 1);
+        assert_eq!((loopback_sources(4_000).len(), loopback_sources(100_000).len()), (0, 25));
+    }
+}

@@ -1,0 +1,213 @@
+//! What each person of a worker has got of each of their rooms, over all their sessions.
+
+use std::{
+    collections::{BTreeMap, HashMap},
+    ops::Range,
+};
+
+use hansard_client::{
+    v1::{Gap, ListHistoryResponse},
+    wire::EventView,
+};
+
+use super::{MESSAGE, RoomState, add_to_digest};
+use crate::{
+    results::{Recorder, Violation},
+    users::plan::{Rooms, subject},
+};
+
+/// Skipped stretches that are remembered in case they come late. Further ones count as holes at once.
+const SKIPS: usize = 100_000;
+
+/// One person in one room.
+#[derive(Clone, Copy, Debug, Default)]
+struct Follow {
+    room: u32,
+    /// The highest seq that has come.
+    cursor: u64,
+    digest: u64,
+    /// A hole was counted, so the digest can't be right.
+    has_hole: bool,
+}
+
+/// The follows of a range of people, numbered from 0. Each costs 24 bytes, however much is said.
+#[derive(Debug, Default)]
+pub(crate) struct Follows {
+    people: Range<u32>,
+    /// Where each person's follows begin, and where the last one's end.
+    starts: Vec<u32>,
+    follows: Vec<Follow>,
+    /// The last seq of each skipped stretch, by its follow and its first seq.
+    skips: BTreeMap<(usize, u64), u64>,
+    rooms: Vec<RoomState>,
+    room_numbers: HashMap<String, u32>,
+}
+
+impl Follows {
+    pub(crate) fn new(rooms: &Rooms, people: Range<u32>) -> Self {
+        let (mut starts, mut follows) = (vec![0], Vec::new());
+        for person in people.clone() {
+            follows.extend(rooms.of(person).map(|room| Follow { room, ..Follow::default() }));
+            starts.push(follows.len() as u32);
+        }
+        let rooms = vec![RoomState::default(); rooms.count() as usize];
+        Self { people, starts, follows, rooms, ..Self::default() }
+    }
+
+    /// Takes news of the rooms from the number `first` on.
+    pub(crate) fn update_rooms(&mut self, first: u32, states: Vec<RoomState>) {
+        for ((number, room), state) in (0..).zip(&mut self.rooms).skip(first as usize).zip(states) {
+            if room.id.is_empty() {
+                self.room_numbers.insert(state.id.clone(), number);
+            }
+            *room = state;
+        }
+    }
+
+    /// From now on everybody has to get all that comes after the rooms' heads.
+    pub(crate) fn begin(&mut self) {
+        self.follows.iter_mut().for_each(|follow| follow.cursor = self.rooms[follow.room as usize].head);
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.follows.len()
+    }
+
+    pub(crate) fn of(&self, person: u32) -> Range<usize> {
+        let index = (person - self.people.start) as usize;
+        self.starts[index] as usize..self.starts[index + 1] as usize
+    }
+
+    pub(crate) fn room(&self, follow: usize) -> u32 {
+        self.follows[follow].room
+    }
+
+    pub(crate) fn cursor(&self, follow: usize) -> u64 {
+        self.follows[follow].cursor
+    }
+
+    pub(crate) fn room_id(&self, room: u32) -> &str {
+        &self.rooms[room as usize].id
+    }
+
+    /// A person's follow of a room; `None` if they are no member.
+    pub(crate) fn find(&self, person: u32, room_id: &str) -> Option<usize> {
+        let (room, own) = (self.room_numbers.get(room_id)?, self.of(person));
+        Some(own.start + self.follows[own].binary_search_by_key(room, |follow| follow.room).ok()?)
+    }
+
+    /// The same, for a room of which the person was shown something, which only a member may be.
+    pub(crate) fn permit(&self, person: u32, room_id: &str, what: &str, recorder: &mut Recorder) -> Option<usize> {
+        let follow = self.find(person, room_id);
+        if follow.is_none() {
+            let example = || format!("{} got {what} of room {room_id}, and is no member", subject(person));
+            recorder.violation(Violation::Forbidden, 1, example);
+        }
+        follow
+    }
+
+    /// A search has found something. People may well be in rooms of earlier runs, of which nothing is known here.
+    pub(crate) fn on_search_hit(&self, person: u32, room_id: &str, recorder: &mut Recorder) {
+        if self.room_numbers.contains_key(room_id) {
+            self.permit(person, room_id, "a search hit", recorder);
+        }
+    }
+
+    /// A page of history has come, whose events and gaps must cover what it speaks of.
+    pub(crate) fn on_page(&self, person: u32, room: u32, page: &ListHistoryResponse, recorder: &mut Recorder) {
+        let room_id = self.room_id(room);
+        if self.permit(person, room_id, "the history", recorder).is_none() || page.from_seq == 0 {
+            return;
+        }
+        let hidden: u64 = page.gaps.iter().map(|gap| (gap.to_seq + 1).saturating_sub(gap.from_seq)).sum();
+        let absent = (page.to_seq + 1).saturating_sub(page.from_seq + hidden + page.events.len() as u64);
+        let example = || format!("the page {} to {} of room {room_id} lacks events", page.from_seq, page.to_seq);
+        recorder.violation(Violation::Hole, absent, example);
+    }
+
+    /// An event has come. Returns its follow, if it is new to the person and theirs to see.
+    pub(crate) fn on_event(&mut self, person: u32, event: &EventView, recorder: &mut Recorder) -> Option<usize> {
+        let index = self.permit(person, event.room, "an event", recorder)?;
+        let (seq, cursor) = (event.seq, self.follows[index].cursor);
+        if seq > cursor {
+            self.skip_until(person, index, seq, recorder);
+            self.follows[index].cursor = seq;
+        } else {
+            let kind = if self.unskip(index, seq) { Violation::Reordered } else { Violation::Doubled };
+            let example = || format!("{} got seq {seq} of room {} after seq {cursor}", subject(person), event.room);
+            recorder.violation(kind, 1, example);
+            if kind == Violation::Doubled {
+                return None;
+            }
+        }
+        if event.kind == MESSAGE {
+            add_to_digest(&mut self.follows[index].digest, seq, event.sender, event.text);
+        }
+        Some(index)
+    }
+
+    /// A gap has come. Nothing may be kept from people who were members all along, so it is a hole.
+    pub(crate) fn on_gap(&mut self, person: u32, gap: &Gap, recorder: &mut Recorder) {
+        if let Some(index) = self.permit(person, &gap.room, "a gap", recorder) {
+            self.skip_until(person, index, gap.to_seq.saturating_add(1), recorder);
+            self.follows[index].cursor = self.follows[index].cursor.max(gap.to_seq);
+        }
+    }
+
+    /// How many events a person has yet to get.
+    pub(crate) fn backlog(&self, person: u32) -> u64 {
+        let own = self.follows[self.of(person)].iter();
+        own.map(|follow| self.rooms[follow.room as usize].head.saturating_sub(follow.cursor)).sum()
+    }
+
+    /// Nothing more will come: compares what everybody got with the rooms as they were read back.
+    pub(crate) fn finish(&self, recorder: &mut Recorder) {
+        for person in self.people.clone() {
+            for index in self.of(person) {
+                let Follow { room, cursor, digest, mut has_hole } = self.follows[index];
+                for (&(_, from), &to) in self.skips.range((index, 0)..(index + 1, 0)) {
+                    self.count_hole(person, index, from..to + 1, recorder);
+                    has_hole = true;
+                }
+                let RoomState { id, head, digest: stored } = &self.rooms[room as usize];
+                if cursor < *head {
+                    let example = || format!("{} got room {id} up to seq {cursor} of {head}", subject(person));
+                    recorder.violation(Violation::Lost, head - cursor, example);
+                } else if digest != *stored && !has_hole {
+                    let example = || format!("{} got other messages of room {id} than are stored", subject(person));
+                    recorder.violation(Violation::Lost, 1, example);
+                }
+            }
+        }
+    }
+
+    /// Notes that all between the cursor and `seq` has not come.
+    fn skip_until(&mut self, person: u32, index: usize, seq: u64, recorder: &mut Recorder) {
+        let skipped = self.follows[index].cursor.saturating_add(1)..seq;
+        if skipped.is_empty() {
+            return;
+        }
+        if self.skips.len() < SKIPS {
+            self.skips.insert((index, skipped.start), skipped.end - 1);
+        } else {
+            self.follows[index].has_hole = true;
+            self.count_hole(person, index, skipped, recorder);
+        }
+    }
+
+    /// Whether a seq had been skipped, which it is no longer.
+    fn unskip(&mut self, index: usize, seq: u64) -> bool {
+        let before = self.skips.range((index, 0)..=(index, seq)).next_back();
+        let Some((&(_, from), &to)) = before.filter(|(_, to)| seq <= **to) else { return false };
+        self.skips.remove(&(index, from));
+        self.skips.extend((from < seq).then(|| ((index, from), seq - 1)));
+        self.skips.extend((seq < to).then(|| ((index, seq + 1), to)));
+        true
+    }
+
+    fn count_hole(&self, person: u32, index: usize, seqs: Range<u64>, recorder: &mut Recorder) {
+        let (id, from, to) = (self.room_id(self.room(index)), seqs.start, seqs.end - 1);
+        let example = || format!("{} never got seqs {from} to {to} of room {id}, but later ones", subject(person));
+        recorder.violation(Violation::Hole, seqs.end - from, example);
+    }
+}

@@ -1,0 +1,87 @@
+//! Compares what a room holds with what its senders were told.
+
+use std::collections::{BTreeMap, HashMap, hash_map::Entry};
+
+use hansard_client::v1::Event;
+
+use super::{MESSAGE, Receipt, RoomState, add_to_digest};
+use crate::{
+    results::Violation,
+    users::{
+        plan::{Plan, subject},
+        text::Stamp,
+    },
+};
+
+/// How often each kind of violation was found in a room, and the first example.
+pub(crate) type Findings = BTreeMap<Violation, (u64, String)>;
+
+/// Is given a room's stored events in the order of their pages.
+pub(crate) struct RoomAudit<'a> {
+    plan: &'a Plan,
+    room: RoomState,
+    /// The seq of each message, by its person and number.
+    stored: HashMap<(u32, u32), u64>,
+    findings: Findings,
+}
+
+impl<'a> RoomAudit<'a> {
+    /// `room` is as it was before anybody spoke.
+    pub(crate) fn new(plan: &'a Plan, room: RoomState) -> Self {
+        Self { plan, room, stored: HashMap::new(), findings: Findings::new() }
+    }
+
+    pub(crate) fn on_event(&mut self, event: &Event) {
+        let (seq, before) = (event.seq, self.room.head);
+        if seq <= before {
+            return self.note(Violation::Reordered, 1, format!("seq {seq} is stored after seq {before}"));
+        }
+        self.note_hole_before(seq);
+        self.room.head = seq;
+        if event.kind != MESSAGE {
+            return;
+        }
+        add_to_digest(&mut self.room.digest, seq, &event.sender, &event.text);
+        let Some(stamp) = Stamp::read(&event.text).filter(|stamp| stamp.text(self.plan) == event.text) else {
+            return self.note(Violation::Lost, 1, format!("seq {seq} holds a text that nobody sent"));
+        };
+        match self.stored.entry((stamp.person, stamp.number)) {
+            Entry::Vacant(entry) => drop(entry.insert(seq)),
+            Entry::Occupied(first) => {
+                let example = format!("the message at seq {} is stored again at seq {seq}", first.get());
+                self.note(Violation::Doubled, 1, example);
+            }
+        }
+    }
+
+    /// Returns the room as its readers must have seen it, and what is wrong with it. A message without a receipt, whose
+    /// outcome stayed unknown, may be there or not.
+    pub(crate) fn finish(mut self, head: u64, receipts: &[Receipt]) -> (RoomState, Findings) {
+        self.note_hole_before(head + 1);
+        self.room.head = self.room.head.max(head);
+        for &Receipt { person, number, seq, .. } in receipts {
+            let message = || format!("message {number} of {}", subject(person));
+            match (seq.map(u64::from), self.stored.get(&(person, number)).copied()) {
+                (Some(acked), stored) if stored != Some(acked) => {
+                    self.note(Violation::Lost, 1, format!("{} was acked as seq {acked}, and is not there", message()));
+                }
+                (None, Some(seq)) => {
+                    self.note(Violation::Forbidden, 1, format!("{} was refused, and is at seq {seq}", message()));
+                }
+                _ => {}
+            }
+        }
+        (self.room, self.findings)
+    }
+
+    fn note_hole_before(&mut self, seq: u64) {
+        let next = self.room.head + 1;
+        if seq > next {
+            self.note(Violation::Hole, seq - next, format!("the history lacks seqs {next} to {}", seq - 1));
+        }
+    }
+
+    fn note(&mut self, kind: Violation, count: u64, example: String) {
+        self.findings.entry(kind).or_insert_with(|| (0, format!("room {}: {example}", self.room.id))).0 += count;
+    }
+}

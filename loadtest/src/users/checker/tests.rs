@@ -1,0 +1,140 @@
+//! Each kind of fault is planted, and must be found as that kind and as no other.
+
+use std::num::NonZeroU64;
+
+use hansard_client::{
+    v1::{Event, Gap, ListHistoryResponse},
+    wire::EventView,
+};
+
+use super::*;
+use crate::{
+    results::{Recorder, Sessions},
+    users::{plan::Plan, scenario::Source, text::Stamp},
+};
+
+/// The head of both rooms before anybody speaks.
+const BASE: u64 = 10;
+
+/// Four people in two rooms. One of them reads `room0`, in which four messages are said.
+struct World {
+    plan: Plan,
+    reader: u32,
+}
+
+impl World {
+    fn new() -> Self {
+        let text = "count = 4\nduration = \"1s\"\n[[rooms]]\nsmallest = 2\nprivate = true";
+        let plan = Plan::new(Source { text: text.into(), ..Source::default() }.read().unwrap(), 1);
+        Self { reader: plan.rooms.member(0, 0), plan }
+    }
+
+    fn room(number: u32) -> RoomState {
+        RoomState { id: format!("room{number}"), head: BASE, digest: 0 }
+    }
+
+    /// The message with this number, at the seq so far after the base.
+    fn message(&self, offset: u64, number: u32) -> Event {
+        let text = Stamp { person: self.reader, number, intended: number.into() }.text(&self.plan);
+        Event { room: "room0".into(), seq: BASE + offset, kind: MESSAGE.into(), text, ..Event::default() }
+    }
+
+    fn messages(&self, offsets: &[u32]) -> Vec<Event> {
+        offsets.iter().map(|offset| self.message((*offset).into(), *offset)).collect()
+    }
+
+    /// Reads back a record, after messages 1 to 4 were acked in their order and message 9 was refused.
+    fn audit(&self, stored: &[Event]) -> (RoomState, Vec<(&'static str, u64)>) {
+        let receipt = |number, seq| Receipt { room: 0, person: self.reader, number, seq: NonZeroU64::new(seq) };
+        let receipts: Vec<_> = (1..=4).map(|n| receipt(n, BASE + u64::from(n))).chain([receipt(9, 0)]).collect();
+        let mut audit = RoomAudit::new(&self.plan, Self::room(0));
+        stored.iter().for_each(|event| audit.on_event(event));
+        let (room, findings) = audit.finish(stored[stored.len() - 1].seq, &receipts);
+        (room, findings.into_iter().map(|(kind, (count, _))| (kind.name(), count)).collect())
+    }
+
+    /// What is found if the reader gets these events and then `more`, while the record is right.
+    fn deliver_and(&self, events: &[Event], more: impl FnOnce(&mut Follows, &mut Recorder)) -> String {
+        let (mut follows, mut recorder) =
+            (Follows::new(&self.plan.rooms, self.reader..self.reader + 1), Recorder::new());
+        follows.update_rooms(0, vec![Self::room(0), Self::room(1)]);
+        follows.begin();
+        for Event { room, seq, kind, sender, text, .. } in events {
+            follows.on_event(
+                self.reader,
+                &EventView { room, seq: *seq, time_us: 0, kind, sender, text },
+                &mut recorder,
+            );
+        }
+        more(&mut follows, &mut recorder);
+        follows.update_rooms(0, vec![self.audit(&self.messages(&[1, 2, 3, 4])).0]);
+        follows.finish(&mut recorder);
+        let interval = serde_json::to_value(recorder.take(Sessions::default())).unwrap();
+        let kinds = interval["correctness"].as_object().unwrap().iter();
+        kinds.map(|(kind, violations)| format!("{kind} {}", violations["count"])).collect::<Vec<_>>().join(", ")
+    }
+
+    fn deliver(&self, events: &[Event]) -> String {
+        self.deliver_and(events, |_, _| {})
+    }
+}
+
+#[test]
+fn finds_what_is_wrong_with_the_order_of_deliveries() {
+    let world = World::new();
+    for (offsets, expected) in [
+        (&[1, 2, 3, 4][..], ""),
+        (&[1, 2], "lost 2"),
+        (&[], "lost 4"),
+        (&[1, 2, 2, 3, 4, 1], "doubled 2"),
+        (&[4, 2, 1, 3], "reordered 3"),
+        (&[1, 4], "holes 2"),
+        (&[4, 2, 2], "doubled 1, holes 2, reordered 1"),
+    ] {
+        assert_eq!(world.deliver(&world.messages(offsets)), expected, "{offsets:?}");
+    }
+    let gap = Gap { room: "room0".into(), from_seq: BASE + 3, to_seq: BASE + 4, reason: 1 };
+    let found = world.deliver_and(&world.messages(&[1, 2]), |follows, to| follows.on_gap(world.reader, &gap, to));
+    assert_eq!(found, "holes 2");
+}
+
+#[test]
+fn finds_a_reader_who_saw_something_else_than_is_stored() {
+    let world = World::new();
+    let mut other_sender = world.messages(&[1, 2, 3, 4]);
+    other_sender[1].sender = "somebody".into();
+    let swapped = [world.message(1, 1), world.message(2, 3), world.message(3, 2), world.message(4, 4)];
+    for events in [&other_sender[..], &swapped, &world.messages(&[1, 2, 3, 4, 5])] {
+        assert_eq!(world.deliver(events), "lost 1");
+    }
+}
+
+#[test]
+fn finds_what_somebody_may_not_see_and_pages_with_holes() {
+    let world = World::new();
+    let (reader, mut events) = (world.reader, world.messages(&[1, 2, 3, 4]));
+    let page = ListHistoryResponse { events: world.messages(&[1, 3]), from_seq: 11, to_seq: 13, ..Default::default() };
+    assert_eq!(world.deliver_and(&events, |follows, to| follows.on_page(reader, 0, &page, to)), "holes 1");
+    assert_eq!(world.deliver_and(&events, |follows, to| follows.on_page(reader, 1, &page, to)), "forbidden 1");
+    for (room, expected) in [("room0", ""), ("room1", "forbidden 1"), ("of an earlier run", "")] {
+        assert_eq!(world.deliver_and(&events, |follows, to| follows.on_search_hit(reader, room, to)), expected);
+    }
+    events.push(Event { room: "room1".into(), ..world.message(1, 7) });
+    assert_eq!(world.deliver(&events), "forbidden 1");
+}
+
+#[test]
+fn finds_what_is_wrong_with_the_record() {
+    let world = World::new();
+    let with = |last| [world.messages(&[1, 2, 3, 4]), vec![last]].concat();
+    let garbled = Event { text: world.message(5, 5).text.replace('.', "!"), ..world.message(5, 5) };
+    let moved = [world.message(1, 2), world.message(2, 1), world.message(3, 3), world.message(4, 4)];
+    assert_eq!(world.audit(&with(world.message(5, 5))).1, [], "its outcome was unknown");
+    assert_eq!(world.audit(&world.messages(&[1, 2, 3])).1, [("lost", 1)]);
+    assert_eq!(world.audit(&moved).1, [("lost", 2)]);
+    assert_eq!(world.audit(&with(garbled)).1, [("lost", 1)]);
+    assert_eq!(world.audit(&with(world.message(5, 2))).1, [("doubled", 1)]);
+    assert_eq!(world.audit(&with(world.message(7, 7))).1, [("holes", 2)]);
+    assert_eq!(world.audit(&with(world.message(3, 3))).1, [("reordered", 1)]);
+    assert_eq!(world.audit(&with(world.message(5, 9))).1, [("forbidden", 1)]);
+}

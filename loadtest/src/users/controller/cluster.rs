@@ -1,0 +1,232 @@
+//! The cluster under load: how to get in, what to measure, and whether it may be loaded at all.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, bail, ensure};
+use hansard_client::{
+    ClientError, Detail,
+    v1::{Hello, connect_response::Frame},
+    wire::{Event, Sockets, Trunk},
+};
+use serde::Deserialize;
+
+use crate::{
+    dev::{Dev, Size},
+    results::{Role, Server},
+    users::{
+        args::UsersArgs,
+        capacity,
+        protocol::{AGENT, Access, Router, TOKEN_LIFE},
+        scenario::Scenario,
+    },
+};
+
+/// The reason with which routers refuse a trunk.
+const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
+/// gRPC's codes for that, and for a router of a release without trunks.
+const FAILED_PRECONDITION: i32 = 9;
+const UNIMPLEMENTED: i32 = 12;
+/// The most routers that `hansard dev` starts.
+const DEV_ROUTERS: u32 = 64;
+
+pub(super) struct Cluster {
+    pub(super) access: Access,
+    /// Names the servers' processes as they are now.
+    pub(super) ready_file: Option<PathBuf>,
+    /// Without it: the servers whose metrics were named.
+    scraped: Vec<Server>,
+}
+
+/// What `hansard dev --ready-file` tells.
+#[derive(Deserialize)]
+struct Ready {
+    routers: Vec<Process>,
+    nodes: Vec<Process>,
+    /// Only of a cluster for load tests.
+    #[serde(flatten)]
+    credentials: Option<Credentials>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Process {
+    name: String,
+    site: String,
+    grpc: String,
+    ws: String,
+    /// 0 while it is down.
+    pid: u32,
+}
+
+#[derive(Deserialize)]
+struct Credentials {
+    trunk_token: String,
+    issuer_key: PathBuf,
+    issuer: String,
+    audience: String,
+}
+
+/// Starts a cluster with as many routers as the scenario needs, and without the workers that it does not.
+pub(super) async fn start_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
+    let per_process = capacity::sockets_per_process();
+    let routers = args.routers.map_or(capacity::routers(scenario, per_process), u32::from);
+    let sockets = scenario.sockets();
+    ensure!(
+        routers <= DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
+        "{} routers can't hold {sockets} sockets, as the limit of open files allows each {per_process}; \
+         raise `ulimit -n`, or lower --sockets",
+        routers.min(DEV_ROUTERS)
+    );
+    let mut flags = vec!["--for-load-tests"];
+    flags.extend((!scenario.has(|actions| actions.search)).then_some("--no-search"));
+    flags.extend((!scenario.has(|actions| actions.file)).then_some("--no-files"));
+    let size = Size { nodes: args.nodes, routers: routers as u16, shards: args.shards };
+    Dev::start(&args.data, args.keep, size, &flags).await
+}
+
+fn read(path: &Path) -> Result<Vec<u8>> {
+    std::fs::read(path).with_context(|| format!("can't read {}", path.display()))
+}
+
+fn read_ready(path: &Path) -> Result<Ready> {
+    serde_json::from_slice(&read(path)?).with_context(|| format!("{} is no ready file", path.display()))
+}
+
+fn refusal(cluster: &str) -> anyhow::Error {
+    let message = format!(
+        "{cluster} was not founded for load tests. Simulated people and all that they say would stay in its record \
+         for good, so none was let in. Use --dev, or found another cluster: by `hansard dev --for-load-tests`, or \
+         with the setting `for_load_tests` on all its nodes"
+    );
+    let detail = Detail { reason: NOT_FOR_LOAD_TESTS.into(), message, code: FAILED_PRECONDITION, ..Detail::default() };
+    ClientError::Refused(Box::new(detail)).into()
+}
+
+impl Cluster {
+    /// Reads what the command line names. It speaks to nobody.
+    pub(super) fn find(args: &UsersArgs, dev: Option<&Dev>) -> Result<Self> {
+        let ready_file = dev.map(Dev::ready_file).or_else(|| args.ready_file.clone());
+        let (routers, credentials) = match &ready_file {
+            Some(path) => {
+                let Ready { routers, credentials, .. } = read_ready(path)?;
+                let routers =
+                    routers.into_iter().map(|Process { name, site, grpc, ws, .. }| Router { name, site, grpc, ws });
+                (routers.collect(), credentials.ok_or_else(|| refusal(&format!("the cluster of {}", path.display())))?)
+            }
+            None => {
+                let fits = args.websocket.is_empty() || args.websocket.len() == args.router.len();
+                ensure!(fits, "give --websocket one address for each of --router, in the same order");
+                let routers = args.router.iter().enumerate().map(|(index, grpc)| Router {
+                    name: format!("router{}", index + 1),
+                    site: String::new(),
+                    grpc: grpc.clone(),
+                    ws: args.websocket.get(index).cloned().unwrap_or_default(),
+                });
+                let credentials = Credentials {
+                    trunk_token: args.trunk_token.as_deref().context("give --trunk-token")?.trim().to_owned(),
+                    issuer_key: args.issuer_key.clone().context("give --issuer-key")?,
+                    issuer: args.issuer.clone(),
+                    audience: args.audience.clone(),
+                };
+                (routers.collect::<Vec<_>>(), credentials)
+            }
+        };
+        ensure!((1..=1_024).contains(&routers.len()), "a cluster under load has 1 to 1,024 routers");
+        let Credentials { trunk_token, issuer_key, issuer, audience } = credentials;
+        let (ca_pem, issuer_pem) = (args.ca.as_deref().map(read).transpose()?, read(&issuer_key)?);
+        let scraped = [(Role::Router, "router", &args.router_metrics), (Role::Node, "node", &args.node_metrics)];
+        let scraped = scraped.into_iter().flat_map(|(role, name, urls)| {
+            let server = move |(n, url): (u32, &String)| Server {
+                name: format!("{name}{n}"),
+                role,
+                pid: None,
+                metrics: Some(url.clone()),
+            };
+            (1..).zip(urls).map(server)
+        });
+        let access = Access { routers, ca_pem, trunk_token, issuer_pem, issuer, audience };
+        Ok(Self { access, ready_file, scraped: scraped.collect() })
+    }
+
+    pub(super) fn servers(&self) -> Result<Vec<Server>> {
+        let Some(path) = &self.ready_file else { return Ok(self.scraped.clone()) };
+        let Ready { routers, nodes, .. } = read_ready(path)?;
+        let all =
+            routers.into_iter().map(|one| (Role::Router, one)).chain(nodes.into_iter().map(|one| (Role::Node, one)));
+        let server =
+            |(role, Process { name, pid, .. })| Server { name, role, pid: (pid != 0).then_some(pid), metrics: None };
+        Ok(all.map(server).collect())
+    }
+
+    /// For each office, the indexes of its routers.
+    pub(super) fn office_routers(&self, scenario: &Scenario) -> Result<Vec<Vec<u16>>> {
+        let routers = &self.access.routers;
+        let is_called = |router: &Router, name: &String| [&router.name, &router.site, &router.grpc].contains(&name);
+        let mut all = Vec::new();
+        for office in &scenario.offices {
+            if let Some(name) = office.routers.iter().find(|name| !routers.iter().any(|router| is_called(router, name)))
+            {
+                let names: Vec<_> = routers.iter().map(|router| router.name.as_str()).collect();
+                bail!(
+                    "office {}: no router has the name, site or address {name}; there are {}",
+                    office.name,
+                    names.join(", ")
+                );
+            }
+            let is_used =
+                |router| office.routers.is_empty() || office.routers.iter().any(|name| is_called(router, name));
+            all.push((0..).zip(routers).filter(|(_, router)| is_used(router)).map(|(index, _)| index).collect());
+        }
+        Ok(all)
+    }
+
+    /// Whether all sockets go to this machine's loopback interface.
+    pub(super) fn is_on_loopback(&self) -> bool {
+        self.access.routers.iter().all(|router| router.ws.contains("://127."))
+    }
+
+    /// Makes sure that every address belongs to a cluster for load tests, before anything is written. Trunks are asked
+    /// first, as they sign in nobody but their credential; a WebSocket takes one sign-in to tell.
+    pub(super) async fn require_purpose(&self, scenario: &Scenario) -> Result<()> {
+        let Access { routers, trunk_token, ca_pem, .. } = &self.access;
+        let (issuer, has_sockets) = (self.access.issuer()?, scenario.sockets() > 0);
+        for Router { grpc, .. } in routers {
+            match Trunk::new(trunk_token, ca_pem.clone()).connect(grpc).await {
+                Ok(_) => {}
+                Err(ClientError::Refused(why)) if why.reason == NOT_FOR_LOAD_TESTS || why.code == UNIMPLEMENTED => {
+                    return Err(refusal(&format!("the cluster at {grpc}")));
+                }
+                Err(error) => return Err(error).with_context(|| format!("can't open a trunk to {grpc}")),
+            }
+        }
+        for Router { ws, .. } in routers.iter().filter(|_| has_sockets) {
+            ensure!(!ws.is_empty(), "people on sockets need the routers' addresses in --websocket; or say --sockets 0");
+            let (sessions, mut events) = Sockets::new(ca_pem.clone(), Vec::new()).connect(ws).await?;
+            let token = issuer.token("load-controller", "Load controller", TOKEN_LIFE);
+            sessions.open(0, Hello { token, cursors: Vec::new(), agent: AGENT.to_owned() })?;
+            let first_answer = async {
+                loop {
+                    let mut batch = Vec::new();
+                    events.next(&mut batch).await.map_err(|status| anyhow::Error::msg(status.message))?;
+                    for (_, event) in batch {
+                        match event {
+                            Event::Frame(frame) => {
+                                if let Some(Frame::Welcome(welcome)) = frame.decode()? {
+                                    return Ok(welcome.for_load_tests);
+                                }
+                            }
+                            Event::Closed(status) => bail!("{}", status.unwrap_or_default().message),
+                        }
+                    }
+                }
+            };
+            let answer = tokio::time::timeout(scenario.pace.patience.duration(), first_answer).await;
+            let advice =
+                || format!("can't sign in at {ws}; are the address, --issuer-key, --issuer and --audience right?");
+            if !answer.with_context(advice)?.with_context(advice)? {
+                return Err(refusal(&format!("the cluster at {ws}")));
+            }
+        }
+        Ok(())
+    }
+}

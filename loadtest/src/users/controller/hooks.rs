@@ -1,0 +1,71 @@
+//! What is done to the cluster while a scenario plays, and the marks for it in the plots.
+
+use std::process::Stdio;
+
+use anyhow::{Context, Result, bail, ensure};
+use futures_util::future::{join, join_all};
+use tokio::{
+    process::Command,
+    time::{Instant, sleep_until, timeout_at},
+};
+
+use super::cluster::Cluster;
+use crate::{
+    dev::Dev,
+    results::{MarkKind, Monitor},
+    users::{
+        clock::between,
+        scenario::{Hook, Moment, Scenario, Storm},
+    },
+};
+
+/// Refuses hooks that name a process which is not there to be killed.
+pub(super) fn check(scenario: &Scenario, cluster: &Cluster, dev: Option<&Dev>) -> Result<()> {
+    for name in scenario.hooks.iter().filter_map(Hook::process) {
+        ensure!(dev.is_some(), "a hook can kill or restart {name} only with --dev; else give it a command to `run`");
+        let names: Vec<_> = cluster.servers()?.into_iter().map(|server| server.name).collect();
+        ensure!(names.iter().any(|one| one == name), "a hook names {name}, and there are only {}", names.join(", "));
+    }
+    Ok(())
+}
+
+/// Runs each hook at its time, whether or not the one before has ended. One that fails fails the run.
+pub(super) async fn play(scenario: &Scenario, start: Instant, cluster: &Cluster, dev: Option<&Dev>, monitor: &Monitor) {
+    let wait_until = |moment: Moment| sleep_until(start + between(0, moment.within(scenario.duration)));
+    let deadline = start + scenario.duration.duration() + scenario.pace.patience.duration();
+    let hooks = scenario.hooks.iter().map(async |hook: &Hook| {
+        wait_until(hook.at).await;
+        let outcome = timeout_at(deadline, run(hook, cluster, dev, monitor)).await.context("it does not end");
+        if let Err(error) = outcome.flatten() {
+            monitor.fail(format!("a hook failed: {error:#}"));
+        }
+    });
+    let storms = scenario.storms.iter().map(async |storm: &Storm| {
+        wait_until(storm.at).await;
+        let whose = storm.office.as_deref().unwrap_or("all");
+        monitor.mark(MarkKind::Storm, format!("{:.0} % of {whose} lose their sessions", storm.share.0 * 100.0));
+    });
+    join(join_all(storms), join_all(hooks)).await;
+}
+
+async fn run(hook: &Hook, cluster: &Cluster, dev: Option<&Dev>, monitor: &Monitor) -> Result<()> {
+    match (&hook.run, hook.process().zip(dev)) {
+        (Some(line), _) => {
+            monitor.mark(MarkKind::Hook, line);
+            let mut command = Command::new("sh");
+            // Standard output is for the results.
+            command.args(["-c", line]).stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true);
+            let status =
+                command.envs(cluster.ready_file.iter().map(|path| ("HANSARD_READY_FILE", path))).status().await?;
+            ensure!(status.success(), "`{line}` ended with {status}");
+        }
+        (None, Some((name, dev))) => {
+            let (kind, verb) = if hook.kill.is_some() { (MarkKind::Kill, "kill") } else { (MarkKind::Hook, "restart") };
+            monitor.mark(kind, format!("{verb} {name}"));
+            dev.control(verb, name).await?;
+        }
+        (None, None) => bail!("it has nothing to do"),
+    }
+    monitor.set_servers(cluster.servers()?);
+    Ok(())
+}

@@ -1,0 +1,129 @@
+//! Hosts own the rooms: they create them, invite whoever can't join, and read them back. They are new people in every
+//! run, and as many as keep each within the product's daily quotas.
+
+use std::ops::Range;
+
+use anyhow::{Context, Result, ensure};
+use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_client::{
+    Client,
+    v1::{Role, Visibility},
+};
+
+use crate::users::{
+    checker::{Findings, Receipt, RoomAudit, RoomState},
+    plan::{Plan, subject},
+    protocol::{Access, TOKEN_LIFE},
+};
+
+/// Rooms and invitations of one host. The quotas are 1,000 and 10,000.
+const ROOMS: usize = 900;
+const INVITATIONS: usize = 9_000;
+/// Calls of one host at a time, as many as a session may have; and hosts at work at a time.
+const CALLS: usize = 64;
+const HOSTS_AT_ONCE: usize = 8;
+/// Events on a page that is read back.
+const PAGE: i32 = 1_000;
+
+pub(super) struct Hosts<'a> {
+    plan: &'a Plan,
+    /// Each with the numbers of its rooms.
+    hosts: Vec<(Client, Range<u32>)>,
+    /// By their numbers.
+    pub(super) rooms: Vec<RoomState>,
+}
+
+fn invited(plan: &Plan, room: u32) -> impl Iterator<Item = u32> {
+    plan.rooms.members(room).filter(move |person| plan.is_invited(*person, room))
+}
+
+/// The rooms of each host.
+pub(super) fn share_out(plan: &Plan) -> Result<Vec<Range<u32>>> {
+    let (mut shares, mut invitations) = (Vec::<Range<u32>>::new(), 0);
+    for room in 0..plan.rooms.count() {
+        let more = invited(plan, room).count();
+        ensure!(
+            more <= INVITATIONS,
+            "rooms {}: {more} people would have to be invited into one, and its owner may invite {INVITATIONS}; \
+             make private rooms smaller, or have fewer guests",
+            plan.group(room).name
+        );
+        invitations += more;
+        match shares.last_mut().filter(|share| share.len() < ROOMS && invitations <= INVITATIONS) {
+            Some(share) => share.end += 1,
+            None => {
+                shares.push(room..room + 1);
+                invitations = more;
+            }
+        }
+    }
+    Ok(shares)
+}
+
+impl<'a> Hosts<'a> {
+    /// Signs the hosts in, and has them create their rooms and invite.
+    pub(super) async fn prepare(plan: &'a Plan, shares: Vec<Range<u32>>, access: &Access, run: u64) -> Result<Self> {
+        let (issuer, mut hosts) = (access.issuer()?, Vec::new());
+        let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
+        for (index, share) in shares.into_iter().enumerate() {
+            let token = issuer.token(&format!("load-host-{run:016x}-{index}"), "Load host", token_life);
+            let config = access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration());
+            let advice = "a host can't sign in; are --issuer-key, --issuer and --audience right?";
+            hosts.push((Client::connect(config).await.context(advice)?, share));
+        }
+        let mut this = Self { plan, hosts, rooms: Vec::new() };
+        let create = async |host: &Client, room: u32| {
+            let group = plan.group(room);
+            let visibility = if group.private { Visibility::Private } else { Visibility::Public };
+            let id = host.create_room(&format!("{}-{room}", group.name), "", visibility).await?.id;
+            let invite = async |person: u32| {
+                let role = if plan.is_guest(person) { Role::Guest } else { Role::Member };
+                host.invite(&id, &host.resolve_person(&subject(person)).await?.id, role).await.map(drop)
+            };
+            stream::iter(invited(plan, room))
+                .map(|person| invite(person))
+                .buffer_unordered(CALLS)
+                .try_collect::<()>()
+                .await?;
+            Ok(RoomState { id, ..RoomState::default() })
+        };
+        this.rooms = this.for_each_room(create).await.context("can't make the rooms")?;
+        Ok(this)
+    }
+
+    /// Notes where each room stands now.
+    pub(super) async fn read_heads(&mut self) -> Result<()> {
+        let read = async |host: &Client, room: u32| {
+            let room = &self.rooms[room as usize];
+            Ok(RoomState { head: host.room(&room.id).await?.head_seq, ..room.clone() })
+        };
+        self.rooms = self.for_each_room(read).await.context("can't ask where the rooms stand")?;
+        Ok(())
+    }
+
+    /// Reads all that has been stored since the heads were noted, and compares it with each room's receipts.
+    pub(super) async fn read_back(&self, receipts: &[Vec<Receipt>]) -> Result<Vec<(RoomState, Findings)>> {
+        let read = async |host: &Client, number: u32| {
+            let room = &self.rooms[number as usize];
+            let (mut audit, mut after) = (RoomAudit::new(self.plan, room.clone()), room.head);
+            loop {
+                let page = host.history(&room.id, after, 0, PAGE).await?;
+                page.events.iter().for_each(|event| audit.on_event(event));
+                if page.to_seq <= after || page.to_seq >= page.head_seq {
+                    return Ok(audit.finish(page.head_seq, &receipts[number as usize]));
+                }
+                after = page.to_seq;
+            }
+        };
+        self.for_each_room(read).await.context("can't read the rooms back")
+    }
+
+    /// The results are in the order of the rooms.
+    async fn for_each_room<T>(&self, work: impl AsyncFn(&Client, u32) -> Result<T>) -> Result<Vec<T>> {
+        let work = &work;
+        let of_hosts = stream::iter(&self.hosts).map(|(host, rooms)| {
+            stream::iter(rooms.clone()).map(move |room| work(host, room)).buffered(CALLS).try_collect::<Vec<_>>()
+        });
+        of_hosts.buffered(HOSTS_AT_ONCE).try_concat().await
+    }
+}

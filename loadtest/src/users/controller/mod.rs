@@ -1,0 +1,182 @@
+//! `hansard load users`: finds or starts the cluster and the workers, runs the scenario, and gives the results.
+
+mod cluster;
+mod hooks;
+mod hosts;
+mod steps;
+mod team;
+
+use std::{io::Write, ops::Range};
+
+use anyhow::{Context, Result, bail, ensure};
+use cluster::Cluster;
+use team::Team;
+use tokio::signal::unix::{Signal, SignalKind, signal};
+
+use super::{
+    args::UsersArgs,
+    capacity,
+    clock::Clock,
+    link,
+    plan::Plan,
+    protocol::Job,
+    scenario::{SECOND, Source},
+};
+use crate::{
+    args::Output,
+    dev::Dev,
+    results::{About, Monitor, Results, Setup},
+};
+
+/// Above so many people the scenario is `million-users` unless one is named: an office's day asks far more of each.
+const OFFICE_PEOPLE: u32 = 50_000;
+/// A clock that is known less well than this, in microseconds, is warned of.
+const CLOCK_UNCERTAINTY: u64 = 5_000;
+
+/// What a run is about, once it is known that it may take place.
+struct Run<'a> {
+    plan: &'a Plan,
+    clock: Clock,
+    dev: Option<&'a Dev>,
+    cluster: Cluster,
+    /// The rooms of each host.
+    shares: Vec<Range<u32>>,
+}
+
+/// Ctrl-C, and the request to end.
+struct Interrupts([Signal; 2]);
+
+impl Interrupts {
+    /// Does some work, unless one comes first.
+    async fn guard<T>(&mut self, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let [interrupt, terminate] = &mut self.0;
+        tokio::select! {
+            outcome = work => outcome,
+            _ = interrupt.recv() => bail!("interrupted"),
+            _ = terminate.recv() => bail!("interrupted"),
+        }
+    }
+}
+
+/// Runs the test; returns whether it passed. A run that breaks off is an error, after the results so far were given.
+pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
+    let usual = if args.count.is_some_and(|count| count > OFFICE_PEOPLE) { "million-users" } else { "office-day" };
+    let source = Source {
+        count: args.count,
+        sockets: args.sockets,
+        duration_us: args.duration.map(|duration| duration.0),
+        ..Source::find(args.scenario.as_deref().unwrap_or(usual))?
+    };
+    let plan = Plan::new(source.read()?, args.seed);
+    let shares = hosts::share_out(&plan)?;
+    // Better to learn now than after an hour that it can't be written.
+    if let Some(path) = &args.report {
+        let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
+        let can_be_made = folder.is_none_or(|folder| folder.is_dir()) && !path.is_dir();
+        ensure!(can_be_made, "can't write {}: --report takes a file in a directory that exists", path.display());
+    }
+
+    let mut interrupts = Interrupts([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
+    let dev = match args.dev {
+        true => Some(interrupts.guard(cluster::start_dev(&args, &plan.scenario)).await?),
+        false => None,
+    };
+    let outcome = async {
+        let cluster = Cluster::find(&args, dev.as_ref())?;
+        let run = Run { plan: &plan, clock: Clock::new(), dev: dev.as_ref(), cluster, shares };
+        run.perform(&args, source, &mut interrupts).await
+    };
+    let outcome = outcome.await;
+    if let Some(dev) = dev {
+        dev.stop().await;
+    }
+    outcome
+}
+
+impl Run<'_> {
+    async fn perform(&self, args: &UsersArgs, source: Source, interrupts: &mut Interrupts) -> Result<bool> {
+        let scenario = &self.plan.scenario;
+        hooks::check(scenario, &self.cluster, self.dev)?;
+        let office_routers = self.cluster.office_routers(scenario)?;
+        interrupts.guard(self.cluster.require_purpose(scenario)).await?;
+        let mut team = interrupts.guard(self.gather_team(args)).await?;
+
+        let setup = Setup {
+            about: self.about(&source, &team),
+            thresholds: scenario.thresholds.clone(),
+            servers: self.cluster.servers()?,
+            prometheus: args.prometheus,
+            quiet: args.quiet,
+        };
+        let job = Job {
+            source,
+            seed: args.seed,
+            run: u64::from_le_bytes(link::random()?),
+            epoch: self.clock.now(),
+            worker: 0,
+            workers: team.members.len() as u32,
+            access: self.cluster.access.clone(),
+            office_routers,
+        };
+        let monitor = Monitor::start(setup).await?;
+        for member in team.members.iter().filter(|member| member.offset.uncertainty > CLOCK_UNCERTAINTY) {
+            let (name, ms) = (&member.name, member.offset.uncertainty as f64 / 1e3);
+            monitor.warn(format!("The clock of {name} may be {ms:.1} ms off, and so may the times of deliveries."));
+        }
+        let outcome = interrupts.guard(steps::lead(self, &job, &mut team, &monitor)).await;
+        if let Err(error) = &outcome {
+            monitor.fail(format!("the run broke off, and was not checked to its end: {error:#}"));
+        }
+        let results = monitor.finish().await;
+        team.dismiss().await;
+        publish(&results, args)?;
+        outcome.map(|()| results.passed())
+    }
+
+    async fn gather_team(&self, args: &UsersArgs) -> Result<Team> {
+        let scenario = &self.plan.scenario;
+        let cores = std::thread::available_parallelism().map_or(1, |cores| cores.get() as u32);
+        let local = match (args.workers, args.remote_workers) {
+            (Some(0), None) => bail!("--workers 0 needs --remote-workers"),
+            (Some(workers), _) => workers,
+            (None, Some(_)) => 0,
+            (None, None) => capacity::workers(scenario, capacity::sockets_per_process(), cores),
+        };
+        let sockets_on_loopback = if self.cluster.is_on_loopback() { scenario.sockets() } else { 0 };
+        Team::gather(args, local, &capacity::loopback_sources(sockets_on_loopback), self.clock).await
+    }
+
+    fn about(&self, source: &Source, team: &Team) -> About {
+        let Plan { scenario, rooms, seed, .. } = self.plan;
+        let sizes = || (0..rooms.count()).map(|room| rooms.size(room));
+        let (largest, memberships) = (sizes().max().unwrap_or(0), sizes().map(u64::from).sum::<u64>());
+        let offsets = || team.members.iter().map(|member| member.offset);
+        let corrected = offsets().map(|offset| offset.behind.unsigned_abs()).max().unwrap_or(0) as f64 / 1e3;
+        let uncertainty = offsets().map(|offset| offset.uncertainty).max().unwrap_or(0) as f64 / 1e3;
+        let own = if self.dev.is_some() { ", started for this run on the same machine" } else { "" };
+        let facts = [
+            ("people", format!("{} on trunks and {} on WebSockets", scenario.count, scenario.sockets())),
+            ("rooms", format!("{}, the largest of {largest}; {memberships} memberships", rooms.count())),
+            ("duration", format!("{} s", scenario.duration.0 as f64 / SECOND as f64)),
+            ("routers", format!("{}{own}", self.cluster.access.routers.len())),
+            ("workers", team.members.len().to_string()),
+            ("workers' clocks", format!("corrected by up to {corrected:.2} ms, to within {uncertainty:.2} ms")),
+        ];
+        About {
+            scenario: source.name.clone(),
+            description: scenario.description.clone(),
+            definition: source.text.clone(),
+            seed: *seed,
+            facts: facts.map(|(name, fact)| (name.to_owned(), fact)).into(),
+        }
+    }
+}
+
+fn publish(results: &Results, args: &UsersArgs) -> Result<()> {
+    let written = args.report.as_ref().map(|path| {
+        std::fs::write(path, results.html()).with_context(|| format!("can't write the report {}", path.display()))
+    });
+    let text = if args.output == Output::Json { results.json() } else { results.summary() };
+    writeln!(std::io::stdout(), "{}", text.trim_end())?;
+    written.unwrap_or(Ok(()))
+}

@@ -1,0 +1,134 @@
+//! Leads the workers through the steps of a run, while their reports go to the monitor.
+
+use std::cell::RefCell;
+
+use anyhow::{Context, Result, bail};
+use tokio::sync::mpsc;
+
+use super::{Run, hooks, hosts::Hosts, team::Team};
+use crate::{
+    results::{MarkKind, Monitor, Recorder, Sessions},
+    users::{
+        checker::{Findings, Receipt},
+        clock::between,
+        protocol::{Job, Order, Report, Step, Tally},
+        scenario::PHASES,
+    },
+};
+
+/// Before the scenario begins, workers get so many microseconds to hear of it, and one more for every so many people
+/// whose timers they have to set.
+const HEAD_START_US: u64 = 50_000;
+const PEOPLE_PER_US: u32 = 3;
+
+/// What senders were told, by room.
+type Receipts = RefCell<Vec<Vec<Receipt>>>;
+
+pub(super) async fn lead(run: &Run<'_>, job: &Job, team: &mut Team, monitor: &Monitor) -> Result<()> {
+    let reports = team.employ(job).await?;
+    let receipts = RefCell::new(vec![Vec::new(); run.plan.rooms.count() as usize]);
+    let (tell_done, done) = mpsc::channel(team.members.len());
+    let mut steps = Steps { run, team, monitor, done };
+    tokio::select! {
+        outcome = listen(reports, monitor, &receipts, tell_done) => outcome,
+        outcome = steps.take_all(job, &receipts) => outcome,
+    }
+}
+
+/// Ends only when a worker is lost.
+async fn listen(
+    mut reports: mpsc::Receiver<(String, Result<Report>)>,
+    monitor: &Monitor,
+    receipts: &Receipts,
+    done: mpsc::Sender<Tally>,
+) -> Result<()> {
+    loop {
+        let (name, report) = reports.recv().await.context("all workers are lost")?;
+        match report.with_context(|| format!("{name} is lost"))? {
+            Report::Interval(interval) => monitor.add(&name, *interval),
+            Report::Receipts(more) => {
+                let mut by_room = receipts.borrow_mut();
+                for receipt in more {
+                    by_room.get_mut(receipt.room as usize).context("a receipt names no room")?.push(receipt);
+                }
+            }
+            Report::Done(tally) => done.send(tally).await?,
+            Report::Failed(why) => bail!("{name} gave up: {why}"),
+            Report::WhatTime | Report::Ready(_) => bail!("{name} begins anew"),
+        }
+    }
+}
+
+struct Steps<'a> {
+    run: &'a Run<'a>,
+    team: &'a mut Team,
+    monitor: &'a Monitor,
+    done: mpsc::Receiver<Tally>,
+}
+
+impl Steps<'_> {
+    async fn take_all(&mut self, job: &Job, receipts: &Receipts) -> Result<()> {
+        let (&Run { plan, clock, dev, ref cluster, ref shares }, monitor) = (self.run, self.monitor);
+        let [rooms, join, follow, play, check] = PHASES;
+        monitor.phase(rooms, false);
+        let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run).await?;
+        self.team.tell_rooms(&hosts.rooms).await?;
+
+        monitor.phase(join, false);
+        self.take(Step::Join).await?;
+
+        monitor.phase(follow, false);
+        hosts.read_heads().await?;
+        self.team.tell_rooms(&hosts.rooms).await?;
+        self.take(Step::Follow).await?;
+
+        monitor.phase(play, true);
+        let start = clock.now() + HEAD_START_US + u64::from(plan.scenario.people() / PEOPLE_PER_US);
+        monitor.expect_end_in(between(clock.now(), start + plan.scenario.duration.0));
+        let hooks = hooks::play(&plan.scenario, clock.instant(start), cluster, dev, monitor);
+        let unanswered = tokio::join!(self.take(Step::Run(start)), hooks).0?.unanswered;
+        if unanswered > 0 {
+            monitor.fail(format!("{unanswered} requests never got an answer"));
+        }
+        // The last deliveries may be the slowest, so they belong to the phase that counts.
+        let (receipts, mut acked) = (receipts.take(), hosts.rooms.clone());
+        for (room, receipts) in acked.iter_mut().zip(&receipts) {
+            room.head = receipts.iter().filter_map(|receipt| receipt.seq).map(u64::from).fold(room.head, u64::max);
+        }
+        self.team.tell_rooms(&acked).await?;
+        self.take(Step::CatchUp).await?;
+
+        monitor.phase(check, false);
+        let (stored, findings): (Vec<_>, Vec<_>) = hosts.read_back(&receipts).await?.into_iter().unzip();
+        report_findings(findings, monitor);
+        self.team.tell_rooms(&stored).await?;
+        let probes = self.take(Step::Check).await?.refused_probes;
+        let messages = receipts.iter().flatten().filter(|receipt| receipt.seq.is_some()).count();
+        let probes =
+            if probes > 0 { format!("; {probes} tries to read others' rooms were refused") } else { String::new() };
+        monitor.mark(MarkKind::Note, format!("{messages} acked messages were checked{probes}"));
+        Ok(())
+    }
+
+    /// Returns when every worker has done it, with what they have counted so far.
+    async fn take(&mut self, step: Step) -> Result<Tally> {
+        self.team.order(Order::Step(step)).await?;
+        let mut sum = Tally::default();
+        for _ in &self.team.members {
+            let tally = self.done.recv().await.context("all workers are lost")?;
+            sum.refused_probes += tally.refused_probes;
+            sum.unanswered += tally.unanswered;
+        }
+        Ok(sum)
+    }
+}
+
+fn report_findings(findings: Vec<Findings>, monitor: &Monitor) {
+    if findings.iter().any(|room| !room.is_empty()) {
+        let mut recorder = Recorder::new();
+        for (kind, (count, example)) in findings.into_iter().flatten() {
+            recorder.violation(kind, count, || example);
+        }
+        monitor.add("controller", recorder.take(Sessions::default()));
+    }
+}

@@ -1,0 +1,175 @@
+//! The workers, as the controller sees them: it starts or awaits them, gives orders, and hears their reports.
+
+use std::{
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    process::Stdio,
+    time::Duration,
+};
+
+use anyhow::{Context, Result, bail};
+use tokio::{
+    net::{TcpListener, TcpStream},
+    process::Command,
+    sync::mpsc,
+    task::JoinSet,
+    time::{Instant, sleep_until, timeout},
+};
+
+use crate::users::{
+    args::{SECRET_VARIABLE, UsersArgs},
+    checker::RoomState,
+    clock::{Clock, Offset},
+    link::{self, Receiver, Secret, Sender, Side},
+    protocol::{Job, LIST_ITEMS, Order, Report},
+};
+
+/// How long all workers may take to come.
+const GATHERING: Duration = Duration::from_secs(600);
+/// Connections that have yet to prove that they are workers.
+const HANDSHAKES: usize = 64;
+/// A worker reports every second; one that is silent for this long is lost.
+const SILENCE: Duration = Duration::from_secs(120);
+/// How long workers get to end by themselves.
+const EXIT: Duration = Duration::from_secs(10);
+
+pub(super) struct Member {
+    pub(super) name: String,
+    pub(super) offset: Offset,
+    sender: Sender,
+    receiver: Option<Receiver>,
+}
+
+/// Dropping it ends the workers: those on this machine are killed, and the others lose their connection.
+pub(super) struct Team {
+    pub(super) members: Vec<Member>,
+    /// Each waits for a process on this machine.
+    processes: JoinSet<std::io::Result<std::process::Output>>,
+    listeners: JoinSet<()>,
+}
+
+impl Team {
+    /// Starts so many workers, whose sockets come from `sources`, and waits for them and for the remote ones.
+    pub(super) async fn gather(args: &UsersArgs, local: u32, sources: &[IpAddr], clock: Clock) -> Result<Self> {
+        let secret = args.secret.clone().map_or_else(Secret::random, Ok)?;
+        let address = args.listen.unwrap_or((Ipv4Addr::LOCALHOST, 0).into());
+        let listener = TcpListener::bind(address).await.with_context(|| format!("can't listen on {address}"))?;
+        let mut team = Self { members: Vec::new(), processes: JoinSet::new(), listeners: JoinSet::new() };
+        for _ in 0..local {
+            team.start_worker(listener.local_addr()?, &secret, sources)?;
+        }
+        if let Some(remote) = args.remote_workers {
+            eprintln!("hansard: waiting for {remote} of `hansard load worker --controller {}`", listener.local_addr()?);
+        }
+        let (count, deadline) = ((local + args.remote_workers.unwrap_or(0)) as usize, Instant::now() + GATHERING);
+        let mut handshakes = JoinSet::new();
+        while team.members.len() < count {
+            tokio::select! {
+                accepted = listener.accept(), if handshakes.len() < HANDSHAKES => {
+                    let ((stream, from), secret) = (accepted?, secret.clone());
+                    handshakes.spawn(async move { (from, greet(stream, &secret, clock).await) });
+                }
+                Some(greeted) = handshakes.join_next() => match greeted? {
+                    (from, Ok((offset, sender, receiver))) => {
+                        let machine = if from.ip().is_loopback() { String::new() } else { format!(" at {}", from.ip()) };
+                        let name = format!("worker{}{machine}", team.members.len() + 1);
+                        team.members.push(Member { name, offset, sender, receiver: Some(receiver) });
+                    }
+                    (from, Err(error)) => eprintln!("hansard: {from} is not taken as a worker: {error:#}"),
+                },
+                Some(ended) = team.processes.join_next() => {
+                    let output = ended??;
+                    bail!("a worker ended ({}): {}", output.status, String::from_utf8_lossy(&output.stderr).trim());
+                }
+                () = sleep_until(deadline) => bail!("only {} of {count} workers came in {GATHERING:?}", team.members.len()),
+            }
+        }
+        Ok(team)
+    }
+
+    fn start_worker(&mut self, mut controller: SocketAddr, secret: &Secret, sources: &[IpAddr]) -> Result<()> {
+        if controller.ip().is_unspecified() {
+            controller.set_ip(if controller.is_ipv4() {
+                Ipv4Addr::LOCALHOST.into()
+            } else {
+                Ipv6Addr::LOCALHOST.into()
+            });
+        }
+        let child = Command::new(std::env::current_exe()?)
+            .args(["load", "worker", "--controller", &controller.to_string()])
+            .args(sources.iter().map(|source| format!("--source={source}")))
+            .env(SECRET_VARIABLE, &secret.0)
+            .stdin(Stdio::null())
+            .stdout(Stdio::null())
+            .stderr(Stdio::piped())
+            // Ctrl-C is for the controller alone.
+            .process_group(0)
+            .kill_on_drop(true)
+            .spawn()
+            .context("can't start a worker")?;
+        self.processes.spawn(child.wait_with_output());
+        Ok(())
+    }
+
+    /// Gives each worker its share of the job. Their reports come out of the channel, with their names.
+    pub(super) async fn employ(&mut self, job: &Job) -> Result<mpsc::Receiver<(String, Result<Report>)>> {
+        let (forward, reports) = mpsc::channel(self.members.len());
+        for (worker, member) in (0..).zip(&mut self.members) {
+            member.send(&Order::Job(Box::new(Job { worker, ..job.clone() }))).await?;
+            let (name, forward) = (member.name.clone(), forward.clone());
+            let mut receiver = member.receiver.take().context("it has a job")?;
+            self.listeners.spawn(async move {
+                loop {
+                    let report = timeout(SILENCE, receiver.receive()).await.context("it has fallen silent").flatten();
+                    let is_last = report.is_err();
+                    if forward.send((name.clone(), report)).await.is_err() || is_last {
+                        return;
+                    }
+                }
+            });
+        }
+        Ok(reports)
+    }
+
+    pub(super) async fn order(&mut self, order: Order) -> Result<()> {
+        for member in &mut self.members {
+            member.send(&order).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn tell_rooms(&mut self, rooms: &[RoomState]) -> Result<()> {
+        for (first, states) in (0..).step_by(LIST_ITEMS).zip(rooms.chunks(LIST_ITEMS)) {
+            self.order(Order::Rooms { first, states: states.to_vec() }).await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the workers go. Whatever goes wrong now, dropping the team ends them.
+    pub(super) async fn dismiss(mut self) {
+        let leave = async {
+            for member in &mut self.members {
+                let _ = member.send(&Order::Exit).await;
+            }
+            while self.processes.join_next().await.is_some() {}
+        };
+        let _ = timeout(EXIT, leave).await;
+    }
+}
+
+impl Member {
+    async fn send(&mut self, order: &Order) -> Result<()> {
+        self.sender.send(order).await.with_context(|| format!("{} is lost", self.name))
+    }
+}
+
+/// Tells a worker the time until it is ready.
+async fn greet(stream: TcpStream, secret: &Secret, clock: Clock) -> Result<(Offset, Sender, Receiver)> {
+    let (mut sender, mut receiver) = link::establish(stream, secret, Side::Controller).await?;
+    loop {
+        match timeout(SILENCE, receiver.receive()).await?? {
+            Report::WhatTime => sender.send(&Order::Time(clock.now())).await?,
+            Report::Ready(offset) => return Ok((offset, sender, receiver)),
+            _ => bail!("it reports before it has a job"),
+        }
+    }
+}

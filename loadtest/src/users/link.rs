@@ -1,0 +1,174 @@
+//! The connection between the controller and a worker.
+//!
+//! Each side sends a greeting with 32 random bytes. From those and the shared secret both derive a key for each
+//! direction. Then come frames: a length, and JSON that is sealed with AES-256-GCM and numbered by its nonce. Only who
+//! has the secret can make or read one, which matters because a job holds the issuer's key.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result, anyhow, ensure};
+use aws_lc_rs::{
+    aead::{AES_256_GCM, Aad, LessSafeKey, Nonce},
+    hkdf::{HKDF_SHA256, Salt},
+};
+use serde::{Serialize, de::DeserializeOwned};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{
+        TcpStream,
+        tcp::{OwnedReadHalf, OwnedWriteHalf},
+    },
+};
+
+/// Begins a greeting.
+const MAGIC: &[u8] = b"hansard-load/1\n";
+/// Bytes of a frame: ten times a full list of rooms or receipts.
+const FRAME_BYTES: usize = 8 << 20;
+/// Bytes of the first frame, which proves that the other side has the secret.
+const PROOF_BYTES: usize = 256;
+/// How long the greetings and proofs may take.
+const HANDSHAKE: Duration = Duration::from_secs(30);
+/// Bytes of the shortest secret. Whoever overhears a handshake can try guesses without limit.
+const SECRET_BYTES: usize = 16;
+
+/// What the controller and its workers share.
+#[derive(Clone)]
+pub struct Secret(pub(super) String);
+
+impl Secret {
+    pub(super) fn random() -> Result<Self> {
+        Ok(Self(random::<32>()?.map(|byte| format!("{byte:02x}")).concat()))
+    }
+}
+
+impl std::str::FromStr for Secret {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let secret = (text.len() >= SECRET_BYTES).then(|| Self(text.to_owned()));
+        secret.ok_or_else(|| format!("it needs {SECRET_BYTES} characters or more, such as of `openssl rand -hex 16`"))
+    }
+}
+
+impl std::fmt::Debug for Secret {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str("Secret(hidden)")
+    }
+}
+
+pub(super) fn random<const N: usize>() -> Result<[u8; N]> {
+    let mut bytes = [0; N];
+    aws_lc_rs::rand::fill(&mut bytes).map_err(|_| anyhow!("the system gives no random numbers"))?;
+    Ok(bytes)
+}
+
+#[derive(Clone, Copy)]
+pub(super) enum Side {
+    Controller,
+    Worker,
+}
+
+/// The key of one direction, and how many frames it has sealed.
+struct Cipher {
+    key: LessSafeKey,
+    frames: u64,
+}
+
+impl Cipher {
+    fn new(secret: &Secret, sender: Side, from: &[u8], to: &[u8]) -> Result<Self> {
+        let keys = Salt::new(HKDF_SHA256, &[from, to].concat()).extract(secret.0.as_bytes());
+        let label = [MAGIC, &[sender as u8]];
+        let key = keys.expand(&label, &AES_256_GCM).map_err(|_| anyhow!("can't derive a key"))?;
+        Ok(Self { key: LessSafeKey::new(key.into()), frames: 0 })
+    }
+
+    fn next_nonce(&mut self) -> Nonce {
+        self.frames += 1;
+        let mut nonce = [0; 12];
+        nonce[4..].copy_from_slice(&self.frames.to_be_bytes());
+        Nonce::assume_unique_for_key(nonce)
+    }
+}
+
+pub(super) struct Sender(OwnedWriteHalf, Cipher);
+
+pub(super) struct Receiver(OwnedReadHalf, Cipher);
+
+/// Greets the other side, and makes sure that it has the secret and the same version.
+pub(super) async fn establish(stream: TcpStream, secret: &Secret, side: Side) -> Result<(Sender, Receiver)> {
+    let handshake = async {
+        stream.set_nodelay(true)?;
+        let (mut reading, mut writing) = stream.into_split();
+        let ours = [MAGIC, &random::<32>()?].concat();
+        let mut theirs = vec![0; ours.len()];
+        writing.write_all(&ours).await?;
+        reading.read_exact(&mut theirs).await.context("the other side does not greet")?;
+        ensure!(theirs.starts_with(MAGIC), "the other side is no `hansard load`");
+        let other = match side {
+            Side::Controller => Side::Worker,
+            Side::Worker => Side::Controller,
+        };
+        let mut sender = Sender(writing, Cipher::new(secret, side, &ours, &theirs)?);
+        let mut receiver = Receiver(reading, Cipher::new(secret, other, &theirs, &ours)?);
+        let version = env!("CARGO_PKG_VERSION");
+        sender.send(&version).await?;
+        let other: String = receiver.receive_at_most(PROOF_BYTES).await?;
+        ensure!(other == version, "the other side has version {other}, and this one {version}; use the same program");
+        Ok((sender, receiver))
+    };
+    tokio::time::timeout(HANDSHAKE, handshake).await.context("the other side does not answer")?
+}
+
+impl Sender {
+    pub(super) async fn send(&mut self, message: &impl Serialize) -> Result<()> {
+        let (mut body, nonce) = (serde_json::to_vec(message)?, self.1.next_nonce());
+        let sealed = self.1.key.seal_in_place_append_tag(nonce, Aad::empty(), &mut body);
+        ensure!(sealed.is_ok() && body.len() <= FRAME_BYTES, "a frame of {} bytes is too large", body.len());
+        Ok(self.0.write_all(&[&(body.len() as u32).to_be_bytes()[..], &body].concat()).await?)
+    }
+}
+
+impl Receiver {
+    /// The next message. If the future is dropped, the link is of no more use.
+    pub(super) async fn receive<T: DeserializeOwned>(&mut self) -> Result<T> {
+        self.receive_at_most(FRAME_BYTES).await
+    }
+
+    async fn receive_at_most<T: DeserializeOwned>(&mut self, most: usize) -> Result<T> {
+        let length = self.0.read_u32().await.context("the connection has ended")? as usize;
+        ensure!(length <= most, "a frame of {length} bytes is too large");
+        let (mut body, nonce) = (vec![0; length], self.1.next_nonce());
+        self.0.read_exact(&mut body).await.context("the connection has ended")?;
+        let opened = self.1.key.open_in_place(nonce, Aad::empty(), &mut body);
+        let json = opened.map_err(|_| anyhow!("the other side has another secret"))?;
+        serde_json::from_slice(json).context("the other side is another build; use the same program")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    async fn pair(secrets: [&str; 2]) -> [Result<(Sender, Receiver)>; 2] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let worker = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let controller = listener.accept().await.unwrap().0;
+        let [one, other] = secrets.map(|secret| Secret(secret.into()));
+        tokio::join!(establish(controller, &one, Side::Controller), establish(worker, &other, Side::Worker)).into()
+    }
+
+    #[tokio::test]
+    async fn carries_bounded_frames_between_those_who_share_the_secret() {
+        let [(mut sender, _), (_, mut receiver)] = pair(["same", "same"]).await.map(Result::unwrap);
+        sender.send(&[1, 2]).await.unwrap();
+        assert_eq!(receiver.receive::<Vec<u8>>().await.unwrap(), [1, 2]);
+        sender.0.write_u32(u32::MAX).await.unwrap();
+        assert!(receiver.receive::<u8>().await.unwrap_err().to_string().contains("too large"));
+        for side in pair(["one", "other"]).await {
+            assert_eq!(side.err().unwrap().to_string(), "the other side has another secret");
+        }
+        assert!("short".parse::<Secret>().is_err());
+    }
+}

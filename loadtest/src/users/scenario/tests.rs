@@ -1,0 +1,52 @@
+use super::*;
+use crate::users::plan::Plan;
+
+const SMALL: &str = "count = 100\nduration = \"10s\"\n[[rooms]]\n";
+
+fn refusal(text: &str) -> String {
+    let source = Source { name: "mine".into(), text: text.into(), ..Source::default() };
+    format!("{:#}", source.read().unwrap_err())
+}
+
+#[test]
+fn ready_scenarios_can_be_planned_at_any_size_and_length() {
+    for (name, _) in READY {
+        let source = Source::find(name).unwrap();
+        source.read().unwrap();
+        for count in [1, 300] {
+            let scenario = Source { count: Some(count), duration_us: Some(SECOND), ..source.clone() }.read().unwrap();
+            assert_eq!((scenario.count, scenario.sockets()), (count, count / 10));
+            assert!(Plan::new(scenario, 1).rooms.count() > 0, "{name}");
+        }
+    }
+}
+
+#[test]
+fn the_example_of_the_reference_is_a_scenario() {
+    let page = include_str!("../../../../docs/load-scenarios.md");
+    let text = page.split("```toml\n").nth(1).and_then(|rest| rest.split("```").next()).unwrap();
+    Source { text: text.into(), ..Source::default() }.read().unwrap();
+}
+
+#[test]
+fn says_what_is_wrong() {
+    for (addition, expected) in [
+        ("larges = 5", "unknown field `larges`, expected one of"),
+        ("larges = 5", "line 4"),
+        ("largest = 3", "rooms room: smallest (5) is above largest (3)"),
+        ("share = 25", "write a quarter as 0.25"),
+        ("speak_every = \"0%\"", "speak_every must be at least 1ms"),
+        ("[[habits]]\nthink = \"soon\"", "write it like 250ms"),
+        ("[[habits]]\nactions = { probe = 1 }", "a probe needs [[rooms]] with private = true"),
+        ("[[habits]]\nshare = nan", "is not from 0"),
+        ("[[storms]]\nat = \"11s\"\nshare = 1", "11s is after the run's end"),
+        ("[[storms]]\nat = \"1s\"\nshare = 1\noffice = \"rome\"", "no office is called rome"),
+        ("[[hooks]]\nat = \"50%\"", "exactly one of run, kill and restart"),
+        ("[day]\nbegins = \"25:00\"", "no time of day"),
+    ] {
+        let refusal = refusal(&format!("{SMALL}{addition}"));
+        assert!(refusal.contains(expected), "{refusal}");
+    }
+    assert!(Source::find("office").unwrap_err().to_string().contains("there are office-day, "));
+    assert!(Source::find("absent.toml").unwrap_err().to_string().contains("can't read the scenario absent.toml"));
+}

@@ -1,0 +1,129 @@
+//! Spans of time, moments and shares, as scenario files write them.
+
+use std::{str::FromStr, time::Duration};
+
+use serde::Deserialize;
+
+/// Microseconds in a second.
+pub(crate) const SECOND: u64 = 1_000_000;
+/// Microseconds in an hour.
+const HOUR: u64 = 3_600 * SECOND;
+/// The longest span: a week's soak test.
+const LONGEST: u64 = 7 * 24 * HOUR;
+
+/// A span of time above 0, in microseconds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(try_from = "String")]
+pub struct Span(pub(crate) u64);
+
+impl Span {
+    pub(crate) fn duration(self) -> Duration {
+        Duration::from_micros(self.0)
+    }
+
+    pub(crate) fn hours(self) -> f64 {
+        self.0 as f64 / HOUR as f64
+    }
+}
+
+fn microseconds(text: &str) -> Option<u64> {
+    let (number, unit) = text.split_at(text.find(|letter: char| letter.is_ascii_alphabetic())?);
+    let (_, unit) =
+        [("ms", 1_000), ("s", SECOND), ("m", 60 * SECOND), ("h", HOUR)].into_iter().find(|u| u.0 == unit)?;
+    let span = number.trim().parse::<f64>().ok()? * unit as f64;
+    (0.0..=LONGEST as f64).contains(&span).then_some(span as u64)
+}
+
+impl FromStr for Span {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let span = microseconds(text).filter(|span| *span >= 1_000).map(Self);
+        span.ok_or_else(|| {
+            format!("{text:?} is no span of time from 1ms to 168h; write it like 250ms, 90s, 1.5m or 8h")
+        })
+    }
+}
+
+impl TryFrom<String> for Span {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+/// A moment of the run. One that is given in percent moves with `--duration`.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) enum Moment {
+    Microseconds(u64),
+    Percent(f64),
+}
+
+impl Moment {
+    /// Microseconds since the beginning of a run that lasts so long.
+    pub(crate) fn within(self, duration: Span) -> u64 {
+        match self {
+            Self::Microseconds(at) => at,
+            Self::Percent(percent) => (duration.0 as f64 * percent / 100.0) as u64,
+        }
+    }
+}
+
+impl TryFrom<String> for Moment {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let moment = match text.strip_suffix('%') {
+            Some(number) => number.trim().parse().ok().filter(|n| (0.0..=100.0).contains(n)).map(Self::Percent),
+            None => microseconds(&text).map(Self::Microseconds),
+        };
+        moment.ok_or_else(|| format!("{text:?} is no moment of the run; write it like 30s, 2m or 40%"))
+    }
+}
+
+/// A time of day, in hours.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
+#[serde(try_from = "String")]
+pub(crate) struct TimeOfDay(pub(crate) f64);
+
+impl TryFrom<String> for TimeOfDay {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        let read = text.split_once(':').and_then(|(hour, minute)| Some((hour.parse().ok()?, minute.parse().ok()?)));
+        match read {
+            Some((hour @ 0..24_u8, minute @ 0..60_u8)) => Ok(Self(f64::from(hour) + f64::from(minute) / 60.0)),
+            _ => Err(format!("{text:?} is no time of day; write it like 09:00 or 17:30")),
+        }
+    }
+}
+
+/// A part of a whole, from 0 to 1.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
+#[serde(try_from = "f64")]
+pub(crate) struct Fraction(pub(crate) f64);
+
+impl TryFrom<f64> for Fraction {
+    type Error = String;
+
+    fn try_from(number: f64) -> Result<Self, String> {
+        let fraction = (0.0..=1.0).contains(&number).then_some(Self(number));
+        fraction.ok_or_else(|| format!("{number} is not from 0 to 1; write a quarter as 0.25"))
+    }
+}
+
+/// A number that counts in proportion to others.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize)]
+#[serde(try_from = "f64")]
+pub(crate) struct Weight(pub(crate) f64);
+
+impl TryFrom<f64> for Weight {
+    type Error = String;
+
+    fn try_from(number: f64) -> Result<Self, String> {
+        let weight = (0.0..=1e9).contains(&number).then_some(Self(number));
+        weight.ok_or_else(|| format!("{number} is not from 0 to 1,000,000,000"))
+    }
+}

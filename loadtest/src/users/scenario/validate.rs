@@ -1,0 +1,108 @@
+//! Refuses scenarios whose values are well-formed but make no sense, or have no bounds.
+
+use anyhow::{Context, Result, ensure};
+
+use super::{Day, Habit, Moment, PHASES, RoomGroup, SECOND, Scenario, Span};
+use crate::users::{plan::ROOM_MEMBERS, text};
+
+/// People of a run.
+const PEOPLE: u32 = 50_000_000;
+/// Rooms of one person: as many as a hello resumes.
+const ROOMS_PER_PERSON: u32 = 1_000;
+/// Memberships of a run, which are numbered in 32 bits.
+const MEMBERSHIPS: u64 = 1_000_000_000;
+/// Offices, habits, kinds of rooms, ramps, storms and hooks, each.
+const LIST_ITEMS: usize = 250;
+/// Bytes of a message's text, as the product bounds them.
+const TEXT_BYTES: u32 = 16_384;
+/// Bytes of a file, which is made in memory.
+const FILE_BYTES: u32 = 16 << 20;
+
+pub(super) fn check(scenario: &Scenario) -> Result<()> {
+    let Scenario { offices, habits, rooms, ramps, storms, hooks, pace, duration, .. } = scenario;
+    ensure!((1..=PEOPLE).contains(&scenario.people()), "count and sockets must add up to between 1 and {PEOPLE}");
+    ensure!(duration.0 >= SECOND, "duration must be at least 1s");
+    ensure!(pace.setup > 0 && pace.sign_ins > 0, "[pace]: setup and sign_ins must be at least 1");
+    let lists = [offices.len(), habits.len(), rooms.len(), ramps.len(), storms.len(), hooks.len()];
+    ensure!(lists.iter().all(|items| *items <= LIST_ITEMS), "no list may have more than {LIST_ITEMS} tables");
+
+    ensure!(offices.iter().any(|office| office.share.0 > 0.0), "[[offices]]: give one a share above 0");
+    for office in offices {
+        let name = &office.name;
+        ensure!((-14.0..=14.0).contains(&office.utc_offset), "office {name}: utc_offset is in hours, from -14 to 14");
+    }
+    scenario.day.as_ref().map(check_day).transpose().context("[day]")?;
+
+    ensure!(!rooms.is_empty(), "add a table [[rooms]]");
+    for group in rooms {
+        check_rooms(group, *duration).with_context(|| format!("rooms {}", group.name))?;
+    }
+    let per_person: u32 = rooms.iter().map(|group| u32::from(group.per_person)).sum();
+    ensure!(per_person <= ROOMS_PER_PERSON, "[[rooms]]: per_person adds up to more than {ROOMS_PER_PERSON}");
+    let memberships = u64::from(per_person) * u64::from(scenario.people());
+    ensure!(memberships <= MEMBERSHIPS, "people times rooms per person is more than {MEMBERSHIPS}");
+
+    ensure!(habits.iter().any(|habit| habit.share.0 > 0.0), "[[habits]]: give one a share above 0");
+    for habit in habits {
+        check_habit(habit).with_context(|| format!("habit {}", habit.name))?;
+    }
+    let has_private = rooms.iter().any(|group| group.private);
+    ensure!(has_private || !scenario.has(|actions| actions.probe), "a probe needs [[rooms]] with private = true");
+
+    let within = |table: &str, at: Moment| {
+        let (at, end) = (at.within(*duration), duration.0);
+        let seconds = at as f64 / SECOND as f64;
+        ensure!(
+            at <= end,
+            "[[{table}]]: {seconds}s is after the run's end; a moment like \"40%\" moves with --duration"
+        );
+        Ok(())
+    };
+    for ramp in ramps {
+        within("ramps", ramp.at)?;
+        ensure!(ramp.online.is_some() || ramp.activity.is_some(), "[[ramps]]: say online, activity, or both");
+        ensure!(ramp.activity.is_none_or(|activity| activity.0 <= 1_000.0), "[[ramps]]: activity is at most 1000");
+    }
+    ensure!(ramps.is_sorted_by_key(|ramp| ramp.at.within(*duration)), "[[ramps]]: put them in the order of time");
+    for storm in storms {
+        within("storms", storm.at)?;
+        if let Some(name) = &storm.office {
+            ensure!(offices.iter().any(|office| office.name == *name), "[[storms]]: no office is called {name}");
+        }
+    }
+    for hook in hooks {
+        within("hooks", hook.at)?;
+        let commands = [&hook.run, &hook.kill, &hook.restart].into_iter().flatten().count();
+        ensure!(commands == 1, "[[hooks]]: say exactly one of run, kill and restart in each");
+    }
+    for phase in scenario.thresholds.iter().filter_map(|threshold| threshold.phase()) {
+        ensure!(PHASES.contains(&phase), "thresholds: no phase is called {phase}; there are {}", PHASES.join(", "));
+    }
+    Ok(())
+}
+
+fn check_day(day: &Day) -> Result<()> {
+    let hours = (day.work[1].0 - day.work[0].0).rem_euclid(24.0);
+    ensure!(hours > 0.0, "work must begin and end at different times");
+    let spread = day.spread.map_or(0.0, |spread| spread.hours());
+    ensure!(2.0 * spread < hours.min(24.0 - hours), "spread must be less than half of the working and the free hours");
+    Ok(())
+}
+
+fn check_rooms(group: &RoomGroup, duration: Span) -> Result<()> {
+    ensure!(group.speak_every.is_none_or(|every| every.within(duration) >= 1_000), "speak_every must be at least 1ms");
+    ensure!((1..=64).contains(&group.name.len()), "a name has 1 to 64 bytes");
+    ensure!(group.per_person > 0, "per_person must be at least 1");
+    ensure!(group.smallest >= 2, "smallest must be at least 2");
+    ensure!(group.smallest <= group.largest, "smallest ({}) is above largest ({})", group.smallest, group.largest);
+    ensure!(group.largest <= ROOM_MEMBERS, "a room holds at most {ROOM_MEMBERS} people beside its owner");
+    Ok(())
+}
+
+fn check_habit(habit: &Habit) -> Result<()> {
+    let ([shortest, longest], least) = (habit.text_bytes, text::SHORTEST);
+    let fits = least <= shortest && shortest <= longest && longest <= TEXT_BYTES;
+    ensure!(fits, "text_bytes is [shortest, longest], both from {least} to {TEXT_BYTES}");
+    ensure!((1..=FILE_BYTES).contains(&habit.file_bytes), "file_bytes must be from 1 to {FILE_BYTES}");
+    Ok(())
+}

@@ -1,0 +1,56 @@
+//! The texts of simulated people. A text says whose it is, and the rest of it follows from that and the seed.
+
+use std::fmt::Write;
+
+use super::{
+    dice::{Dice, Draw},
+    plan::Plan,
+};
+
+/// Bytes of the stamp with which a text begins.
+const STAMP: usize = 26;
+/// Bytes of the shortest text: the stamp and a word.
+pub(super) const SHORTEST: u32 = 40;
+/// How many different words people know.
+const VOCABULARY: f64 = 50_000.0;
+
+/// Which message a text is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Stamp {
+    pub(super) person: u32,
+    /// Its number among the person's requests.
+    pub(super) number: u32,
+    /// When it should have been sent, in microseconds since the run began.
+    pub(super) intended: u64,
+}
+
+impl Stamp {
+    pub(super) fn read(text: &str) -> Option<Self> {
+        let field = |from: usize, to: usize| u64::from_str_radix(text.get(from..to)?, 16).ok();
+        Some(Self { person: field(0, 8)? as u32, number: field(8, 16)? as u32, intended: field(16, STAMP)? })
+    }
+
+    pub(super) fn text(self, plan: &Plan) -> String {
+        let Self { person, number, intended } = self;
+        let mut dice = plan.dice(Draw::Text, person, intended);
+        let [shortest, longest] = plan.habit(person).text_bytes.map(u64::from);
+        let bytes = (shortest + dice.below(longest - shortest + 1)) as usize;
+        let mut text = String::with_capacity(bytes + 12);
+        write!(text, "{person:08x}{number:08x}{intended:010x}").expect("a String takes all");
+        while text.len() < bytes {
+            text.push(' ');
+            push_word(&mut text, &mut dice);
+        }
+        text.truncate(bytes - 1);
+        text.push('.');
+        text
+    }
+}
+
+/// Adds a word. As in a real language, a few are very common and most are rare.
+pub(super) fn push_word(text: &mut String, dice: &mut Dice) {
+    let mut letters = Dice::new(0, Draw::Vocabulary, VOCABULARY.powf(dice.unit()) as u32, 0);
+    for _ in 0..3 + letters.below(7) {
+        text.push(char::from(b'a' + letters.below(26) as u8));
+    }
+}

@@ -1,0 +1,174 @@
+//! What the routers say: checked, timed, and acted on.
+
+use std::{num::NonZeroU64, time::Duration};
+
+use anyhow::{Result, bail};
+use hansard_client::{
+    Message,
+    v1::{ListHistoryResponse, Refusal, SearchMessagesResponse, connect_response::Frame, reply::Outcome},
+    wire::{self, Event, EventView, Status, View},
+};
+
+use super::{
+    carriers::News,
+    crowd::{Crowd, Timer},
+    requests::{Kind, Request},
+    sessions::RETRY,
+};
+use crate::{
+    results::Operation,
+    users::{
+        checker::{MESSAGE, Receipt},
+        clock::between,
+        plan::subject,
+        text::Stamp,
+    },
+};
+
+/// gRPC's code for a token that is no longer good: the request goes again, on the next session.
+const UNAUTHENTICATED: i32 = 16;
+
+impl Crowd {
+    pub(super) fn on_news(&mut self, carrier: u16, news: News) -> Result<()> {
+        match news {
+            News::Up(sessions) => self.carriers[usize::from(carrier)] = Some(sessions),
+            News::Down(why) => (self.carriers[usize::from(carrier)], self.trouble) = (None, why),
+            News::Events(events) => {
+                let now = self.clock.now();
+                for (person, event) in events {
+                    match event {
+                        Event::Frame(frame) => self.on_frame(person, &frame, now)?,
+                        Event::Closed(status) => self.on_closed(person, status, now),
+                    }
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn on_frame(&mut self, person: u32, frame: &wire::Frame, now: u64) -> Result<()> {
+        match frame.view() {
+            View::Event(event) => self.on_event(person, &event, now),
+            View::Ack(ack) => self.on_success(person, ack.request as u32, ack.seq, &[], now)?,
+            View::Other => match frame.decode()? {
+                Some(Frame::Welcome(_)) => self.on_welcome(person, now),
+                Some(Frame::Followed(followed)) => {
+                    if let Some(follow) = self.follows.permit(person, &followed.room, "a follow", &mut self.recorder) {
+                        self.on_followed(person, follow, now);
+                    }
+                }
+                Some(Frame::Unfollowed(ended)) => {
+                    if let Some(follow) = self.follows.find(person, &ended.room) {
+                        self.on_unfollowed(person, follow, &ended.status.unwrap_or_default(), now);
+                    }
+                }
+                Some(Frame::Gap(gap)) => self.follows.on_gap(person, &gap, &mut self.recorder),
+                Some(Frame::Typing(typing)) => {
+                    self.follows.permit(person, &typing.room, "the typing", &mut self.recorder);
+                }
+                Some(Frame::Refusal(refusal)) => self.on_refusal(person, refusal, now)?,
+                Some(Frame::Reply(reply)) => match reply.outcome {
+                    Some(Outcome::Body(body)) => self.on_success(person, reply.id as u32, 0, &body.value, now)?,
+                    Some(Outcome::Status(status)) => self.on_failure(person, reply.id as u32, &status, now)?,
+                    None => {}
+                },
+                Some(Frame::Reconnect(reconnect)) => {
+                    let after = reconnect.after.and_then(|after| Duration::try_from(after).ok()).unwrap_or_default();
+                    self.person_mut(person).reconnect_after_ms = Some(after.as_millis() as u32);
+                }
+                _ => {}
+            },
+        }
+        Ok(())
+    }
+
+    fn on_event(&mut self, person: u32, event: &EventView, now: u64) {
+        let Some(follow) = self.follows.on_event(person, event, &mut self.recorder) else { return };
+        let Some(stamp) = Stamp::read(event.text).filter(|_| event.kind == MESSAGE) else { return };
+        let (reader, intended) = (self.person(person), self.start + stamp.intended);
+        if intended >= reader.wanted_since && !reader.is_slow {
+            let since_commit = between(event.time_us as u64, now);
+            self.recorder.record(Operation::Delivery, between(intended, now), since_commit);
+            self.recorder.record(Operation::Fanout, since_commit, since_commit);
+        }
+        self.on_read(person, follow, intended, now);
+    }
+
+    fn on_success(&mut self, person: u32, number: u32, seq: u64, body: &[u8], now: u64) -> Result<()> {
+        let Some(Request { kind, room, intended, sent, .. }) = self.requests.remove(&(person, number)) else {
+            return Ok(());
+        };
+        self.recorder.record(kind.operation(), between(intended, now), between(sent.unwrap_or(intended), now));
+        match kind {
+            Kind::Send => self.receipts.push(Receipt { room, person, number, seq: NonZeroU64::new(seq) }),
+            Kind::History(_) | Kind::Probe => {
+                self.follows.on_page(person, room, &ListHistoryResponse::decode(body)?, &mut self.recorder);
+            }
+            Kind::Search => {
+                for event in SearchMessagesResponse::decode(body)?.hits.into_iter().filter_map(|hit| hit.event) {
+                    self.follows.on_search_hit(person, &event.room, &mut self.recorder);
+                }
+            }
+            Kind::Join | Kind::ReadMark(_) => {}
+        }
+        self.settle(person);
+        Ok(())
+    }
+
+    fn on_refusal(&mut self, person: u32, refusal: Refusal, now: u64) -> Result<()> {
+        let status = refusal.status.unwrap_or_default();
+        if let Ok(id) = u128::from_str_radix(&refusal.request_id, 16) {
+            return self.on_failure(person, id as u32, &status, now);
+        }
+        // A refusal of typing looks like one of the follow, which must not be asked for again while it stands.
+        match self.follows.find(person, &refusal.room) {
+            Some(follow) if !self.follow_states[follow].stands => self.on_unfollowed(person, follow, &status, now),
+            None if !refusal.room.is_empty() => self.tally.refused_probes += 1,
+            _ => drop(self.note_trouble(&status)),
+        }
+        Ok(())
+    }
+
+    fn on_failure(&mut self, person: u32, number: u32, status: &Status, now: u64) -> Result<()> {
+        let Some(request) = self.requests.get_mut(&(person, number)) else { return Ok(()) };
+        request.is_under_way = false;
+        let Request { kind, room, .. } = *request;
+        if kind == Kind::Probe && pause_before_retry(status).is_none() {
+            self.tally.refused_probes += 1;
+        } else if let Some(pause) = self.note_failure(kind.operation(), status) {
+            self.set_timer(now + pause, Timer::Resend(person, number));
+            return Ok(());
+        }
+        match kind {
+            Kind::Join => bail!("{} can't join room {}: {}", subject(person), self.follows.room_id(room), self.trouble),
+            Kind::Send => self.receipts.push(Receipt { room, person, number, seq: None }),
+            _ => {}
+        }
+        self.requests.remove(&(person, number));
+        self.settle(person);
+        Ok(())
+    }
+
+    /// Counts a failure: as a refusal if it is to be tried again, after the pause that is returned, else as an error.
+    pub(super) fn note_failure(&mut self, operation: Operation, status: &Status) -> Option<u64> {
+        let (reason, pause) = (self.note_trouble(status), pause_before_retry(status));
+        match pause {
+            Some(_) => self.recorder.refusal(operation, &reason),
+            None => self.recorder.error(operation, &reason),
+        }
+        pause
+    }
+
+    /// Remembers what went wrong, and returns its reason.
+    pub(super) fn note_trouble(&mut self, status: &Status) -> String {
+        let reason = wire::reason_of(status).unwrap_or_else(|| format!("code {}", status.code));
+        self.trouble = format!("{} ({reason})", status.message);
+        reason
+    }
+}
+
+/// In microseconds; `None` if the answer is final.
+fn pause_before_retry(status: &Status) -> Option<u64> {
+    let is_open = wire::is_unknown_outcome(status) || status.code == UNAUTHENTICATED;
+    wire::retry_after(status).map(|pause| pause.as_micros() as u64).or(is_open.then_some(RETRY))
+}

@@ -1,0 +1,203 @@
+//! What people do while the scenario plays. Each next time follows from the one that was intended, never from when
+//! something was done or answered: the loop is open.
+
+use hansard_client::v1::{Availability, Follow, SetPresence, SetTyping, connect_request::Frame};
+
+use super::{
+    crowd::{Crowd, Timer},
+    requests::Kind,
+};
+use crate::users::{
+    dice::{Dice, Draw},
+    scenario::{Actions, Interruption, SECOND},
+};
+
+/// How long people type before they send, and read before they move their mark.
+const TYPING: u64 = 2 * SECOND;
+const READING: u64 = SECOND;
+/// Rooms that a probe draws before it gives up finding a private one of others.
+const PROBE_DRAWS: usize = 256;
+
+impl Crowd {
+    pub(super) fn begin_scenario(&mut self, start: u64) {
+        (self.start, self.is_playing) = (start, true);
+        let duration = self.plan.scenario.duration;
+        self.set_timer(start + duration.0, Timer::End);
+        for storm in 0..self.plan.scenario.storms.len() {
+            self.schedule(self.plan.scenario.storms[storm].at.within(duration), Timer::Storm(storm as u32));
+        }
+        for room in 0..self.plan.rooms.count() {
+            if let Some(every) = self.plan.group(room).speak_every {
+                self.schedule(self.plan.dice(Draw::Speaker, room, 0).below(every.within(duration)), Timer::Speak(room));
+            }
+        }
+        for person in self.numbers.clone() {
+            self.schedule_change(person, 0);
+            self.schedule_interruption(self.plan.scenario.churn, Draw::Churn, person, 0, Timer::Churn(person));
+            self.schedule_interruption(self.plan.habit(person).stalls, Draw::Stall, person, 0, Timer::Stall(person));
+            self.schedule(self.plan.next_action(person, 0), Timer::Act(person));
+        }
+    }
+
+    /// Sets a timer by the scenario's time, unless that is after its end.
+    fn schedule(&mut self, time: u64, timer: Timer) {
+        if time < self.plan.scenario.duration.0 {
+            self.set_timer(self.start + time, timer);
+        }
+    }
+
+    fn schedule_change(&mut self, person: u32, time: u64) {
+        if let Some(change) = self.plan.next_change(person, time) {
+            self.schedule(change, Timer::Schedule(person));
+        }
+    }
+
+    fn schedule_interruption(&mut self, kind: Option<Interruption>, draw: Draw, person: u32, time: u64, timer: Timer) {
+        if let Some(kind) = kind {
+            self.schedule(time + self.plan.dice(draw, person, time).exponential(kind.every.0 as f64), timer);
+        }
+    }
+
+    pub(super) fn come_or_go(&mut self, person: u32, due: u64) {
+        self.reconsider(person, due);
+        self.schedule_change(person, due - self.start);
+    }
+
+    pub(super) fn churn(&mut self, person: u32, due: u64) {
+        let Some(churn) = self.plan.scenario.churn else { return };
+        let back = due + churn.lasts.0;
+        if self.person(person).is_online() && !self.has_requests(person) {
+            self.interrupt(person, due, back);
+        }
+        self.schedule_interruption(Some(churn), Draw::Churn, person, back - self.start, Timer::Churn(person));
+    }
+
+    pub(super) fn storm(&mut self, storm: usize, due: u64) {
+        let back = due + self.plan.scenario.storms[storm].lasts.map_or(0, |lasts| lasts.0);
+        for person in self.numbers.clone() {
+            if self.person(person).is_wanted && self.plan.is_hit(person, storm) {
+                self.interrupt(person, due, back);
+            }
+        }
+    }
+
+    pub(super) fn stall(&mut self, person: u32, due: u64) {
+        let Some(stalls) = self.plan.habit(person).stalls else { return };
+        self.session(person).iter().for_each(|session| session.pause(person));
+        self.set_timer((due + stalls.lasts.0).min(self.start + self.plan.scenario.duration.0), Timer::Unstall(person));
+    }
+
+    pub(super) fn unstall(&mut self, person: u32, due: u64) {
+        self.session(person).iter().for_each(|session| session.resume(person));
+        let stalls = self.plan.habit(person).stalls;
+        self.schedule_interruption(stalls, Draw::Stall, person, due - self.start, Timer::Stall(person));
+    }
+
+    /// Every worker finds the same speaker, and the one who has them speaks.
+    pub(super) fn speak(&mut self, room: u32, due: u64) {
+        let time = due - self.start;
+        if let Some(person) = self.plan.speaker(room, time).filter(|person| self.numbers.contains(person)) {
+            self.write(person, room, due);
+        }
+        if let Some(every) = self.plan.group(room).speak_every {
+            self.schedule(time + every.within(self.plan.scenario.duration), Timer::Speak(room));
+        }
+    }
+
+    pub(super) fn act(&mut self, person: u32, due: u64) {
+        let time = due - self.start;
+        self.schedule(self.plan.next_action(person, time), Timer::Act(person));
+        let mut dice = self.plan.dice(Draw::Action, person, time);
+        if !self.plan.acts(dice.unit(), time) || !self.person(person).is_wanted {
+            return;
+        }
+        type Action = fn(&mut Crowd, u32, &mut Dice, u64) -> Option<()>;
+        let Actions { write, history, search, file, presence, probe } = self.plan.habit(person).actions;
+        let actions: [(_, Action); 6] = [
+            (write, Self::compose),
+            (history, Self::scroll_back),
+            (search, Self::search),
+            (file, Self::share_file),
+            (presence, Self::change_presence),
+            (probe, Self::probe),
+        ];
+        if let Some(chosen) = dice.weighted(actions.iter().map(|(weight, _)| weight.0)) {
+            actions[chosen].1(self, person, &mut dice, due);
+        }
+    }
+
+    /// One of a person's rooms, by how much is written in its kind.
+    pub(super) fn room_to_write_in(&self, person: u32, dice: &mut Dice) -> Option<u32> {
+        let own = self.follows.of(person);
+        let traffic = own.clone().map(|follow| self.plan.group(self.follows.room(follow)).traffic.0);
+        Some(self.follows.room(own.start + dice.weighted(traffic)?))
+    }
+
+    fn compose(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
+        let room = self.room_to_write_in(person, dice)?;
+        if dice.chance(self.plan.habit(person).typing.0) {
+            self.schedule(due - self.start + TYPING, Timer::Write(person, room));
+            return self.tell(person, Frame::Typing(SetTyping { room: self.follows.room_id(room).to_owned() }));
+        }
+        self.write(person, room, due);
+        Some(())
+    }
+
+    /// Who wants to be online and is not writes all the same, and the message waits for their session.
+    pub(super) fn write(&mut self, person: u32, room: u32, due: u64) {
+        if self.person(person).is_wanted {
+            self.request(person, Kind::Send, room, due);
+        }
+    }
+
+    fn scroll_back(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
+        let mut own = self.follows.of(person);
+        let follow = own.nth(dice.below(own.len() as u64) as usize)?;
+        let cursor = self.follows.cursor(follow);
+        // Most pages are recent ones.
+        let back = (cursor as f64 * dice.unit().powi(4)) as u64;
+        self.request(person, Kind::History(cursor + 1 - back), self.follows.room(follow), due);
+        Some(())
+    }
+
+    fn search(&mut self, person: u32, _: &mut Dice, due: u64) -> Option<()> {
+        self.request(person, Kind::Search, self.follows.room(self.follows.of(person).next()?), due);
+        Some(())
+    }
+
+    fn change_presence(&mut self, person: u32, dice: &mut Dice, _: u64) -> Option<()> {
+        let availability = [Availability::Available, Availability::Busy, Availability::Away][dice.below(3) as usize];
+        self.tell(person, Frame::Presence(SetPresence { availability: availability.into(), answer_at: None }))
+    }
+
+    fn probe(&mut self, person: u32, dice: &mut Dice, due: u64) -> Option<()> {
+        let mut drawn = (0..PROBE_DRAWS).map(|_| dice.below(self.plan.rooms.count().into()) as u32);
+        let is_member = |room| self.follows.find(person, self.follows.room_id(room)).is_some();
+        let room = drawn.find(|room| self.plan.group(*room).private && !is_member(*room))?;
+        self.request(person, Kind::Probe, room, due);
+        self.tell(person, Frame::Follow(Follow { room: self.follows.room_id(room).to_owned(), ..Follow::default() }))
+    }
+
+    /// Sends a frame that is not sent again.
+    fn tell(&self, person: u32, frame: Frame) -> Option<()> {
+        self.session(person)?.send(person, frame).ok()
+    }
+
+    /// A person has got the message that was intended at this time.
+    pub(super) fn on_read(&mut self, person: u32, follow: usize, intended: u64, now: u64) {
+        let share = self.plan.habit(person).read_marks.0;
+        let may = self.is_playing && share > 0.0 && !self.follow_states[follow].will_mark;
+        let mut dice = self.plan.dice(Draw::ReadMark, person, intended - self.start);
+        if may && dice.chance(share) {
+            self.follow_states[follow].will_mark = true;
+            self.set_timer(now + dice.below(2 * READING), Timer::MarkRead(person, follow as u32));
+        }
+    }
+
+    pub(super) fn mark_read(&mut self, person: u32, follow: usize, due: u64) {
+        self.follow_states[follow].will_mark = false;
+        if self.person(person).is_online() {
+            self.request(person, Kind::ReadMark(self.follows.cursor(follow)), self.follows.room(follow), due);
+        }
+    }
+}

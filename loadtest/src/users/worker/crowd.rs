@@ -1,0 +1,258 @@
+//! The state of a worker's people, their timers, and the steps of a run.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BinaryHeap, VecDeque},
+    ops::Range,
+    sync::Arc,
+};
+
+use anyhow::{Result, bail, ensure};
+use hansard_client::wire::{self, Issuer};
+use tokio::task::JoinSet;
+
+use super::{
+    files::Transfer,
+    requests::Request,
+    sessions::{FollowState, Person},
+};
+use crate::{
+    results::{Recorder, Sessions},
+    users::{
+        capacity,
+        checker::{Follows, Receipt},
+        clock::{Clock, between},
+        plan::Plan,
+        protocol::{Job, Step, Tally},
+    },
+};
+
+/// Timers that fire, and people who are let in, before the connections get their turn again.
+const TURN: usize = 256;
+
+/// Something that is to be done at a time. The first number is a person's, unless it is said otherwise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Timer {
+    /// The scenario ends.
+    End,
+    /// By its index in the scenario.
+    Storm(u32),
+    /// Somebody speaks in the room with this number.
+    Speak(u32),
+    /// They come or go, by their working hours or a ramp.
+    Schedule(u32),
+    /// Their absence is over.
+    Return(u32),
+    Churn(u32),
+    Stall(u32),
+    Unstall(u32),
+    Act(u32),
+    /// They have typed a message for this room.
+    Write(u32, u32),
+    /// They have read what this follow brought.
+    MarkRead(u32, u32),
+    /// They try again to sign in.
+    SignIn(u32),
+    /// They send again the request with this number.
+    Resend(u32, u32),
+    /// They ask again for the rooms that they don't follow.
+    Refollow(u32),
+}
+
+/// A worker's share of the people. The other files of this folder have what they do.
+pub(super) struct Crowd {
+    pub(super) job: Job,
+    pub(super) plan: Arc<Plan>,
+    pub(super) clock: Clock,
+    pub(super) issuer: Issuer,
+    /// By their numbers; `None` while one is down.
+    pub(super) carriers: Vec<Option<wire::Sessions>>,
+
+    pub(super) numbers: Range<u32>,
+    pub(super) people: Vec<Person>,
+    pub(super) follows: Follows,
+    pub(super) follow_states: Vec<FollowState>,
+    /// All that have no final answer, by person and number.
+    pub(super) requests: BTreeMap<(u32, u32), Request>,
+    pub(super) transfers: JoinSet<Transfer>,
+    timers: BinaryHeap<Reverse<(u64, Timer)>>,
+    /// Who waits for a turn to sign in or to follow, and how many have theirs now.
+    pub(super) queue: VecDeque<u32>,
+    pub(super) turns: u32,
+
+    pub(super) step: Step,
+    /// The step has been reported as done, or none has begun.
+    is_idle: bool,
+    /// When the scenario begins, and whether it has yet to end.
+    pub(super) start: u64,
+    pub(super) is_playing: bool,
+    /// How much was left of the step when that last changed, and when that was.
+    progress: (u64, u64),
+    /// The last thing that went wrong, which may explain why nothing moves.
+    pub(super) trouble: String,
+
+    pub(super) recorder: Recorder,
+    pub(super) online: Sessions,
+    pub(super) receipts: Vec<Receipt>,
+    pub(super) tally: Tally,
+}
+
+impl Crowd {
+    pub(super) fn new(job: Job, clock: Clock) -> Result<Self> {
+        let plan = Arc::new(Plan::new(job.source.read()?, job.seed));
+        let numbers = plan.people_of(job.worker, job.workers);
+        let (sockets, most) = (plan.sockets_among(numbers.clone()), capacity::sockets_per_process());
+        ensure!(
+            sockets <= most,
+            "{sockets} sockets are its share, and its limit of open files allows {most}; add workers or raise `ulimit -n`"
+        );
+        let follows = Follows::new(&plan.rooms, numbers.clone());
+        Ok(Self {
+            issuer: job.access.issuer()?,
+            carriers: vec![None; 2 * job.access.routers.len()],
+            people: numbers.clone().map(|person| Person::new(&plan, person)).collect(),
+            follow_states: vec![FollowState::default(); follows.count()],
+            requests: BTreeMap::new(),
+            transfers: JoinSet::new(),
+            timers: BinaryHeap::new(),
+            queue: VecDeque::new(),
+            turns: 0,
+            step: Step::Join,
+            is_idle: true,
+            start: 0,
+            is_playing: false,
+            progress: (0, 0),
+            trouble: "no error was seen".to_owned(),
+            recorder: Recorder::new(),
+            online: Sessions::default(),
+            receipts: Vec::new(),
+            tally: Tally::default(),
+            job,
+            plan,
+            clock,
+            numbers,
+            follows,
+        })
+    }
+
+    pub(super) fn person(&self, person: u32) -> &Person {
+        &self.people[(person - self.numbers.start) as usize]
+    }
+
+    pub(super) fn person_mut(&mut self, person: u32) -> &mut Person {
+        &mut self.people[(person - self.numbers.start) as usize]
+    }
+
+    pub(super) fn set_timer(&mut self, time: u64, timer: Timer) {
+        self.timers.push(Reverse((time, timer)));
+    }
+
+    pub(super) fn is_setting_up(&self) -> bool {
+        matches!(self.step, Step::Join | Step::Follow)
+    }
+
+    pub(super) fn begin(&mut self, step: Step) {
+        let now = self.clock.now();
+        (self.step, self.is_idle, self.progress) = (step, false, (u64::MAX, now));
+        match step {
+            Step::Join => self.numbers.clone().for_each(|person| self.reconsider(person, now)),
+            Step::Follow => {
+                self.follows.begin();
+                self.numbers.clone().for_each(|person| self.queue_for_following(person));
+            }
+            Step::Run(start) => self.begin_scenario(start),
+            Step::CatchUp => {}
+            Step::Check => self.numbers.clone().for_each(|person| self.reconsider(person, now)),
+        }
+    }
+
+    /// When there is something to do, if nothing comes from outside.
+    pub(super) fn next_due(&self) -> Option<u64> {
+        if self.can_give_turn() { Some(0) } else { self.timers.peek().map(|timer| timer.0.0) }
+    }
+
+    /// Does a part of what is due, and returns whether more is.
+    pub(super) fn work(&mut self) -> bool {
+        let now = self.clock.now();
+        for _ in 0..TURN {
+            let Some(&Reverse((due, timer))) = self.timers.peek().filter(|timer| timer.0.0 <= now) else { break };
+            self.timers.pop();
+            self.recorder.lag(between(due, now));
+            self.fire(timer, due);
+        }
+        for _ in 0..TURN {
+            let may = self.can_give_turn();
+            let Some(person) = self.queue.pop_front_if(|_| may) else { break };
+            self.give_turn(person);
+        }
+        self.next_due().is_some_and(|due| due <= now)
+    }
+
+    fn can_give_turn(&self) -> bool {
+        let pace = &self.plan.scenario.pace;
+        let all = if matches!(self.step, Step::Run(_) | Step::CatchUp) { pace.sign_ins } else { pace.setup };
+        !self.queue.is_empty() && self.turns < all.div_ceil(self.job.workers)
+    }
+
+    fn fire(&mut self, timer: Timer, due: u64) {
+        match timer {
+            Timer::SignIn(person) => self.sign_in(person),
+            Timer::Resend(person, number) => self.transmit(person, number),
+            Timer::Refollow(person) => self.follow_rooms(person),
+            Timer::Return(person) => self.reconsider(person, due),
+            Timer::Unstall(person) => self.unstall(person, due),
+            _ if !self.is_playing => {}
+            Timer::End => self.is_playing = false,
+            Timer::Storm(storm) => self.storm(storm as usize, due),
+            Timer::Speak(room) => self.speak(room, due),
+            Timer::Schedule(person) => self.come_or_go(person, due),
+            Timer::Churn(person) => self.churn(person, due),
+            Timer::Stall(person) => self.stall(person, due),
+            Timer::Act(person) => self.act(person, due),
+            Timer::Write(person, room) => self.write(person, room, due),
+            Timer::MarkRead(person, follow) => self.mark_read(person, follow as usize, due),
+        }
+    }
+
+    /// Whether the scenario has ended with every request answered, and that has yet to be reported.
+    pub(super) fn has_played(&self) -> bool {
+        matches!(self.step, Step::Run(_)) && !self.is_idle && !self.is_playing && self.remaining() == 0
+    }
+
+    /// How much is left of the step. Only whether it changes, and whether it is 0, matters.
+    fn remaining(&self) -> u64 {
+        match self.step {
+            Step::Join | Step::Follow => (self.queue.len() + self.requests.len()) as u64 + u64::from(self.turns),
+            Step::Run(_) => (self.requests.len() + self.transfers.len()) as u64,
+            Step::CatchUp | Step::Check => {
+                let there = self.numbers.clone().filter(|person| self.person(*person).is_wanted);
+                there.map(|person| self.follows.backlog(person) + u64::from(!self.person(person).is_online())).sum()
+            }
+        }
+    }
+
+    /// Ends the step if nothing is left of it, or if nothing has moved for too long. Returns whether it did.
+    pub(super) fn finish_step(&mut self) -> Result<bool> {
+        if self.is_idle || self.is_playing {
+            return Ok(false);
+        }
+        let (now, remaining) = (self.clock.now(), self.remaining());
+        if remaining != self.progress.0 {
+            self.progress = (remaining, now);
+        }
+        let stood_still = between(self.progress.1, now);
+        if remaining > 0 && stood_still < self.plan.scenario.pace.patience.duration() {
+            return Ok(false);
+        }
+        match self.step {
+            Step::Join | Step::Follow if remaining > 0 => {
+                bail!("nobody has signed in, joined or begun to follow for {stood_still:.0?}: {}", self.trouble)
+            }
+            Step::Run(_) => self.give_up_requests(),
+            Step::Check => self.follows.finish(&mut self.recorder),
+            _ => {}
+        }
+        self.is_idle = true;
+        Ok(true)
+    }
+}

@@ -1,0 +1,120 @@
+//! `hansard load worker`: plays a share of the people, on one thread and without a task for each.
+
+mod answers;
+mod behaviour;
+mod carriers;
+mod crowd;
+mod files;
+mod requests;
+mod sessions;
+
+use std::{net::IpAddr, time::Duration};
+
+use anyhow::{Context, Result, bail};
+use crowd::Crowd;
+use tokio::{
+    net::TcpStream,
+    sync::mpsc,
+    task::JoinSet,
+    time::{Instant, sleep, sleep_until},
+};
+
+use super::{
+    args::WorkerArgs,
+    clock::{Clock, Offset},
+    link::{self, Receiver, Sender, Side},
+    protocol::{Job, LIST_ITEMS, Order, Report},
+    scenario::SECOND,
+};
+
+/// How long a worker waits for its controller to listen.
+const CONTROLLER_WAIT: Duration = Duration::from_secs(300);
+/// How often the time is asked for; the quickest answer counts.
+const CLOCK_SAMPLES: usize = 16;
+
+/// Works for a controller until its run is over.
+pub(crate) async fn run(args: WorkerArgs) -> Result<()> {
+    let controller = format!("the controller at {}", args.controller);
+    let stream = connect(&args.controller).await.with_context(|| format!("can't reach {controller}"))?;
+    let work = async {
+        let (mut sender, mut receiver) = link::establish(stream, &args.secret, Side::Worker).await?;
+        let clock = synchronise(&mut sender, &mut receiver).await?;
+        let Order::Job(job) = receiver.receive().await? else { bail!("it gave no job") };
+        let outcome = work(*job, args.source, clock, &mut sender, receiver).await;
+        if let Err(error) = &outcome {
+            // If the link is what has failed, the controller knows.
+            let _ = sender.send(&Report::Failed(format!("{error:#}"))).await;
+        }
+        outcome
+    };
+    work.await.with_context(|| format!("can't work for {controller}"))
+}
+
+async fn connect(address: &str) -> std::io::Result<TcpStream> {
+    let deadline = Instant::now() + CONTROLLER_WAIT;
+    loop {
+        match TcpStream::connect(address).await {
+            Err(error) if error.kind() == std::io::ErrorKind::ConnectionRefused && Instant::now() < deadline => {
+                sleep(Duration::from_millis(500)).await;
+            }
+            outcome => return outcome,
+        }
+    }
+}
+
+async fn synchronise(sender: &mut Sender, receiver: &mut Receiver) -> Result<Clock> {
+    let clock = Clock::new();
+    let mut best = Offset { behind: 0, uncertainty: u64::MAX };
+    for _ in 0..CLOCK_SAMPLES {
+        let asked = clock.now();
+        sender.send(&Report::WhatTime).await?;
+        let Order::Time(time) = receiver.receive().await? else { bail!("it does not tell the time") };
+        best = std::cmp::min_by_key(best, Offset::measure(asked, time, clock.now()), |offset| offset.uncertainty);
+    }
+    sender.send(&Report::Ready(best)).await?;
+    Ok(clock.corrected(best))
+}
+
+async fn work(job: Job, sources: Vec<IpAddr>, clock: Clock, sender: &mut Sender, mut receiver: Receiver) -> Result<()> {
+    let epoch = job.epoch;
+    let next_second = |now: u64| now + SECOND - now.saturating_sub(epoch) % SECOND;
+    let mut tasks = JoinSet::new();
+    let mut news = carriers::start(&job, sources, &mut tasks);
+    let (forward, mut orders) = mpsc::channel(1);
+    tasks.spawn(async move { while forward.send(receiver.receive().await).await.is_ok() {} });
+    let mut crowd = Crowd::new(job, clock)?;
+    let mut report_at = next_second(clock.now());
+    loop {
+        let wake = crowd.next_due().map_or(report_at, |due| due.min(report_at));
+        tokio::select! {
+            Some(order) = orders.recv() => match order? {
+                Order::Rooms { first, states } => crowd.follows.update_rooms(first, states),
+                Order::Step(step) => crowd.begin(step),
+                Order::Exit => return Ok(()),
+                Order::Time(_) | Order::Job(_) => bail!("it gave a second job"),
+            },
+            Some((carrier, news)) = news.recv() => crowd.on_news(carrier, news)?,
+            Some(transfer) = crowd.transfers.join_next() => crowd.on_transfer(transfer?),
+            () = sleep_until(clock.instant(wake)) => {}
+        }
+        if crowd.work() {
+            // The connections' tasks share this thread.
+            tokio::task::yield_now().await;
+        }
+        // Steps end with a second, so that no interval has figures of two phases. Only catching up follows at once.
+        let second_is_over = clock.now() >= report_at;
+        if second_is_over || crowd.has_played() {
+            let done = crowd.finish_step()?;
+            for receipts in std::mem::take(&mut crowd.receipts).chunks(LIST_ITEMS) {
+                sender.send(&Report::Receipts(receipts.to_vec())).await?;
+            }
+            if second_is_over {
+                report_at = next_second(clock.now());
+                sender.send(&Report::Interval(Box::new(crowd.recorder.take(crowd.online)))).await?;
+            }
+            if done {
+                sender.send(&Report::Done(crowd.tally)).await?;
+            }
+        }
+    }
+}

@@ -1,0 +1,160 @@
+//! Requests that wait for an answer. Each is sent again with the same id, on whichever session, until it has one.
+
+use std::ops::RangeInclusive;
+
+use hansard_client::{
+    Message, Name,
+    v1::{Call, JoinRoomRequest, ListHistoryRequest, SearchMessagesRequest, SetReadMark, connect_request::Frame},
+    wire::Any,
+};
+
+use super::{
+    crowd::{Crowd, Timer},
+    sessions::RETRY,
+};
+use crate::{
+    results::Operation,
+    users::{
+        dice::Draw,
+        text::{Stamp, push_word},
+    },
+};
+
+/// Requests of a worker that may wait. What is due beyond them fails, so an outage does not use up the memory.
+const WAITING: usize = 1 << 20;
+/// Events on a page of history: what fills a screen or two.
+const PAGE: i32 = 50;
+/// The reason of what was due while too much was under way.
+pub(super) const OVERRUN: &str = "TOO_MUCH_UNDER_WAY";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Join,
+    Send,
+    /// Up to this seq.
+    ReadMark(u64),
+    /// The page below this seq.
+    History(u64),
+    Search,
+    /// The history of a private room of others.
+    Probe,
+}
+
+impl Kind {
+    pub(super) fn operation(self) -> Operation {
+        match self {
+            Self::Join => Operation::Join,
+            Self::Send => Operation::Send,
+            Self::ReadMark(_) => Operation::ReadMark,
+            Self::History(_) | Self::Probe => Operation::History,
+            Self::Search => Operation::Search,
+        }
+    }
+}
+
+/// All that is needed to make its frame again.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Request {
+    pub(super) kind: Kind,
+    pub(super) room: u32,
+    pub(super) intended: u64,
+    /// When it was first sent.
+    pub(super) sent: Option<u64>,
+    /// The present session has sent it, and has no answer.
+    pub(super) is_under_way: bool,
+}
+
+fn all_of(person: u32) -> RangeInclusive<(u32, u32)> {
+    (person, 0)..=(person, u32::MAX)
+}
+
+fn call<M: Message + Name>(number: u32, method: &str, body: &M) -> Frame {
+    let body = Any { type_url: M::type_url(), value: body.encode_to_vec() };
+    Frame::Call(Call { id: number.into(), method: format!("hansard.v1.{method}"), body: Some(body) })
+}
+
+impl Crowd {
+    pub(super) fn has_requests(&self, person: u32) -> bool {
+        self.requests.range(all_of(person)).next().is_some()
+    }
+
+    pub(super) fn next_number(&mut self, person: u32) -> u32 {
+        let state = self.person_mut(person);
+        state.requests += 1;
+        state.requests
+    }
+
+    pub(super) fn request(&mut self, person: u32, kind: Kind, room: u32, intended: u64) {
+        if self.requests.len() >= WAITING && kind != Kind::Join {
+            return self.recorder.error(kind.operation(), OVERRUN);
+        }
+        let number = self.next_number(person);
+        self.requests.insert((person, number), Request { kind, room, intended, sent: None, is_under_way: false });
+        self.transmit(person, number);
+    }
+
+    pub(super) fn join_rooms(&mut self, person: u32, now: u64) {
+        for follow in self.follows.of(person) {
+            let room = self.follows.room(follow);
+            if !self.plan.is_invited(person, room) {
+                self.request(person, Kind::Join, room, now);
+            }
+        }
+    }
+
+    /// Sends a request, if the person is online and it is not under way.
+    pub(super) fn transmit(&mut self, person: u32, number: u32) {
+        let request = self.requests.get(&(person, number)).filter(|request| !request.is_under_way);
+        let (Some(&request), Some(session)) = (request, self.session(person)) else { return };
+        // The last 32 bits of an id are the request's number, by which its answer finds it.
+        let id = u128::from(self.job.run) << 64 | u128::from(person) << 32 | u128::from(number);
+        let (room_id, intended) = (self.follows.room_id(request.room), request.intended.saturating_sub(self.start));
+        let (request_id, room) = (|| format!("{id:032x}"), || room_id.to_owned());
+        let history = |before_seq| {
+            let request = ListHistoryRequest { room: room(), before_seq, page_size: PAGE, ..Default::default() };
+            call(number, "MessageService/ListHistory", &request)
+        };
+        let outcome = match request.kind {
+            Kind::Send => session.send_text(person, id, room_id, &Stamp { person, number, intended }.text(&self.plan)),
+            Kind::ReadMark(seq) => {
+                session.send(person, Frame::ReadMark(SetReadMark { request_id: request_id(), room: room(), seq }))
+            }
+            Kind::Join => {
+                let request = JoinRoomRequest { request_id: request_id(), room: room() };
+                session.send(person, call(number, "RoomService/JoinRoom", &request))
+            }
+            Kind::History(before_seq) => session.send(person, history(before_seq)),
+            Kind::Probe => session.send(person, history(0)),
+            Kind::Search => {
+                let mut request = SearchMessagesRequest::default();
+                push_word(&mut request.text, &mut self.plan.dice(Draw::Text, person, intended));
+                session.send(person, call(number, "SearchService/SearchMessages", &request))
+            }
+        };
+        let now = self.clock.now();
+        if outcome.is_ok() {
+            let request = Request { sent: request.sent.or(Some(now)), is_under_way: true, ..request };
+            self.requests.insert((person, number), request);
+        } else {
+            self.set_timer(now + RETRY, Timer::Resend(person, number));
+        }
+    }
+
+    pub(super) fn transmit_all(&mut self, person: u32) {
+        let numbers: Vec<_> = self.requests.range(all_of(person)).map(|(key, _)| key.1).collect();
+        numbers.into_iter().for_each(|number| self.transmit(person, number));
+    }
+
+    /// The session has ended, so the outcome of all that was under way is unknown.
+    pub(super) fn recall_requests(&mut self, person: u32) {
+        self.requests.range_mut(all_of(person)).for_each(|(_, request)| request.is_under_way = false);
+    }
+
+    pub(super) fn give_up_requests(&mut self) {
+        self.tally.unanswered = (self.requests.len() + self.transfers.len()) as u64;
+        for request in std::mem::take(&mut self.requests).into_values() {
+            self.recorder.error(request.kind.operation(), "NO_ANSWER");
+        }
+        self.transfers = tokio::task::JoinSet::new();
+    }
+}

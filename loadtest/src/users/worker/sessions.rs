@@ -1,0 +1,337 @@
+//! Gives people a session while they want one: in turns, with their cursors, and again when it breaks.
+
+use std::time::Duration;
+
+use hansard_client::{
+    v1::{Cursor, Follow, Hello, connect_request::Frame},
+    wire::{self, Status},
+};
+
+use super::{
+    carriers,
+    crowd::{Crowd, Timer},
+};
+use crate::{
+    results::Operation,
+    users::{
+        clock::between,
+        dice::Draw,
+        plan::{Plan, subject},
+        protocol::{AGENT, Step, TOKEN_LIFE},
+    },
+};
+
+/// The shortest and the longest pause between two tries to sign in, as the protocol advises, in microseconds.
+const BACKOFF: (u64, u64) = (50_000, 3_000_000);
+/// The pause before something is sent again, if the router names none, in microseconds.
+pub(super) const RETRY: u64 = 100_000;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+enum Connection {
+    #[default]
+    Offline,
+    /// In the queue, or waiting for a [`Timer::SignIn`].
+    Waiting,
+    Opening,
+    Online,
+    Closing,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct FollowState {
+    /// The session has asked for it.
+    pub(super) is_asked: bool,
+    /// The router has said that it stands.
+    pub(super) stands: bool,
+    /// A [`Timer::MarkRead`] is set.
+    pub(super) will_mark: bool,
+}
+
+/// All that is kept of a person beside their follows.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Person {
+    connection: Connection,
+    carrier: u16,
+    /// Sessions that were tried, and those since the last welcome.
+    tries: u32,
+    failures: u8,
+    has_turn: bool,
+    has_joined: bool,
+    /// They have followed before, so a new session resumes.
+    resumes: bool,
+    pub(super) is_wanted: bool,
+    /// Their own stalls make their deliveries late, which says nothing of the cluster.
+    pub(super) is_slow: bool,
+    /// The number of their last request.
+    pub(super) requests: u32,
+    /// Since when they want to be online. What was said before that is not late.
+    pub(super) wanted_since: u64,
+    pub(super) away_until: u64,
+    /// When the session, or its follows, should have been asked for, and when they were.
+    due: u64,
+    asked: u64,
+    /// How long the router has said to wait after this session.
+    pub(super) reconnect_after_ms: Option<u32>,
+}
+
+impl Person {
+    pub(super) fn new(plan: &Plan, person: u32) -> Self {
+        Self { is_slow: plan.habit(person).stalls.is_some(), ..Self::default() }
+    }
+
+    pub(super) fn is_online(&self) -> bool {
+        self.connection == Connection::Online
+    }
+
+    fn operation(&self) -> Operation {
+        if self.resumes { Operation::Resume } else { Operation::Connect }
+    }
+}
+
+impl Crowd {
+    /// The carrier of a person's session, if they are online.
+    pub(super) fn session(&self, person: u32) -> Option<&wire::Sessions> {
+        let state = self.person(person);
+        self.carriers[usize::from(state.carrier)].as_ref().filter(|_| state.is_online())
+    }
+
+    /// Decides whether a person wants a session at this time, and opens or closes it. Nobody leaves by their own
+    /// wish while they wait for an answer.
+    pub(super) fn reconsider(&mut self, person: u32, time: u64) {
+        let (state, scenario_time) = (self.person(person), time.saturating_sub(self.start));
+        let is_present = match self.step {
+            Step::Join | Step::Follow => !state.has_joined || self.plan.is_present(person, 0),
+            Step::Run(_) | Step::CatchUp => {
+                self.plan.is_present(person, scenario_time.min(self.plan.scenario.duration.0))
+            }
+            Step::Check => true,
+        };
+        let is_wanted = time >= state.away_until && (is_present || self.has_requests(person));
+        let state = self.person_mut(person);
+        if is_wanted && !state.is_wanted {
+            (state.wanted_since, state.due) = (time, time);
+        }
+        state.is_wanted = is_wanted;
+        match (is_wanted, state.connection) {
+            (true, Connection::Offline) => self.enqueue(person),
+            (false, _) => self.disconnect(person),
+            (true, _) => {}
+        }
+    }
+
+    /// Takes a person's session away until a time, whatever is under way.
+    pub(super) fn interrupt(&mut self, person: u32, from: u64, until: u64) {
+        let until = until.min(self.start + self.plan.scenario.duration.0).max(self.person(person).away_until);
+        self.disconnect(person);
+        let state = self.person_mut(person);
+        (state.away_until, state.due) = (until, from);
+        if until > from {
+            state.is_wanted = false;
+            self.set_timer(until, Timer::Return(person));
+        }
+    }
+
+    fn disconnect(&mut self, person: u32) {
+        let Person { connection, carrier, .. } = *self.person(person);
+        if matches!(connection, Connection::Opening | Connection::Online) {
+            self.set_connection(person, Connection::Closing);
+            self.carriers[usize::from(carrier)].iter().for_each(|sessions| sessions.close(person));
+        }
+    }
+
+    fn enqueue(&mut self, person: u32) {
+        self.set_connection(person, Connection::Waiting);
+        self.queue.push_back(person);
+    }
+
+    pub(super) fn queue_for_following(&mut self, person: u32) {
+        if self.person(person).is_online() {
+            self.queue.push_back(person);
+        }
+    }
+
+    pub(super) fn give_turn(&mut self, person: u32) {
+        let (now, has_pace_of_cluster) = (self.clock.now(), !matches!(self.step, Step::Run(_) | Step::CatchUp));
+        let state = self.person_mut(person);
+        if std::mem::replace(&mut state.has_turn, true) {
+            return;
+        }
+        if has_pace_of_cluster {
+            state.due = now;
+        }
+        let connection = state.connection;
+        self.turns += 1;
+        match connection {
+            Connection::Waiting => self.sign_in(person),
+            Connection::Online => {
+                self.person_mut(person).asked = now;
+                self.follow_rooms(person);
+                self.settle(person);
+            }
+            _ => self.end_turn(person),
+        }
+    }
+
+    fn end_turn(&mut self, person: u32) {
+        self.turns -= u32::from(std::mem::take(&mut self.person_mut(person).has_turn));
+    }
+
+    /// Called whenever something that a person waited for has come: their turn may be over, or they may leave now.
+    pub(super) fn settle(&mut self, person: u32) {
+        if !self.person(person).is_online() || self.has_requests(person) {
+            return;
+        }
+        if self.step == Step::Follow && self.follows.of(person).any(|follow| !self.follow_states[follow].stands) {
+            return;
+        }
+        self.person_mut(person).has_joined = true;
+        self.end_turn(person);
+        self.reconsider(person, self.clock.now());
+    }
+
+    pub(super) fn sign_in(&mut self, person: u32) {
+        let state = self.person_mut(person);
+        if state.connection != Connection::Waiting {
+            return;
+        }
+        if !state.is_wanted {
+            state.connection = Connection::Offline;
+            return self.end_turn(person);
+        }
+        state.tries += 1;
+        let Some((carrier, sessions)) = self.choose_carrier(person) else {
+            return self.back_off(person, Duration::ZERO);
+        };
+        let follows = if self.step == Step::Join { 0..0 } else { self.follows.of(person) };
+        let cursors = follows.clone().map(|follow| Cursor {
+            room: self.follows.room_id(self.follows.room(follow)).to_owned(),
+            after_seq: self.follows.cursor(follow),
+        });
+        let hello = Hello { token: self.token(person), cursors: cursors.collect(), agent: AGENT.to_owned() };
+        if let Err(error) = sessions.open(person, hello) {
+            self.trouble = error.to_string();
+            return self.back_off(person, Duration::ZERO);
+        }
+        self.follow_states[follows].iter_mut().for_each(|follow| follow.is_asked = true);
+        let now = self.clock.now();
+        let state = self.person_mut(person);
+        (state.connection, state.carrier, state.asked) = (Connection::Opening, carrier, now);
+    }
+
+    pub(super) fn token(&self, person: u32) -> String {
+        self.issuer.token(&subject(person), &format!("Person {person}"), TOKEN_LIFE)
+    }
+
+    /// Any of the office's routers that can be reached, and another one each time.
+    fn choose_carrier(&self, person: u32) -> Option<(u16, &wire::Sessions)> {
+        let (routers, socket) = (&self.job.office_routers[self.plan.office(person)], self.plan.has_socket(person));
+        let all = routers.iter().map(|router| carriers::number(*router, socket));
+        let mut up = all.filter_map(|carrier| Some((carrier, self.carriers[usize::from(carrier)].as_ref()?)));
+        let mut dice = self.plan.dice(Draw::Router, person, self.person(person).tries.into());
+        up.nth(dice.below(up.clone().count() as u64) as usize)
+    }
+
+    /// The person keeps their turn meanwhile, so that a cluster which turns people away is not sent more of them.
+    fn back_off(&mut self, person: u32, hint: Duration) {
+        let state = self.person_mut(person);
+        let longest = (BACKOFF.0 << state.failures.min(10)).min(BACKOFF.1);
+        (state.connection, state.failures) = (Connection::Waiting, state.failures.saturating_add(1));
+        let mut dice = self.plan.dice(Draw::Pause, person, self.person(person).tries.into());
+        let pause = (hint.as_micros() as u64).max(longest / 2 + dice.below(longest / 2));
+        self.set_timer(self.clock.now() + pause, Timer::SignIn(person));
+    }
+
+    pub(super) fn on_welcome(&mut self, person: u32, now: u64) {
+        if self.person(person).connection != Connection::Opening {
+            return;
+        }
+        self.set_connection(person, Connection::Online);
+        let state = self.person_mut(person);
+        let (operation, due, asked) = (state.operation(), state.due, state.asked);
+        state.failures = 0;
+        self.recorder.record(operation, between(due, now), between(asked, now));
+        if !self.is_setting_up() {
+            self.end_turn(person);
+        }
+        if !self.person(person).has_joined && self.person(person).requests == 0 {
+            self.join_rooms(person, now);
+        }
+        self.transmit_all(person);
+        self.follow_rooms(person);
+        self.settle(person);
+    }
+
+    pub(super) fn on_closed(&mut self, person: u32, status: Option<Status>, now: u64) {
+        let Person { connection, is_wanted, has_turn, .. } = *self.person(person);
+        self.set_connection(person, Connection::Offline);
+        for follow in &mut self.follow_states[self.follows.of(person)] {
+            (follow.is_asked, follow.stands) = (false, false);
+        }
+        self.recall_requests(person);
+        let told = self.person_mut(person).reconnect_after_ms.take().map(|ms| Duration::from_millis(ms.into()));
+        if connection == Connection::Closing {
+            self.end_turn(person);
+            return if is_wanted {
+                self.enqueue(person)
+            };
+        }
+        let status = status.unwrap_or_default();
+        let (operation, hint) = (self.person(person).operation(), told.max(wire::retry_after(&status)));
+        let reason = self.note_trouble(&status);
+        match hint {
+            Some(_) => self.recorder.refusal(operation, &reason),
+            None => self.recorder.error(operation, &reason),
+        }
+        if connection == Connection::Online {
+            self.person_mut(person).due = now;
+        }
+        if has_turn || hint.is_some() || connection == Connection::Opening {
+            self.back_off(person, hint.unwrap_or_default());
+        } else {
+            self.enqueue(person);
+        }
+    }
+
+    /// Asks for the rooms that the session does not follow yet.
+    pub(super) fn follow_rooms(&mut self, person: u32) {
+        let Some(session) = self.session(person).filter(|_| self.step != Step::Join).cloned() else { return };
+        for follow in self.follows.of(person) {
+            if self.follow_states[follow].is_asked {
+                continue;
+            }
+            let room = self.follows.room_id(self.follows.room(follow)).to_owned();
+            let frame = Frame::Follow(Follow { room, after_seq: self.follows.cursor(follow), from_now: false });
+            if session.send(person, frame).is_err() {
+                return self.set_timer(self.clock.now() + RETRY, Timer::Refollow(person));
+            }
+            self.follow_states[follow].is_asked = true;
+        }
+    }
+
+    pub(super) fn on_followed(&mut self, person: u32, follow: usize, now: u64) {
+        self.follow_states[follow].stands = true;
+        self.person_mut(person).resumes = true;
+        if self.step == Step::Follow {
+            let took = between(self.person(person).asked, now);
+            self.recorder.record(Operation::Join, took, took);
+            self.settle(person);
+        }
+    }
+
+    /// A member's follow was refused or ended. If that stays so, the checker will miss their messages.
+    pub(super) fn on_unfollowed(&mut self, person: u32, follow: usize, status: &Status, now: u64) {
+        let state = &mut self.follow_states[follow];
+        (state.is_asked, state.stands) = (false, false);
+        let pause = self.note_failure(Operation::Join, status).unwrap_or(BACKOFF.1);
+        self.set_timer(now + pause, Timer::Refollow(person));
+    }
+
+    fn set_connection(&mut self, person: u32, connection: Connection) {
+        let before = std::mem::replace(&mut self.person_mut(person).connection, connection);
+        let online =
+            if self.plan.has_socket(person) { &mut self.online.on_sockets } else { &mut self.online.on_trunks };
+        *online = *online + u64::from(connection == Connection::Online) - u64::from(before == Connection::Online);
+    }
+}
+
+const _: () = assert!(size_of::<Person>() <= 64, "there are millions of them");
