@@ -29,7 +29,7 @@ fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
     let (key, issuer, audience) = (text("issuer_key"), text("issuer"), text("audience"));
     let person = cluster.issue(&["--subject", "ann", "--key", key, "--issuer", issuer, "--audience", audience]);
     for token in [&person, text("trunk_token")] {
-        let output = cluster.command("bob", 0, &["rooms"]).env("HANSARD_TOKEN", token).output().unwrap();
+        let output = cluster.command("bob", 0, &["room", "list"]).env("HANSARD_TOKEN", token).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }
 
