@@ -174,7 +174,7 @@ pub(crate) async fn build(
     let Seams { transport, clock, entropy } = seams.clone();
     let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
     let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
-    let hubs = Arc::new(Hubs::new(config.rings_bytes));
+    let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers));
     let ldap = Ldap::new(&config.sign_in.ldap);
     let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
     let call_slots = CallSlots::default();
@@ -195,7 +195,13 @@ pub(crate) async fn build(
         entropy: entropy.clone(),
     });
     Ok(Edge {
-        presence: PresenceRelay::new(hubs.clone(), sessions.clone(), upstream.clone(), clock.clone()),
+        presence: PresenceRelay::new(
+            config.capacity.presences,
+            hubs.clone(),
+            sessions.clone(),
+            upstream.clone(),
+            clock.clone(),
+        ),
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         advertise,
         advertise_ws,

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Result, bail};
-use hansard_router::{Hidden, LdapConfig, MessageRates, Rates, RouterConfig, SignInConfig};
+use hansard_router::{Capacity, Hidden, LdapConfig, MessageRates, Rates, RouterConfig, SignInConfig};
 use hansard_runtime::net::TlsPaths;
 
 use super::table::settings;
@@ -62,6 +62,10 @@ settings! {
         files: Option<String>, "PLACE", "", "Where files are kept that people send: a directory that all routers and workers share, or s3://BUCKET/PREFIX?region=REGION with its keys in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY [default: no files are taken]";
         files_max_bytes: u64, "BYTES", "268435456", "Bytes of the largest file that is taken";
         rings_bytes: usize, "BYTES", "268435456", "Bytes of recent entries of all followed rooms that are kept for their followers";
+        cached_people: usize, "N", "65536", "How many people's ids are remembered, so that they come back without a call to a node; about 170 bytes each. The older half is forgotten at once, so give twice the people of this router";
+        cached_tokens: usize, "N", "65536", "How many tokens are remembered, likewise, so that their signatures are verified once; about 70 bytes each. As many credentials of the cluster's own are remembered besides, each with its account";
+        presences: usize, "N", "131072", "Of how many people presence is remembered, those at other routers included; about 130 bytes each. That of further people is not shown here";
+        presence_followers: usize, "N", "512", "Presence is told in rooms that at most so many sessions follow at this router; each change of a member's costs a frame for each of them";
         drain_seconds: u64, "SECONDS", "20", "How many seconds clients may take to move to other routers when this one stops";
         messages_per_second: u32, "N", "20", "How many messages a second one account may write in browsers, on average, and 20 times as many at once after a pause; whoever writes more waits. 0: as many as it likes";
         program_messages_per_second: u32, "N", "0", "The same of an account's programs: bots, imports, and whatever else has another token than a browser. 0: as many as they like";
@@ -138,6 +142,12 @@ pub(crate) fn config(settings: &mut RouterSettings) -> Result<RouterConfig> {
             programs: settings.program_messages_per_second,
         },
         rings_bytes: settings.rings_bytes,
+        capacity: Capacity {
+            cached_people: settings.cached_people,
+            cached_tokens: settings.cached_tokens,
+            presences: settings.presences,
+            presence_followers: settings.presence_followers,
+        },
         drain_seconds: settings.drain_seconds,
     })
 }

@@ -11,6 +11,9 @@ use tokio::time::Instant;
 /// People whose presence is kept for routers that link later.
 const PRESENCES: usize = 131_072;
 
+/// How often a full table is searched for presences that have expired.
+const SWEEP_PAUSE: Duration = Duration::from_secs(1);
+
 /// `hansard.v1.Availability`: the person is gone.
 const OFFLINE: u32 = hansard_proto::v1::Availability::Offline as u32;
 
@@ -31,7 +34,11 @@ impl Presence {
 
 /// The latest presence of each person.
 #[derive(Default)]
-pub(super) struct Presences(HashMap<Bytes, Presence>);
+pub(super) struct Presences {
+    people: HashMap<Bytes, Presence>,
+    /// A full table is not searched before this.
+    next_sweep: Option<Instant>,
+}
 
 /// The room of typing or of a read mark, `Some(None)` for presence, `None` for a signal that is neither.
 pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
@@ -47,20 +54,18 @@ pub(super) fn check(signal: &Signal) -> Option<Option<RoomId>> {
 }
 
 impl Presences {
-    /// Stores a person's latest presence. Returns false if the table is full and the signal was dropped.
+    /// Stores a person's latest presence. Returns whether the signal is to be passed on.
     pub(super) fn note(&mut self, link: u64, signal: &Signal, now: Instant) -> bool {
         if signal.availability == OFFLINE {
-            let told = self.0.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
+            let told = self.people.get(&signal.person).filter(|told| told.holds(now)).map(|told| told.link);
             if told == Some(link) {
-                self.0.remove(&signal.person);
+                self.people.remove(&signal.person);
             }
             return told.is_none_or(|owner| owner == link);
         }
-        if self.0.len() >= PRESENCES && !self.0.contains_key(&signal.person) {
-            self.0.retain(|_, told| told.holds(now));
-            if self.0.len() >= PRESENCES {
-                return false;
-            }
+        if !self.people.contains_key(&signal.person) && !self.make_room(now) {
+            // Nobody would take this presence back when its link ends, so it passes only if it expires by itself.
+            return signal.holds_s > 0;
         }
         // Copy the id so that the incoming frame is not kept alive. The rooms are left out: they are most of the signal
         // and are sent again soon.
@@ -68,19 +73,28 @@ impl Presences {
         let Signal { availability, answer_at_s, holds_s, said_ms, .. } = *signal;
         let kept = Signal { person: person.clone(), availability, answer_at_s, holds_s, said_ms, ..Signal::default() };
         let until = (holds_s > 0).then(|| now + Duration::from_secs(holds_s.into()));
-        self.0.insert(person, Presence { link, until, signal: kept });
+        self.people.insert(person, Presence { link, until, signal: kept });
         true
+    }
+
+    /// Whether one more person fits.
+    fn make_room(&mut self, now: Instant) -> bool {
+        if self.people.len() >= PRESENCES && self.next_sweep.is_none_or(|at| at <= now) {
+            self.next_sweep = Some(now + SWEEP_PAUSE);
+            self.people.retain(|_, told| told.holds(now));
+        }
+        self.people.len() < PRESENCES
     }
 
     /// Returns every presence that has not expired.
     pub(super) fn all(&self, now: Instant) -> impl Iterator<Item = Signal> + '_ {
-        self.0.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
+        self.people.values().filter(move |told| told.holds(now)).map(|told| told.signal.clone())
     }
 
     /// Forgets the presence that a link reported, and returns signals for the people who are offline as a result.
     pub(super) fn drop_link(&mut self, link: u64, now: Instant) -> Vec<Signal> {
         let mut gone = Vec::new();
-        self.0.retain(|person, told| {
+        self.people.retain(|person, told| {
             if told.link == link && told.holds(now) {
                 gone.push(Signal { person: person.clone(), availability: OFFLINE, ..Signal::default() });
             }
@@ -117,7 +131,25 @@ mod tests {
         assert_eq!(presences.all(now).collect::<Vec<_>>(), [for_a_while], "without the rooms");
         let later = now + Duration::from_secs(15);
         assert_eq!((presences.all(later).count(), presences.drop_link(1, later)), (0, vec![]));
-        assert!(presences.0.is_empty());
+        assert!(presences.people.is_empty());
+    }
+
+    // Promise resources-are-bounded.
+    #[test]
+    fn a_full_table_passes_on_what_expires_and_is_searched_once_in_a_while() {
+        let (mut presences, now) = (Presences::default(), Instant::now());
+        let of = |number: usize, holds_s| Signal {
+            person: (number as u128).to_be_bytes().to_vec().into(),
+            holds_s,
+            ..presence(0, 1)
+        };
+        assert!((0..PRESENCES).all(|number| presences.note(1, &of(number, 15), now)));
+        let expired = now + Duration::from_secs(15);
+        assert!(presences.note(1, &of(PRESENCES, 15), expired - SWEEP_PAUSE / 2));
+        assert!(!presences.note(1, &of(PRESENCES, 0), expired), "it would hold for ever");
+        assert_eq!(presences.people.len(), PRESENCES);
+        assert!(presences.note(1, &of(PRESENCES, 0), expired + SWEEP_PAUSE));
+        assert_eq!(presences.people.len(), 1);
     }
 
     #[test]

@@ -7,7 +7,7 @@ use std::{collections::HashMap, sync::Arc};
 
 use hansard_domain::{PersonId, ShardId};
 use hansard_proto::{
-    cluster::v1::NodeCall,
+    cluster::v1::{NodeCall, node_call::Call},
     weight::{MAX_ANSWER_KIB, answer_kib},
 };
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -40,6 +40,9 @@ const PAGES_KIB: usize = 8 << 10;
 
 /// One shard's share of `PAGES_KIB`: the largest answer, or seven of the pages with which sessions catch up.
 const PAGES_KIB_PER_SHARD: usize = MAX_ANSWER_KIB as usize;
+
+/// KiB of the empty page with which a follow from now on begins: it has the person's spells of membership alone.
+const EMPTY_PAGE_KIB: u32 = 2;
 
 /// Shards whose bounds are kept; beyond any cluster's number.
 const SHARDS: usize = 4_096;
@@ -150,13 +153,16 @@ impl Page {
 
 /// The largest size of the call's answer in KiB, or 0 if the call is not a paged read.
 pub(super) fn kib(call: &NodeCall) -> u32 {
-    call.call.as_ref().map_or(0, answer_kib)
+    match &call.call {
+        Some(Call::ReadHistory(wanted)) if wanted.from_now => EMPTY_PAGE_KIB,
+        other => other.as_ref().map_or(0, answer_kib),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use futures_util::FutureExt;
-    use hansard_proto::cluster::v1::{ReadHistory, node_call::Call};
+    use hansard_proto::cluster::v1::ReadHistory;
 
     use super::*;
 
@@ -187,6 +193,16 @@ mod tests {
         }
         assert!(!take(4).await, "at most 8 MiB for a link");
         held.clear();
+    }
+
+    #[tokio::test]
+    async fn follows_from_now_on_do_not_wait_for_each_other() {
+        let call = Some(Call::ReadHistory(ReadHistory { from_now: true, ..ReadHistory::default() }));
+        let (kib, mut bounds, mut held) = (kib(&NodeCall { call, ..NodeCall::default() }), Bounds::new(), Vec::new());
+        for _ in 0..PAGE_CALLS_PER_SHARD {
+            let Ok((permit, Some(page))) = bounds.enter(shard(1), ANN, kib).await else { panic!("within the bound") };
+            held.push((permit, tokio::task::unconstrained(page.wait()).now_or_never().expect("there is room")));
+        }
     }
 
     #[tokio::test]

@@ -79,8 +79,12 @@ pub const RINGS_BYTES: usize = 256 << 20;
 pub const SUBSCRIBE_TIMEOUT: Duration = Duration::from_secs(2);
 /// The largest file, unless configured: a long recording, and what a virus scanner looks through within seconds.
 pub const FILE_BYTES: u64 = 256 << 20;
-/// Presence is not delivered in a room with more followers than this on one router, since the cost is quadratic.
+/// The default of [`Capacity::presence_followers`].
 pub const PRESENCE_FOLLOWERS: usize = 512;
+/// A room with more followers than this on one router is a crowd, where typing costs as much as many messages.
+pub const CROWD_FOLLOWERS: usize = 512;
+/// People whose typing is passed on to a crowd within [`TYPING_INTERVAL`]: enough to show that several are typing.
+pub const CROWD_TYPISTS: usize = 4;
 /// Rooms that hear of one change of a person's presence.
 pub const PRESENCE_ROOMS: usize = 64;
 /// How often one person's typing is passed on in one room.
@@ -94,8 +98,6 @@ pub const PRESENCE_REPEAT: Duration = Duration::from_secs(5);
 pub const PRESENCE_REPEAT_BYTES: u32 = 16 << 10;
 /// The additional budget for sending changes of presence, in bytes per second.
 pub const PRESENCE_CHANGE_BYTES: u32 = 64 << 10;
-/// People whose presence is remembered.
-pub const PRESENCES: usize = 131_072;
 
 /// Items that wait for a link.
 pub const LINK_QUEUE: usize = 8_192;
@@ -135,10 +137,6 @@ pub const DIRECTORY_DEAD: Duration = Duration::from_secs(30);
 /// How long the directory keeps a state that no linked node confirms before it adopts theirs. It outlasts an election.
 pub const DIRECTORY_DOUBT: Duration = Duration::from_secs(3);
 
-/// People kept in the login cache.
-pub const PEOPLE_CACHE: usize = 65_536;
-/// Credentials of the cluster's own that are remembered.
-pub const CREDENTIALS_CACHE: usize = 65_536;
 /// How long a cached credential is trusted, in seconds: far less than the time for which its revocation is announced.
 pub const CREDENTIAL_TRUST_S: i64 = 600;
 /// Difference of clocks that is forgiven in a token's times, seconds.
@@ -210,6 +208,31 @@ pub const ANSWER_STALLED: Duration = Duration::from_secs(60);
 /// How many frames a follow counts as, including one from a hello's cursor. A burst covers all that a session may
 /// follow.
 pub const FOLLOW_COST: u32 = 10;
+
+/// How much a router keeps of people. Beyond the bounds of caches signing in costs more, and nobody is refused.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Capacity {
+    /// People whose ids are remembered.
+    pub cached_people: usize,
+    /// Tokens whose signatures are remembered as good, and as many credentials of the cluster's own.
+    pub cached_tokens: usize,
+    /// People whose presence is remembered, those at other routers included.
+    pub presences: usize,
+    /// Presence is not delivered in a room with more followers than this on one router, since the cost is quadratic.
+    pub presence_followers: usize,
+}
+
+impl Default for Capacity {
+    fn default() -> Self {
+        Self {
+            cached_people: 65_536,
+            cached_tokens: 65_536,
+            presences: 131_072,
+            presence_followers: PRESENCE_FOLLOWERS,
+        }
+    }
+}
 
 /// How fast people may go. Generous: they keep a runaway client from starving others, and are no quota.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]

@@ -62,6 +62,7 @@ impl Calls {
             files: None,
             files_max_bytes: 0,
             rings_bytes: 1 << 20,
+            capacity: Default::default(),
             drain_seconds: 0,
         };
         let seams = Seams {

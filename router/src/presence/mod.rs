@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use hansard_domain::PersonId;
 use hansard_proto::v1::Availability;
-use hansard_router_base::limits::{PRESENCE_INTERVAL, PRESENCES};
+use hansard_router_base::limits::PRESENCE_INTERVAL;
 use tokio::time::Instant;
 
 pub(crate) use relay::PresenceRelay;
@@ -23,6 +23,9 @@ pub(crate) type Presence = (i32, i64);
 const OFFLINE: Presence = (Availability::Offline as i32, 0);
 /// Lifetime of a presence that its router announces once and never repeats. It is longer than a working day.
 const SAID_ONCE: Duration = Duration::from_secs(12 * 3_600);
+/// The pause between two searches for expired presences, for each that is known: a second for 100,000. It keeps their
+/// share of a processor small and constant, and where there are so many, each holds for minutes.
+const SWEEP_PAUSE: Duration = Duration::from_micros(10);
 
 /// A change that is to be passed on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -64,14 +67,28 @@ struct Passed {
 }
 
 /// The presence of each person that this router knows of.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Presences {
+    /// How many people are remembered.
+    most: usize,
+    /// Expired presences are not searched for before this.
+    next_sweep: Option<Instant>,
     known: HashMap<PersonId, PresenceEntry>,
     /// Rate limit state for the people whose presence changed recently.
     passed: HashMap<PersonId, Passed>,
 }
 
 impl Presences {
+    /// Creates an empty table for at most `most` people.
+    pub(crate) fn new(most: usize) -> Self {
+        Self { most, next_sweep: None, known: HashMap::new(), passed: HashMap::new() }
+    }
+
+    /// Whether nobody's presence is known.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.known.is_empty()
+    }
+
     /// What is known of a person, and when the person said so.
     pub(crate) fn get(&self, person: PersonId) -> Option<(Presence, i64)> {
         self.known.get(&person).map(|known| (known.presence, known.said_ms))
@@ -124,6 +141,10 @@ impl Presences {
 
     /// Expires presences that no router has repeated in time, except those of people connected to this router.
     pub(crate) fn over(&mut self, is_here: impl Fn(PersonId) -> bool, now: Instant) -> Vec<Change> {
+        if self.next_sweep.is_some_and(|at| now < at) {
+            return Vec::new();
+        }
+        self.next_sweep = Some(now + SWEEP_PAUSE * u32::try_from(self.known.len()).unwrap_or(u32::MAX));
         let mut over = Vec::new();
         self.known.retain(|person, known| {
             if now < known.until {
@@ -147,7 +168,7 @@ impl Presences {
                 said if said < known.said_ms => return false,
                 _ => {}
             }
-        } else if self.known.len() >= PRESENCES {
+        } else if self.known.len() >= self.most {
             return false;
         }
         if now.presence.0 == OFFLINE.0 {
@@ -160,7 +181,7 @@ impl Presences {
     /// Holds a change back that comes too soon after the last; the newest wins.
     fn pace(&mut self, mut change: Change, now: Instant) -> Option<Change> {
         let Some(passed) = self.passed.get_mut(&change.person) else {
-            if self.passed.len() < PRESENCES {
+            if self.passed.len() < self.most {
                 self.passed.insert(change.person, Passed { at: now, held: None });
             }
             return Some(change);
@@ -199,7 +220,7 @@ mod tests {
     // never beyond what a slow reader has room for.
     #[test]
     fn one_change_in_a_second_is_passed_on_and_the_newest_wins() {
-        let (mut presences, now) = (Presences::default(), Instant::now());
+        let (mut presences, now) = (Presences::new(9), Instant::now());
         let first = presences.say(ME, BUSY, 1, now);
         assert_eq!(first, Some(Change { person: ME, presence: BUSY, tell: true, announce: true }));
         for n in 0..100 {
@@ -221,7 +242,7 @@ mod tests {
 
     #[test]
     fn who_comes_and_goes_is_told_of_once_in_a_second_too() {
-        let (mut presences, now) = (Presences::default(), Instant::now());
+        let (mut presences, now) = (Presences::new(9), Instant::now());
         assert_eq!(presences.gone(ME, now), None, "nothing was known");
         assert!(presences.say(ME, BUSY, 1, now).is_some());
         for _ in 0..10 {
@@ -236,7 +257,7 @@ mod tests {
 
     #[test]
     fn what_others_say_again_is_no_change_and_holds_longer() {
-        let (mut presences, now) = (Presences::default(), Instant::now());
+        let (mut presences, now) = (Presences::new(9), Instant::now());
         assert!(presences.hear(ME, heard(BUSY, 5), now).is_some_and(|change| change.tell && !change.announce));
         let later = now + HOLDS - PRESENCE_INTERVAL;
         assert_eq!(presences.hear(ME, heard(BUSY, 5), later), None);
@@ -248,7 +269,7 @@ mod tests {
     // Promise presence-is-current.
     #[test]
     fn presence_that_no_router_says_again_ends_but_for_those_who_are_here() {
-        let (mut presences, now) = (Presences::default(), Instant::now());
+        let (mut presences, now) = (Presences::new(9), Instant::now());
         presences.hear(ME, heard(BUSY, 5), now);
         assert_eq!(presences.over(|_| true, now + HOLDS), []);
         assert_eq!(presences.over(|_| false, now + HOLDS), [], "it holds anew");
@@ -257,9 +278,22 @@ mod tests {
         assert_eq!(presences.get(ME), None);
     }
 
+    // Promise resources-are-bounded.
+    #[test]
+    fn presences_are_bounded_and_the_more_there_are_the_more_seldom_they_are_searched() {
+        let (mut presences, now) = (Presences::new(1_000), Instant::now());
+        for number in 0..2_000_u128 {
+            presences.hear(PersonId::from_bytes(number.to_be_bytes()), heard(BUSY, 5), now);
+        }
+        let searched = now + HOLDS - SWEEP_PAUSE;
+        assert_eq!(presences.over(|_| false, searched), []);
+        assert_eq!(presences.over(|_| false, now + HOLDS), []);
+        assert_eq!(presences.over(|_| false, searched + SWEEP_PAUSE * 1_000).len(), 1_000);
+    }
+
     #[test]
     fn the_newest_that_a_person_said_holds_whichever_way_it_comes() {
-        let (mut presences, now) = (Presences::default(), Instant::now());
+        let (mut presences, now) = (Presences::new(9), Instant::now());
         presences.hear(ME, heard(BUSY, 50), now);
         assert_eq!(presences.hear(ME, heard(LATER, 49), now + PRESENCE_INTERVAL), None, "from a router that lags");
         assert_eq!(presences.get(ME), Some((BUSY, 50)));

@@ -34,14 +34,15 @@ pub(crate) struct PresenceRelay {
 }
 
 impl PresenceRelay {
-    /// Starts without any presence.
+    /// Starts without any presence, and remembers that of at most `most` people.
     pub(crate) fn new(
+        most: usize,
         hubs: Arc<Hubs>,
         sessions: Arc<Sessions>,
         upstream: Arc<Upstream>,
         clock: Arc<dyn Clock>,
     ) -> Self {
-        let presences = Mutex::default();
+        let presences = Mutex::new(Presences::new(most));
         let repeats = Mutex::new(Repeats::new(Instant::now()));
         Self { presences, repeats, hubs, sessions, upstream, clock }
     }
@@ -61,10 +62,9 @@ impl PresenceRelay {
     /// Adds a follower, and tells it who is present among the room's members.
     pub(crate) fn attach(&self, room: RoomId, person: PersonId, inbox: &Arc<Inbox>) {
         self.hubs.attach(room, person, inbox.clone());
-        self.presence_events(self.hubs.members(room))
-            .into_iter()
-            .take(PRESENCES_TOLD)
-            .for_each(|soft| inbox.soft(soft));
+        if !self.presences().is_empty() {
+            self.presence_events(self.hubs.members(room), PRESENCES_TOLD).into_iter().for_each(|soft| inbox.soft(soft));
+        }
     }
 
     /// Records that a follower was a member at this seq, along with the other members seen in its pages.
@@ -77,11 +77,14 @@ impl PresenceRelay {
     /// Handles people newly known to be members of a room. Presence is sent only when it changes, so theirs is sent
     /// now, to the room's followers and to its other routers.
     pub(crate) fn joined(&self, room: RoomId, members: Vec<PersonId>) {
+        if members.is_empty() || self.presences().is_empty() {
+            return;
+        }
         for person in members.iter().filter(|person| self.sessions.has(**person)) {
             let change = self.presences().say_again(*person, Instant::now());
             self.pass(change);
         }
-        self.presence_events(members).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
+        self.presence_events(members, usize::MAX).into_iter().for_each(|soft| self.hubs.tell(room, &soft));
     }
 
     /// Handles a presence signal from another router, or from a node on behalf of a router that is gone.
@@ -101,7 +104,7 @@ impl PresenceRelay {
         let change =
             self.presences().hear(person, RemotePresence { presence, said_ms: signal.said_ms, holds }, Instant::now());
         if change.is_none() {
-            let known = self.presence_events(vec![person]);
+            let known = self.presence_events(vec![person], 1);
             new.iter().for_each(|(room, _)| known.iter().for_each(|soft| self.hubs.tell(*room, soft)));
         }
         self.pass(change);
@@ -132,10 +135,10 @@ impl PresenceRelay {
         self.repeats().next(now)
     }
 
-    /// What is known of these people's presence.
-    fn presence_events(&self, people: Vec<PersonId>) -> Vec<SoftEvent> {
+    /// What is known of these people's presence, of at most `most` of them.
+    fn presence_events(&self, people: Vec<PersonId>, most: usize) -> Vec<SoftEvent> {
         let presences = self.presences();
-        people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).collect()
+        people.into_iter().filter_map(|person| Some(presence_of(person, presences.get(person)?.0))).take(most).collect()
     }
 
     fn pass(&self, changes: impl IntoIterator<Item = Change>) {

@@ -132,6 +132,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         files: None,
         files_max_bytes: 0,
         rings_bytes: RINGS_BYTES,
+        capacity: Default::default(),
         drain_seconds: 2,
     };
     set(&mut config);

@@ -104,6 +104,7 @@ impl World {
                 files: None,
                 files_max_bytes: 0,
                 rings_bytes: 64 << 20,
+                capacity: Default::default(),
                 drain_seconds: 1,
             };
             let transport = Arc::new(FromSite { site, map: map.clone() });

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 pub use ldap::LdapConfig;
 pub use sign_in::{Hidden, SignInConfig, SignInError, name_of};
 
-use crate::limits::{FILE_BYTES, RINGS_BYTES, Rates};
+use crate::limits::{Capacity, FILE_BYTES, RINGS_BYTES, Rates};
 use crate::pace::MessageRates;
 
 /// A router's configuration.
@@ -92,6 +92,9 @@ pub struct RouterConfig {
     /// Bytes of recent entries, of all followed rooms together, that are kept for their followers.
     #[serde(default = "default_rings")]
     pub rings_bytes: usize,
+    /// How much is kept of people.
+    #[serde(default)]
+    pub capacity: Capacity,
     /// How long a drain may take, seconds.
     #[serde(default = "default_drain")]
     pub drain_seconds: u64,

@@ -1,5 +1,6 @@
 //! A bounded cache of two generations, each half of its size. An entry that is read moves to the younger one.
 
+use std::borrow::Borrow;
 use std::collections::HashMap;
 use std::hash::Hash;
 
@@ -10,18 +11,21 @@ pub(super) struct Generations<K, V> {
     old: HashMap<K, V>,
 }
 
-impl<K: Eq + Hash + Clone, V: Clone> Generations<K, V> {
+impl<K: Eq + Hash, V: Clone> Generations<K, V> {
     /// Creates a cache of at most `most` entries.
     pub(super) fn new(most: usize) -> Self {
         Self { most, young: HashMap::new(), old: HashMap::new() }
     }
 
-    pub(super) fn get(&mut self, key: &K) -> Option<V> {
+    pub(super) fn get<Q: Eq + Hash + ?Sized>(&mut self, key: &Q) -> Option<V>
+    where
+        K: Borrow<Q>,
+    {
         if let Some(known) = self.young.get(key) {
             return Some(known.clone());
         }
-        let known = self.old.remove(key)?;
-        self.put(key.clone(), known.clone());
+        let (key, known) = self.old.remove_entry(key)?;
+        self.put(key, known.clone());
         Some(known)
     }
 

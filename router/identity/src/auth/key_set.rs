@@ -9,6 +9,7 @@ use serde_json::Value;
 
 use super::claims::{Claims, TokenError};
 use super::keys::KeysError;
+use super::signatures::{Fingerprint, Signatures, fingerprint};
 use super::token::{Unverified, algorithm};
 
 /// Bytes of the shortest RSA modulus that is taken: 2,048 bit, below which RFC 7518 forbids it.
@@ -19,6 +20,8 @@ struct Key {
     id: Option<String>,
     algorithms: Vec<Algorithm>,
     key: DecodingKey,
+    /// Of all that the set says of the key, so that it stays the same when the set is loaded again.
+    fingerprint: Fingerprint,
 }
 
 /// The keys of one JSON Web Key Set.
@@ -58,7 +61,16 @@ impl KeySet {
     /// [`TokenError::Forged`] if the key that it names has not signed it, and [`TokenError::UnknownKey`] if its key may
     /// be one that is not here.
     pub fn verify(&self, token: &Unverified<'_>) -> Result<Claims, TokenError> {
-        let signed = |key: &Key| key.algorithms.contains(&token.algorithm) && token.is_signed_by(&key.key);
+        self.verify_by(token, |key| token.is_signed_by(&key.key))
+    }
+
+    /// Like [`Self::verify`], but a signature that is `known` to be of the key is not verified again.
+    pub(super) fn verify_once(&self, token: &Unverified<'_>, known: &Signatures) -> Result<Claims, TokenError> {
+        self.verify_by(token, |key| known.is_good(&key.fingerprint, token.text, || token.is_signed_by(&key.key)))
+    }
+
+    fn verify_by(&self, token: &Unverified<'_>, has_signed: impl Fn(&Key) -> bool) -> Result<Claims, TokenError> {
+        let signed = |key: &Key| key.algorithms.contains(&token.algorithm) && has_signed(key);
         let mut named = self.0.iter().filter(|key| key.id.is_some() && key.id == token.key_id).peekable();
         if named.peek().is_some() {
             return if named.any(signed) { token.claims() } else { Err(TokenError::Forged) };
@@ -75,6 +87,7 @@ impl KeySet {
 
 fn usable(jwk: Value) -> Option<Key> {
     let said = jwk.get("alg").and_then(Value::as_str).map(str::to_owned);
+    let fingerprint = fingerprint(&[jwk.to_string().as_bytes()]);
     let jwk: Jwk = serde_json::from_value(jwk).ok()?;
     if !signs(&jwk) {
         return None;
@@ -90,7 +103,7 @@ fn usable(jwk: Value) -> Option<Key> {
         algorithms.retain(|fitting| algorithm(&said) == Some(*fitting));
     }
     let key = DecodingKey::from_jwk(&jwk).ok().filter(|_| !algorithms.is_empty())?;
-    Some(Key { id: jwk.common.key_id, algorithms, key })
+    Some(Key { id: jwk.common.key_id, algorithms, key, fingerprint })
 }
 
 /// Whether it is for signatures: providers publish keys for encryption in the same set.

@@ -19,6 +19,7 @@ use super::claims::{Claims, TokenError};
 use super::discovery::Issuer;
 use super::fetch::{Fetch, FetchError};
 use super::key_set::KeySet;
+use super::signatures::Signatures;
 use super::token::Unverified;
 
 /// Why keys cannot be had.
@@ -70,6 +71,7 @@ pub(super) enum Source {
 pub(super) struct Keys {
     source: Source,
     known: RwLock<CachedKeys>,
+    signatures: Signatures,
     /// When the last attempt to load the keys ended, successful or not.
     asked: tokio::sync::Mutex<Option<Instant>>,
     /// Bounds, for each client host, the requests that wait for a reload.
@@ -94,7 +96,13 @@ struct CachedKeys {
 
 impl Keys {
     /// Starts without keys. `issuer` is the provider whose tokens are accepted.
-    pub(super) fn new(source: Source, issuer: Issuer, metrics: Arc<Metrics>, clock: Arc<dyn Clock>) -> Self {
+    pub(super) fn new(
+        source: Source,
+        issuer: Issuer,
+        signatures: Signatures,
+        metrics: Arc<Metrics>,
+        clock: Arc<dyn Clock>,
+    ) -> Self {
         // Contact only the server that the settings name for keys.
         let issuer = match &source {
             Source::Url(fetch) if fetch.is_beside(issuer.url()) => Some(issuer),
@@ -102,7 +110,7 @@ impl Keys {
         };
         let (known, asked, askers) =
             (RwLock::default(), tokio::sync::Mutex::default(), Shares::new(UNKNOWN_KEYS_PER_ADDRESS));
-        Self { source, known, asked, askers, issuer, nodes_asked: AtomicBool::new(false), metrics, clock }
+        Self { source, known, signatures, asked, askers, issuer, nodes_asked: AtomicBool::new(false), metrics, clock }
     }
 
     /// Verifies a token's signature and returns its claims.
@@ -110,7 +118,7 @@ impl Keys {
     /// An unknown key may be new, so it triggers a rate-limited reload. Reloading can be slow and anyone can name a
     /// nonexistent key, so only a few requests from one `host` may wait for it.
     pub(super) async fn verify(&self, token: &Unverified<'_>, host: &str) -> Result<Claims, TokenError> {
-        match self.trusted().verify(token) {
+        match self.trusted().verify_once(token, &self.signatures) {
             Err(TokenError::UnknownKey) => {}
             known => return known,
         }
@@ -123,7 +131,7 @@ impl Keys {
         let trusted = self.trusted();
         match self.origin() {
             Some(_) if trusted.is_empty() => Err(TokenError::NoKeys),
-            _ => trusted.verify(token),
+            _ => trusted.verify_once(token, &self.signatures),
         }
     }
 

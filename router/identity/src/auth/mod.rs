@@ -9,6 +9,7 @@ mod keys;
 mod own_tokens;
 mod person_cache;
 mod roles;
+mod signatures;
 #[cfg(test)]
 mod tests;
 mod token;
@@ -48,6 +49,7 @@ use fetch::Fetch;
 use keys::{Keys, Source};
 use own_tokens::OwnTokens;
 use person_cache::{CachedPerson, PersonCache};
+use signatures::Signatures;
 
 /// The age in seconds at which the note of a provider's operator claim is refreshed: half of its validity.
 const CLAIM_NOTED_S: i64 = 30 * 24 * 3_600;
@@ -96,6 +98,8 @@ pub enum Presented {
 pub struct Auth {
     keys: Keys,
     wanted: TokenRules,
+    /// One copy for all principals.
+    issuer: Arc<str>,
     people: PersonCache,
     own: OwnTokens,
     directory: Arc<Directory>,
@@ -120,7 +124,8 @@ impl Auth {
         let issuer = Issuer::new(&config.issuer, config.jwks_ca.clone(), transport.clone());
         let source = source(config, transport)?;
         let remote = !matches!(source, Source::File(_));
-        let keys = Keys::new(source, issuer, metrics.clone(), clock.clone());
+        let keys =
+            Keys::new(source, issuer, Signatures::new(config.capacity.cached_tokens), metrics.clone(), clock.clone());
         match keys.start().await {
             Err(error) if remote => {
                 tracing::warn!(%error, "the identity provider tells no keys: the nodes are asked for those that routers had last");
@@ -134,13 +139,15 @@ impl Auth {
             operators: OperatorRule { claim: config.operator_claim.clone(), values: config.operator_values.clone() },
             leeway: Leeway::OF_CALLS,
         };
-        let (people, own) = (PersonCache::default(), OwnTokens::default());
-        Ok(Self { keys, wanted, people, own, directory, clock, metrics, zone: config.zone() })
+        let (people, own) =
+            (PersonCache::new(config.capacity.cached_people), OwnTokens::new(config.capacity.cached_tokens));
+        let issuer = if config.issuer.is_empty() { OWN_ISSUER } else { &config.issuer }.into();
+        Ok(Self { keys, wanted, issuer, people, own, directory, clock, metrics, zone: config.zone() })
     }
 
     /// The issuer of the company's tokens; the cluster itself if none is configured.
     pub fn issuer(&self) -> &str {
-        if self.wanted.issuer.is_empty() { OWN_ISSUER } else { &self.wanted.issuer }
+        &self.issuer
     }
 
     /// Renews the keys, for ever.
@@ -210,7 +217,7 @@ impl Auth {
             person: known.person,
             epoch: known.epoch.max(self.directory.person_revoked(known.person).1),
             operator: (checked.operator && !known.denied) || known.operator,
-            issuer: checked.issuer,
+            issuer: self.issuer.clone(),
             token_id: checked.token_id,
             issued_s: checked.issued_s,
             expires_s: checked.expires_s,
@@ -243,7 +250,7 @@ impl Auth {
             epoch: holder.epoch.max(newest(holder.person)),
             operator: scopes.operate && (has_role(account) || (has_role(&held.credential.attributes) && !denied)),
             // Subjects that this person names in requests are those of the company's issuer.
-            issuer: self.issuer().into(),
+            issuer: self.issuer.clone(),
             token_id: Some(held.id.to_string().into()),
             // The same clock dates credentials and revocations, so the leeway for clock skew is cancelled out.
             issued_s: held.credential.created_us.div_euclid(1_000_000) + TOKEN_LEEWAY_S,
@@ -272,7 +279,7 @@ impl Auth {
             self.directory.check_fresh()?;
         }
         let checked = self.verify(token, host).await.map_err(|error| self.rejected(error))?;
-        let known = self.people.get(&checked.issuer, &checked.subject);
+        let known = self.people.get(&checked.subject);
         let denied = known.as_ref().is_some_and(|known| known.denied);
         if (!checked.operator || denied) && !known.as_ref().is_some_and(|known| known.operator) {
             self.directory.check_fresh()?;
@@ -343,7 +350,7 @@ impl Auth {
 
     async fn resolve(&self, checked: &Checked, upstream: &Upstream) -> Result<CachedPerson, Status> {
         let newest = |person| self.directory.person_revoked(person).1;
-        let known = self.people.get(&checked.issuer, &checked.subject);
+        let known = self.people.get(&checked.subject);
         // Skip the cache if the person's tokens were revoked since: they may have left, or have another role.
         if let Some(known) = known.filter(|known| known.epoch >= newest(known.person)) {
             let now_s = self.clock.now_us().div_euclid(1_000_000);
@@ -355,7 +362,7 @@ impl Auth {
         if known.epoch < newest(known.person) {
             known = self.ask(checked, true, upstream).await?;
         }
-        self.people.put(checked.issuer.clone(), checked.subject.clone(), known);
+        self.people.put(&checked.subject, known);
         Ok(known)
     }
 

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use hansard_domain::meta::accounts::{Attribute, CredentialKind};
 use hansard_domain::{CredentialId, PersonId};
 use hansard_proto::rpc::Status;
-use hansard_router_base::limits::{CALL_TIMEOUT, CREDENTIAL_TRUST_S, CREDENTIALS_CACHE, UNKNOWN_KEYS_PER_ADDRESS};
+use hansard_router_base::limits::{CALL_TIMEOUT, CREDENTIAL_TRUST_S, UNKNOWN_KEYS_PER_ADDRESS};
 use hansard_router_base::upstream::Upstream;
 use hansard_runtime::shares::{Share, Shares};
 use tokio::time::Instant;
@@ -38,14 +38,13 @@ pub(super) struct OwnTokens {
     askers: Shares<String>,
 }
 
-impl Default for OwnTokens {
-    fn default() -> Self {
-        let known = Mutex::new(Generations::new(CREDENTIALS_CACHE));
+impl OwnTokens {
+    /// Remembers at most `most` credentials.
+    pub(super) fn new(most: usize) -> Self {
+        let known = Mutex::new(Generations::new(most));
         Self { known, askers: Shares::new(UNKNOWN_KEYS_PER_ADDRESS) }
     }
-}
 
-impl OwnTokens {
     /// Parses a token; `None` if it is not in the cluster's own format. An uncached token waits for a lookup slot of
     /// its `host` instead of failing, since many people may reconnect at once through one proxy.
     pub(super) async fn present(&self, text: &str, host: &str) -> Option<Result<Token, TokenError>> {
@@ -140,7 +139,7 @@ mod tests {
     }
 
     async fn presented(text: &str) -> Token {
-        let Some(Ok(token)) = OwnTokens::default().present(text, "here").await else { panic!("{text} is one") };
+        let Some(Ok(token)) = OwnTokens::new(8).present(text, "here").await else { panic!("{text} is one") };
         token
     }
 
@@ -162,6 +161,6 @@ mod tests {
             "not longer than its session"
         );
         assert_eq!(page.check(&held(&other, CredentialKind::Browser), 0), Err(TokenError::Unknown));
-        assert!(OwnTokens::default().present("eyJ.a.b", "here").await.is_none(), "others are read elsewhere");
+        assert!(OwnTokens::new(8).present("eyJ.a.b", "here").await.is_none(), "others are read elsewhere");
     }
 }

@@ -1,9 +1,8 @@
 //! A cache of recently resolved people, so that a reconnect storm does not reach the meta group.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Mutex, PoisonError};
 
 use hansard_domain::PersonId;
-use hansard_router_base::limits::PEOPLE_CACHE;
 
 use super::generations::Generations;
 
@@ -23,23 +22,21 @@ pub(super) struct CachedPerson {
     pub(super) told_s: i64,
 }
 
-/// People by issuer and subject.
+/// People by subject. A router takes the tokens of one issuer.
 #[derive(Debug)]
-pub(super) struct PersonCache(Mutex<Generations<(Arc<str>, String), CachedPerson>>);
-
-impl Default for PersonCache {
-    fn default() -> Self {
-        Self(Mutex::new(Generations::new(PEOPLE_CACHE)))
-    }
-}
+pub(super) struct PersonCache(Mutex<Generations<Box<str>, CachedPerson>>);
 
 impl PersonCache {
-    pub(super) fn get(&self, issuer: &Arc<str>, subject: &str) -> Option<CachedPerson> {
-        let key = (issuer.clone(), subject.to_owned());
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&key)
+    /// Creates a cache of at most `most` people.
+    pub(super) fn new(most: usize) -> Self {
+        Self(Mutex::new(Generations::new(most)))
     }
 
-    pub(super) fn put(&self, issuer: Arc<str>, subject: String, known: CachedPerson) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).put((issuer, subject), known);
+    pub(super) fn get(&self, subject: &str) -> Option<CachedPerson> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).get(subject)
+    }
+
+    pub(super) fn put(&self, subject: &str, known: CachedPerson) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).put(subject.into(), known);
     }
 }

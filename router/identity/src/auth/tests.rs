@@ -344,6 +344,21 @@ async fn keys_that_nobody_confirms_are_forgotten_after_a_day() {
     assert!(checks.auth.verify(&token, "here").await.is_ok(), "told again");
 }
 
+// Promise tokens-are-checked.
+#[tokio::test]
+async fn a_token_that_was_good_ends_with_its_time_and_with_its_key() {
+    let (signer, next) = (Signer::ed25519("ed"), Signer::ed25519("ed"));
+    let checks = Checks::by(json!([signer.public])).await;
+    let (brief, long) = (signer.sign(&claims()), signer.sign(&with(&json!({"exp": NOW_S + 600}))));
+    assert_eq!((checks.error(&brief).await, checks.error(&long).await), (None, None));
+    checks.clock.advance(60 * 1_000_000);
+    assert_eq!((checks.error(&brief).await, checks.error(&long).await), (Some(TokenError::Expired), None));
+    // Another key takes its place, under the same id.
+    checks.change(&json!({"keys": [next.public]}).to_string()).await;
+    checks.auth.keys.start().await.unwrap();
+    assert_eq!(checks.error(&long).await, Some(TokenError::Forged));
+}
+
 // Promise revoked-within-a-second.
 #[tokio::test]
 async fn revocation_is_by_token_and_by_person_and_says_from_when_on_new_tokens_are_good() {

@@ -8,6 +8,8 @@ use super::claims::{Claims, TokenError};
 
 /// A parsed token whose signature has not been verified.
 pub struct Unverified<'a> {
+    /// The whole token.
+    pub(super) text: &'a str,
     /// What is signed: header and claims.
     signed: &'a str,
     claims: &'a str,
@@ -38,7 +40,7 @@ impl<'a> Unverified<'a> {
         let algorithm = header.get("alg").and_then(Value::as_str).and_then(algorithm).ok_or(TokenError::Algorithm)?;
         let key_id = header.get("kid").and_then(Value::as_str).map(str::to_owned);
         let kind = header.get("typ").and_then(Value::as_str).unwrap_or_default().to_owned();
-        Ok(Self { signed, claims, signature, algorithm, key_id, kind })
+        Ok(Self { text, signed, claims, signature, algorithm, key_id, kind })
     }
 
     /// Whether this key has signed it.

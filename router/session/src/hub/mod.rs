@@ -2,9 +2,12 @@
 //! the room's shard. Sessions are notified of new entries and read them when they can: a hub never waits for a session.
 
 mod budget;
+mod followers;
 mod people;
+mod quick_map;
 mod ring;
 mod room;
+mod rooms;
 mod shared;
 #[cfg(test)]
 mod tests;
@@ -30,6 +33,7 @@ pub use shared::SharedEvent;
 
 use budget::Budget;
 use room::{Feed, Room};
+use rooms::{Hub, Rooms};
 
 /// How often hubs without a feed try again.
 const KEEP_INTERVAL: Duration = Duration::from_millis(100);
@@ -46,7 +50,7 @@ pub struct FeedOutcome {
 /// All hubs of this router.
 #[derive(Debug)]
 pub struct Hubs {
-    rooms: Mutex<HashMap<RoomId, Arc<Mutex<Room>>>>,
+    rooms: Rooms,
     /// Rooms that have no confirmed feed.
     wanted: Mutex<HashSet<RoomId>>,
     /// The rooms that each person is known to be a member of, at most [`PRESENCE_ROOMS`] each. Followers of those rooms
@@ -54,22 +58,25 @@ pub struct Hubs {
     seen: Mutex<HashMap<PersonId, Vec<RoomId>>>,
     /// What all rings may keep. Locks are taken in the order rooms, a room, these two.
     budget: Budget,
+    /// Presence is not told in rooms with more followers.
+    presence_followers: usize,
     wake: Notify,
 }
 
 impl Hubs {
-    /// Creates an empty set of hubs whose rings together keep at most `ring_bytes`.
-    pub fn new(ring_bytes: usize) -> Self {
-        let (rooms, wanted, seen) = (Mutex::default(), Mutex::default(), Mutex::default());
-        Self { rooms, wanted, seen, budget: Budget::new(ring_bytes), wake: Notify::new() }
+    /// Creates an empty set of hubs whose rings together keep at most `ring_bytes`, and which tell presence in
+    /// rooms of at most `presence_followers`.
+    pub fn new(ring_bytes: usize, presence_followers: usize) -> Self {
+        let (rooms, wanted, seen) = (Rooms::new(), Mutex::default(), Mutex::default());
+        Self { rooms, wanted, seen, budget: Budget::new(ring_bytes), presence_followers, wake: Notify::new() }
     }
 
     /// Adds a follower; the first one brings the hub up.
     pub fn attach(&self, id: RoomId, person: PersonId, inbox: Arc<Inbox>) {
-        let mut rooms = lock(&self.rooms);
+        let mut rooms = self.rooms.write(id);
         let hub = rooms.entry(id).or_insert_with(|| {
             self.want(id);
-            let mut room = Room::new(id);
+            let mut room = Room::new(id, self.presence_followers);
             room.ring = self.budget.ring();
             Arc::new(Mutex::new(room))
         });
@@ -78,7 +85,7 @@ impl Hubs {
 
     /// Removes a follower; with the last one the hub goes.
     pub fn detach(&self, id: RoomId, session: u64, feeds: &dyn Feeds) {
-        let mut rooms = lock(&self.rooms);
+        let mut rooms = self.rooms.write(id);
         let Some(hub) = rooms.get(&id) else { return };
         let conn = {
             let mut room = lock(hub);
@@ -98,7 +105,7 @@ impl Hubs {
 
     /// Reads at most `max` entries after a follower's cursor.
     pub fn read(&self, id: RoomId, session: u64, cursor: u64, max: usize) -> Read {
-        self.hub(id).map_or(Read::NotReady, |hub| lock(&hub).read(session, cursor, max))
+        self.rooms.read(id).get(&id).map_or(Read::NotReady, |hub| lock(hub).read(session, cursor, max))
     }
 
     /// What all rings keep, bytes.
@@ -108,13 +115,13 @@ impl Hubs {
 
     /// How many rooms are followed.
     pub fn count(&self) -> usize {
-        lock(&self.rooms).len()
+        self.rooms.count()
     }
 
     /// Handles a feed message that arrived for a room over a connection.
     pub fn on_feed(&self, conn: ConnId, id: RoomId, feed: RoomFeed, feeds: &dyn Feeds) -> FeedOutcome {
         let hub = {
-            let rooms = lock(&self.rooms);
+            let rooms = self.rooms.read(id);
             match rooms.get(&id) {
                 Some(hub) => hub.clone(),
                 None => {
@@ -138,7 +145,10 @@ impl Hubs {
         if !feed.entries.is_empty() {
             self.budget.pushed(id, &mut room.ring);
         }
+        let woken = room.take_woken();
         drop(room);
+        // Outside the lock, which each of them needs for reading.
+        woken.into_iter().for_each(|inbox| inbox.news(id));
         self.shed();
         if !whole || ended {
             self.want(id);
@@ -149,7 +159,7 @@ impl Hubs {
 
     /// A connection is gone, and the feeds with it.
     pub fn on_disconnect(&self, conn: ConnId) {
-        for (id, hub) in self.all() {
+        for (id, hub) in self.rooms.all() {
             if lock(&hub).ended(conn, Instant::now()) {
                 self.want(id);
             }
@@ -158,7 +168,7 @@ impl Hubs {
 
     /// Leaders changed: feeds of nodes that do not lead any more are moved.
     pub fn on_leaders(&self, feeds: &dyn Feeds) {
-        for (id, hub) in self.all() {
+        for (id, hub) in self.rooms.all() {
             let mut room = lock(&hub);
             let Some(conn) = room.comes_from() else { continue };
             if feeds.leader(id).is_some_and(|leader| leader != conn.node) {
@@ -172,7 +182,9 @@ impl Hubs {
 
     /// Forwards a typing signal to a room's followers. Returns whether it was forwarded.
     pub fn typing(&self, id: RoomId, person: PersonId, now: Instant) -> bool {
-        self.hub(id).is_some_and(|hub| lock(&hub).typing(person, now))
+        let Some(hearers) = self.rooms.get(id).and_then(|hub| lock(&hub).typing(person, now)) else { return false };
+        hearers.into_iter().for_each(|inbox| inbox.soft(SoftEvent::Typing { room: id, person }));
+        true
     }
 
     /// Records the current and former members of a followed room. Returns the people newly known to be members.
@@ -189,7 +201,7 @@ impl Hubs {
 
     /// Tells soft state to everybody who follows a room.
     pub fn tell(&self, id: RoomId, soft: &SoftEvent) {
-        if let Some(hub) = self.hub(id) {
+        if let Some(hub) = self.rooms.get(id) {
             lock(&hub).audience().for_each(|inbox| inbox.soft(soft.clone()));
         }
     }
@@ -207,9 +219,11 @@ impl Hubs {
         }
     }
 
-    /// The members of a room, as far as is known.
+    /// The known members of a room; none if presence is not told there.
     pub fn members(&self, id: RoomId) -> Vec<PersonId> {
-        self.hub(id).map(|hub| lock(&hub).people.members().collect()).unwrap_or_default()
+        let Some(hub) = self.rooms.get(id) else { return Vec::new() };
+        let room = lock(&hub);
+        if room.tells_presence() { room.people.members().collect() } else { Vec::new() }
     }
 
     /// The rooms whose members are to hear of a person's presence, each with a seq at which the person was a member.
@@ -238,7 +252,7 @@ impl Hubs {
         let wanted: Vec<RoomId> = lock(&self.wanted).iter().copied().collect();
         for id in wanted {
             let hub = {
-                let rooms = lock(&self.rooms);
+                let rooms = self.rooms.read(id);
                 let Some(hub) = rooms.get(&id) else {
                     // Under the lock, so that a hub that comes up again meanwhile stays wanted.
                     lock(&self.wanted).remove(&id);
@@ -259,9 +273,9 @@ impl Hubs {
         }
     }
 
-    fn rooms_with(&self, person: PersonId) -> Vec<(RoomId, Arc<Mutex<Room>>)> {
+    fn rooms_with(&self, person: PersonId) -> Vec<(RoomId, Hub)> {
         let rooms = lock(&self.seen).get(&person).cloned().unwrap_or_default();
-        rooms.into_iter().filter_map(|id| Some((id, self.hub(id)?))).collect()
+        rooms.into_iter().filter_map(|id| Some((id, self.rooms.get(id)?))).collect()
     }
 
     /// Updates a room's known members and keeps `seen` in step, also for the people already in `changed`. Returns those
@@ -273,7 +287,7 @@ impl Hubs {
         learn: impl FnOnce(&mut People, &mut Vec<PersonId>),
     ) -> Vec<PersonId> {
         // Held throughout, so that the hub does not go meanwhile and leave its people behind.
-        let rooms = lock(&self.rooms);
+        let rooms = self.rooms.read(id);
         let Some(hub) = rooms.get(&id) else { return Vec::new() };
         let mut room = lock(hub);
         learn(&mut room.people, &mut changed);
@@ -298,7 +312,7 @@ impl Hubs {
         let mut excess = self.budget.excess();
         while excess > 0 {
             let Some((place, id)) = self.budget.quietest() else { return };
-            let hub = self.hub(id);
+            let hub = self.rooms.get(id);
             let mut room = hub.as_deref().map(lock);
             // Skip the ring if it got new entries meanwhile, or if its hub was dropped and recreated.
             let ring = room.as_mut().map(|room| &mut room.ring).filter(|ring| ring.place == Some(place));
@@ -319,19 +333,13 @@ impl Hubs {
         lock(&self.wanted).insert(id);
         self.wake.notify_one();
     }
-
-    fn hub(&self, id: RoomId) -> Option<Arc<Mutex<Room>>> {
-        lock(&self.rooms).get(&id).cloned()
-    }
-
-    fn all(&self) -> Vec<(RoomId, Arc<Mutex<Room>>)> {
-        lock(&self.rooms).iter().map(|(id, hub)| (*id, hub.clone())).collect()
-    }
 }
 
 fn add(seen: &mut HashMap<PersonId, Vec<RoomId>>, person: PersonId, id: RoomId) {
     let rooms = seen.entry(person).or_default();
     if rooms.len() < PRESENCE_ROOMS && !rooms.contains(&id) {
+        // Most people are seen in a room or two, and a push alone would make room for four.
+        rooms.reserve_exact(1);
         rooms.push(id);
     }
 }

@@ -3,7 +3,7 @@
 //! A person who acts in a room, or follows it live at any router, is a member at that seq; one entry ends the
 //! membership. These observations arrive by several ways and in any order, so the highest seq wins.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 
 use hansard_domain::PersonId;
 
@@ -17,17 +17,17 @@ struct Standing {
 /// A room's observed members, each with the seq of the observation.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct People {
-    known: HashMap<PersonId, Standing>,
-    /// How many are remembered.
+    known: BTreeMap<PersonId, Standing>,
+    /// How many members are remembered. With former members it is twice as many.
     most: usize,
     /// How many of them are out.
     out: usize,
 }
 
 impl People {
-    /// Creates an empty set that tracks at most `most` people.
+    /// Creates an empty set that tracks about `most` members.
     pub fn new(most: usize) -> Self {
-        Self { known: HashMap::new(), most, out: 0 }
+        Self { known: BTreeMap::new(), most, out: 0 }
     }
 
     /// The person was a member at this seq. Returns whether that is news.
@@ -103,13 +103,20 @@ impl People {
             was_member = known.member;
             self.out -= usize::from(!was_member);
             *known = now;
-        } else if self.known.len() < self.most || self.forget_one() {
+        } else if self.make_room(now.member) {
             self.known.insert(person, now);
         } else {
             return false;
         }
         self.out += usize::from(!now.member);
         now.member != was_member
+    }
+
+    /// Whether one more person can be remembered. Members leave room for former ones, because in a room of any size
+    /// those must be known in order to hear no more.
+    fn make_room(&mut self, member: bool) -> bool {
+        let is_full = member && self.known.len() - self.out >= self.most;
+        !is_full && (self.known.len() < 2 * self.most || self.forget_one())
     }
 
     /// Evicts the former member who left earliest. Returns false if all tracked people are still members.
@@ -146,12 +153,14 @@ mod tests {
     }
 
     #[test]
-    fn who_is_out_gives_way_to_who_is_in() {
-        let mut people = People::new(2);
-        people.is_out(ANN, 1);
-        assert!(people.is_in(BOB, 2) && people.is_in(EVE, 3));
-        assert!(!people.is_in(ANN, 4), "no more are remembered");
-        assert_eq!(people.members().count(), 2);
+    fn members_are_bounded_and_leave_room_for_who_is_out() {
+        let mut people = People::new(1);
+        assert!(people.is_in(BOB, 1));
+        assert!(!people.is_in(ANN, 2), "no more are remembered");
+        people.is_out(ANN, 3);
+        assert!(people.has_lost(ANN));
+        people.is_out(EVE, 4);
+        assert!(people.has(BOB) && people.has_lost(EVE) && !people.has_lost(ANN), "who left first gives way");
     }
 
     #[test]

@@ -7,12 +7,13 @@ use std::time::Duration;
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::{PersonId, RoomId};
 use hansard_router_base::conn_id::ConnId;
-use hansard_router_base::inbox::{Inbox, SoftEvent};
-use hansard_router_base::limits::{PRESENCE_FOLLOWERS, SUBSCRIBE_TIMEOUT, TYPING_INTERVAL};
+use hansard_router_base::inbox::Inbox;
+use hansard_router_base::limits::{CROWD_FOLLOWERS, CROWD_TYPISTS, SUBSCRIBE_TIMEOUT, TYPING_INTERVAL};
 use hansard_router_base::upstream::Start;
 use tokio::time::Instant;
 
 use super::SharedEvent;
+use super::followers::Followers;
 use super::people::People;
 use super::ring::{Pushed, Read, Ring};
 
@@ -34,34 +35,32 @@ pub(super) enum Feed {
 }
 
 #[derive(Debug)]
-struct Follower {
-    person: PersonId,
-    inbox: Arc<Inbox>,
-    /// The follower has been notified of new entries and has not read them yet.
-    told: bool,
-}
-
-#[derive(Debug)]
 pub(super) struct Room {
     id: RoomId,
     pub(super) ring: Ring,
     pub(super) feed: Feed,
     /// A feed that ended is not asked for again before this.
     not_before: Option<Instant>,
-    followers: HashMap<u64, Follower>,
+    followers: Followers,
+    /// The ring has changed since followers were last woken.
+    has_news: bool,
+    /// Presence is not told if there are more followers.
+    presence_followers: usize,
     typed: HashMap<PersonId, Instant>,
     /// The known current and former members.
     pub(super) people: People,
 }
 
 impl Room {
-    pub(super) fn new(id: RoomId) -> Self {
+    pub(super) fn new(id: RoomId, presence_followers: usize) -> Self {
         Self {
             id,
             ring: Ring::default(),
             feed: Feed::Wanted,
             not_before: None,
-            followers: HashMap::new(),
+            followers: Followers::new(),
+            has_news: false,
+            presence_followers,
             typed: HashMap::new(),
             people: People::new(REMEMBERED),
         }
@@ -70,22 +69,25 @@ impl Room {
     /// Adds a follower and notifies it at once. Entries that arrived between its last page and now were announced only
     /// to the other followers.
     pub(super) fn attach(&mut self, person: PersonId, inbox: Arc<Inbox>) {
-        self.followers.insert(inbox.session, Follower { person, inbox: inbox.clone(), told: true });
         inbox.news(self.id);
+        self.followers.add(person, inbox);
     }
 
     /// Removes a follower. Returns whether the room has no followers left.
     pub(super) fn detach(&mut self, session: u64) -> bool {
-        self.followers.remove(&session);
-        self.followers.is_empty()
+        self.followers.remove(session);
+        self.followers.len() == 0
     }
 
     /// Reads entries for a follower and re-arms its notification for later ones.
     pub(super) fn read(&mut self, session: u64, cursor: u64, max: usize) -> Read {
-        if let Some(follower) = self.followers.get_mut(&session) {
-            follower.told = false;
-        }
+        self.followers.wait(session);
         self.ring.read(cursor, max)
+    }
+
+    /// The followers that the caller must tell of what [`Room::stand`] and [`Room::feed`] have brought.
+    pub(super) fn take_woken(&mut self) -> Vec<Arc<Inbox>> {
+        if std::mem::take(&mut self.has_news) { self.followers.take_waiting() } else { Vec::new() }
     }
 
     /// Where to subscribe from, if it is time to.
@@ -108,7 +110,7 @@ impl Room {
                 self.people.passed_over(after, changed);
             }
             self.ring.stand(after);
-            self.tell();
+            self.has_news = true;
         }
         ours
     }
@@ -124,7 +126,7 @@ impl Room {
         if self.feed != Feed::Standing(conn) {
             return true;
         }
-        let (mut added, mut whole) = (false, true);
+        let mut whole = true;
         for entry in entries {
             self.people.saw(entry.seq, entry.actor, entry.ends, changed);
             if entry.erases {
@@ -132,16 +134,13 @@ impl Room {
                 self.ring.shed(usize::MAX);
             }
             match self.ring.push(entry) {
-                Pushed::Added => added = true,
+                Pushed::Added => self.has_news = true,
                 Pushed::Known => {}
                 Pushed::Hole => {
                     whole = false;
                     break;
                 }
             }
-        }
-        if added {
-            self.tell();
         }
         if !whole {
             self.feed = Feed::Wanted;
@@ -167,44 +166,39 @@ impl Room {
         }
     }
 
-    /// Forwards a typing signal to everyone but the typist, subject to a rate limit. Returns whether it was forwarded.
-    pub(super) fn typing(&mut self, person: PersonId, now: Instant) -> bool {
+    /// Who is to hear that a person types; `None` if it is not passed on, as when it comes too often.
+    pub(super) fn typing(&mut self, person: PersonId, now: Instant) -> Option<Vec<Arc<Inbox>>> {
         let recent = |last: &Instant| now.saturating_duration_since(*last) < TYPING_INTERVAL;
         if self.typed.get(&person).is_some_and(recent) || self.people.has_lost(person) {
-            return false;
+            return None;
+        }
+        if self.followers.len() > CROWD_FOLLOWERS {
+            self.typed.retain(|_, last| recent(last));
+            if self.typed.len() >= CROWD_TYPISTS {
+                return None;
+            }
         }
         if self.typed.len() >= REMEMBERED {
             // Clearing the whole map is harmless: each person's next typing signal is simply forwarded again.
             self.typed.clear();
         }
         self.typed.insert(person, now);
-        let soft = SoftEvent::Typing { room: self.id, person };
-        self.members().for_each(|inbox| inbox.soft(soft.clone()));
-        true
+        Some(self.members().cloned().collect())
     }
 
     /// Whether members receive each other's presence. It is turned off in rooms with too many of them.
     pub(super) fn tells_presence(&self) -> bool {
-        self.followers.len() <= PRESENCE_FOLLOWERS
+        self.followers.len() <= self.presence_followers
     }
 
     /// Who hears of the presence of members.
     pub(super) fn audience(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
-        let tells = self.tells_presence();
-        self.members().filter(move |_| tells)
+        self.tells_presence().then(|| self.members()).into_iter().flatten()
     }
 
     /// The followers' inboxes, except those of former members that have not yet read up to their removal.
     fn members(&self) -> impl Iterator<Item = &Arc<Inbox>> + '_ {
-        let members = self.followers.values().filter(|follower| !self.people.has_lost(follower.person));
-        members.map(|follower| &follower.inbox)
-    }
-
-    fn tell(&mut self) {
-        for follower in self.followers.values_mut().filter(|follower| !follower.told) {
-            follower.told = true;
-            follower.inbox.news(self.id);
-        }
+        self.followers.iter().filter(|(person, _)| !self.people.has_lost(*person)).map(|(_, inbox)| inbox)
     }
 }
 
@@ -221,8 +215,12 @@ mod tests {
         range.map(|seq| SharedEvent::new(Event { seq, ..Event::default() }, None, None))
     }
 
+    fn sessions(inboxes: Vec<Arc<Inbox>>) -> Vec<u64> {
+        inboxes.iter().map(|inbox| inbox.session).collect()
+    }
+
     fn standing() -> (Room, Arc<Inbox>) {
-        let mut room = Room::new(RoomId::from_bytes([7; 16]));
+        let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let inbox = Arc::new(Inbox::new(1));
         room.attach(BOB, inbox.clone());
         room.feed = Feed::Asked(CONN, Instant::now());
@@ -235,10 +233,11 @@ mod tests {
         let (mut room, inbox) = standing();
         assert_eq!(inbox.take().news.len(), 1);
         assert!(room.feed(CONN, entries(1..=2), &mut Vec::new()));
-        assert!(inbox.take().news.is_empty(), "it was told when the feed stood and has not read yet");
+        assert!(room.take_woken().is_empty(), "it was told when it came and has not read yet");
         room.read(1, 0, 9);
+        assert!(room.take_woken().is_empty(), "nothing is new");
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
-        assert_eq!(inbox.take().news.len(), 1);
+        assert_eq!(sessions(room.take_woken()), [1]);
     }
 
     // Promise delivered-once.
@@ -254,7 +253,7 @@ mod tests {
         assert_eq!(late.take().news, [room.id], "nobody else tells it of 2");
         assert!(matches!(room.read(2, 1, 9), Read::Entries { entries, .. } if entries.len() == 1));
         assert!(room.feed(CONN, entries(3..=3), &mut Vec::new()));
-        assert_eq!(late.take().news.len(), 1);
+        assert_eq!(sessions(room.take_woken()), [2]);
     }
 
     #[test]
@@ -277,7 +276,7 @@ mod tests {
 
     #[test]
     fn an_unanswered_subscription_is_made_again() {
-        let mut room = Room::new(RoomId::from_bytes([7; 16]));
+        let mut room = Room::new(RoomId::from_bytes([7; 16]), 9);
         let now = Instant::now();
         room.feed = Feed::Asked(CONN, now);
         assert_eq!(room.wants(now), None);
@@ -286,27 +285,26 @@ mod tests {
 
     #[test]
     fn typing_is_passed_on_once() {
-        let (mut room, inbox) = standing();
+        let (mut room, _inbox) = standing();
         let (person, now) = (PersonId::from_bytes([1; 16]), Instant::now());
-        assert!(room.typing(person, now) && !room.typing(person, now + Duration::from_millis(10)));
-        assert_eq!(inbox.take().soft.len(), 1);
-        assert!(room.typing(person, now + TYPING_INTERVAL));
-        assert_eq!(inbox.take().soft.len(), 1);
+        assert_eq!(room.typing(person, now).map(sessions), Some(vec![1]));
+        assert!(room.typing(person, now + Duration::from_millis(10)).is_none());
+        assert_eq!(room.typing(person, now + TYPING_INTERVAL).map(sessions), Some(vec![1]));
     }
 
     // Promise presence-is-current.
     #[test]
     fn who_is_out_neither_hears_nor_is_heard_however_slowly_they_read() {
-        let (mut room, of_bob) = standing();
+        let (mut room, _of_bob) = standing();
         let (ann, of_ann) = (PersonId::from_bytes([1; 16]), Arc::new(Inbox::new(2)));
-        room.attach(ann, of_ann.clone());
+        room.attach(ann, of_ann);
         room.people.is_in(BOB, 0);
         let removal = SharedEvent::new(Event { seq: 1, ..Event::default() }, Some(ann), Some(BOB));
         let mut changed = Vec::new();
         assert!(room.feed(CONN, std::iter::once(removal), &mut changed));
         assert_eq!(changed, [BOB, ann]);
-        assert!(room.typing(ann, Instant::now()) && !room.typing(BOB, Instant::now()));
-        assert_eq!((of_ann.take().soft.len(), of_bob.take().soft.len()), (1, 0));
+        assert_eq!(room.typing(ann, Instant::now()).map(sessions), Some(vec![2]));
+        assert!(room.typing(BOB, Instant::now()).is_none());
         assert_eq!(room.audience().count(), 1);
     }
 }

@@ -1,4 +1,4 @@
-//! Tests of feeds that move between nodes, and of the rings' common budget.
+//! Tests of feeds that move between nodes, of the rings' common budget, and of large rooms.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 
@@ -6,6 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{Content, Kind};
 use hansard_proto::cluster::v1::{Entry, SubscribedAt};
 use hansard_proto::convert::bytes;
+use hansard_router_base::limits::{CROWD_TYPISTS, PRESENCE_FOLLOWERS};
 use hansard_router_base::upstream::Start;
 
 use super::*;
@@ -34,7 +35,7 @@ fn room(number: u8) -> RoomId {
 
 /// Hubs of so many rooms, with a follower each and feeds that stand.
 fn hubs(rooms: u8) -> Hubs {
-    let hubs = Hubs::new(BUDGET);
+    let hubs = Hubs::new(BUDGET, PRESENCE_FOLLOWERS);
     for number in 1..=rooms {
         hubs.attach(room(number), PersonId::from_bytes([number; 16]), Arc::new(Inbox::new(1)));
     }
@@ -148,4 +149,37 @@ fn rooms_that_nobody_follows_any_more_keep_nothing() {
     drop(held);
     assert_eq!(hubs.kept(), 0);
     assert_eq!(hubs.budget.quietest(), None);
+}
+
+// Promise delivered-once.
+#[test]
+fn each_of_a_crowd_is_woken_once_and_soft_state_stays_small() {
+    let hubs = hubs(1);
+    let person = |session: u64| PersonId::from_bytes(u128::from(session).to_be_bytes());
+    let crowd: Vec<_> = (2..20_000).map(|session| Arc::new(Inbox::new(session))).collect();
+    for inbox in &crowd {
+        hubs.attach(room(1), person(inbox.session), inbox.clone());
+        hubs.see_one(room(1), person(inbox.session), 0);
+        assert_eq!(inbox.take().news, [room(1)]);
+        hubs.read(room(1), inbox.session, 0, 9);
+    }
+    let (gone, staying) = crowd.split_at(5_000);
+    gone.iter().for_each(|inbox| hubs.detach(room(1), inbox.session, &OneNode));
+    (1..=2).for_each(|seq| say(&hubs, 1, seq));
+    assert!(gone.iter().all(|inbox| Arc::strong_count(inbox) == 1 && inbox.take().news.is_empty()));
+    for inbox in staying {
+        assert_eq!(inbox.take().news, [room(1)]);
+        assert!(matches!(hubs.read(room(1), inbox.session, 0, 9), Read::Entries { entries, .. } if entries.len() == 2));
+    }
+
+    // The last to come is beyond the members that the hub remembers.
+    let (removed, hearer) = (&crowd[crowd.len() - 1], &staying[0]);
+    let (kind, whom) = (Kind::Removed.number().into(), bytes(person(removed.session)));
+    let entries = vec![Entry { seq: 3, kind, person: whom, ..Entry::default() }];
+    hubs.on_feed(CONN, room(1), RoomFeed { entries, ..RoomFeed::default() }, &OneNode);
+    let now = Instant::now();
+    assert_eq!((2..100).filter(|typist| hubs.typing(room(1), person(*typist), now)).count(), CROWD_TYPISTS);
+    hubs.tell_of(person(2), &SoftEvent::Presence { person: person(2), availability: 1, answer_at_s: 0 });
+    assert_eq!((hearer.take().soft.len(), removed.take().soft.len()), (CROWD_TYPISTS, 0));
+    assert!(hubs.members(room(1)).is_empty(), "who comes now is told of nobody's presence");
 }

@@ -1,0 +1,121 @@
+//! The followers of one room, and which of them wait for its next entry.
+
+use std::sync::Arc;
+
+use hansard_domain::PersonId;
+use hansard_router_base::inbox::Inbox;
+
+use super::quick_map::{QuickMap, quick_map};
+
+#[derive(Debug)]
+struct Follower {
+    person: PersonId,
+    inbox: Arc<Inbox>,
+    /// Where it was last put into `waiting`. It waits only while its inbox is still there.
+    place: usize,
+}
+
+impl Follower {
+    fn is_in(&self, waiting: &[Arc<Inbox>]) -> bool {
+        waiting.get(self.place).is_some_and(|inbox| Arc::ptr_eq(inbox, &self.inbox))
+    }
+}
+
+/// A room's followers by session. No change looks at more than two of them, so the room's lock is held briefly.
+#[derive(Debug)]
+pub(super) struct Followers {
+    all: QuickMap<u64, Follower>,
+    /// Those that have read since they were last told of news.
+    waiting: Vec<Arc<Inbox>>,
+}
+
+impl Followers {
+    pub(super) fn new() -> Self {
+        Self { all: quick_map(), waiting: Vec::new() }
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.all.len()
+    }
+
+    /// Adds a follower, which waits for news once it has read.
+    pub(super) fn add(&mut self, person: PersonId, inbox: Arc<Inbox>) {
+        self.remove(inbox.session);
+        self.all.insert(inbox.session, Follower { person, inbox, place: usize::MAX });
+    }
+
+    pub(super) fn remove(&mut self, session: u64) {
+        let Some(gone) = self.all.remove(&session).filter(|gone| gone.is_in(&self.waiting)) else { return };
+        self.waiting.swap_remove(gone.place);
+        if let Some(moved) = self.waiting.get(gone.place).and_then(|inbox| self.all.get_mut(&inbox.session)) {
+            moved.place = gone.place;
+        }
+    }
+
+    /// The session has read, and is to be told of the next entry.
+    pub(super) fn wait(&mut self, session: u64) {
+        let followers = self.all.len();
+        let Some(follower) = self.all.get_mut(&session).filter(|follower| !follower.is_in(&self.waiting)) else {
+            return;
+        };
+        if self.waiting.is_empty() {
+            // The others will read too.
+            self.waiting.reserve_exact(followers);
+        }
+        follower.place = self.waiting.len();
+        self.waiting.push(follower.inbox.clone());
+    }
+
+    /// Takes those that wait. The caller must tell each of them.
+    pub(super) fn take_waiting(&mut self) -> Vec<Arc<Inbox>> {
+        std::mem::take(&mut self.waiting)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (PersonId, &Arc<Inbox>)> {
+        self.all.values().map(|follower| (follower.person, &follower.inbox))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use proptest::prelude::*;
+
+    use super::*;
+
+    proptest! {
+        // Promise delivered-once.
+        #[test]
+        fn exactly_those_are_told_who_have_read_and_still_follow(
+            steps in prop::collection::vec((0..8_u8, 0..5_usize), 0..80),
+        ) {
+            let inboxes: Vec<_> = (0..5).map(|session| Arc::new(Inbox::new(session))).collect();
+            let (mut followers, mut following, mut waiting) = (Followers::new(), BTreeSet::new(), BTreeSet::new());
+            for (step, who) in steps.into_iter().chain([(7, 0)]) {
+                let session = inboxes[who].session;
+                match step {
+                    0 | 1 => {
+                        followers.add(PersonId::SYSTEM, inboxes[who].clone());
+                        following.insert(session);
+                        waiting.remove(&session);
+                    }
+                    2 => {
+                        followers.remove(session);
+                        following.remove(&session);
+                        waiting.remove(&session);
+                    }
+                    3..=6 => {
+                        followers.wait(session);
+                        waiting.extend(following.get(&session).copied());
+                    }
+                    _ => {
+                        let mut told: Vec<_> = followers.take_waiting().iter().map(|inbox| inbox.session).collect();
+                        told.sort_unstable();
+                        prop_assert_eq!(told, Vec::from_iter(std::mem::take(&mut waiting)));
+                    }
+                }
+            }
+        }
+    }
+}
