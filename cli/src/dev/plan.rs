@@ -24,9 +24,11 @@ const ROUTER_PORTS: &[&str] = &["grpc", "ws", "metrics"];
 /// How long a router's clients get to go elsewhere; a person who types Ctrl-C waits for it.
 const DRAIN_SECONDS: u64 = 2;
 
-/// Sessions of each router in a cluster for load tests: one router may get a million, and as many that come back
+/// The bounds of routers that are raised for load tests.
+const LOAD_TEST_BOUNDS: [&str; 4] = ["rates.sessions", "cached_people", "cached_tokens", "presences"];
+/// Their value. It is twice a million, since caches forget half of what they hold at once, and since people come back
 /// before their old sessions have ended.
-const LOAD_TEST_SESSIONS: usize = 2_000_000;
+const LOAD_TEST_BOUND: usize = 2_000_000;
 
 /// What the flags of `hansard dev` change in the settings.
 pub(crate) struct Options {
@@ -178,7 +180,7 @@ fn router_settings(layout: &Layout, router: &Server, nodes: &[String], options: 
     }
     put(&mut text, "drain_seconds", &DRAIN_SECONDS);
     if options.for_load_tests {
-        put(&mut text, "rates.sessions", &LOAD_TEST_SESSIONS);
+        LOAD_TEST_BOUNDS.iter().for_each(|key| put(&mut text, key, &LOAD_TEST_BOUND));
     }
     text
 }

@@ -1,6 +1,9 @@
 //! Clusters that are founded for load tests, and the others, which never become one.
 
+use hansard_proto::status::{from_tonic, reason_of};
+use hansard_proto::v1::{OpenTrunkRequest, trunk_service_client::TrunkServiceClient};
 use serde_json::Value;
+use tonic::transport::Endpoint;
 
 use crate::harness::{Cluster, hansard};
 
@@ -19,8 +22,17 @@ fn is_for_load_tests(cluster: &Cluster) -> bool {
     said
 }
 
-#[test]
-fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
+/// The reason for which a trunk is refused to this token.
+async fn trunk_refusal(cluster: &Cluster, token: &str) -> Option<String> {
+    let channel = Endpoint::from_shared(cluster.ready.routers[0].grpc.clone()).unwrap().connect().await.unwrap();
+    let mut request = tonic::Request::new(tokio_stream::pending::<OpenTrunkRequest>());
+    request.metadata_mut().insert("authorization", format!("Bearer {}", token.trim()).parse().unwrap());
+    let refused = TrunkServiceClient::new(channel).open_trunk(request).await.err()?;
+    Some(reason_of(&from_tonic(&refused)).unwrap_or_else(|| panic!("{refused}")))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
     let mut cluster = Cluster::start(&[&SMALL[..], &["--for-load-tests"]].concat());
     assert!(is_for_load_tests(&cluster));
 
@@ -28,27 +40,31 @@ fn a_cluster_for_load_tests_says_so_for_good_and_operators_alone_give_trunks() {
     let text = |key: &str| ready[key].as_str().unwrap();
     let (key, issuer, audience) = (text("issuer_key"), text("issuer"), text("audience"));
     let person = cluster.issue(&["--subject", "ann", "--key", key, "--issuer", issuer, "--audience", audience]);
-    for token in [&person, text("trunk_token")] {
-        let output = cluster.command("bob", 0, &["room", "list"]).env("HANSARD_TOKEN", token).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
+    assert_eq!(trunk_refusal(&cluster, text("trunk_token")).await, None);
+    let asked_for = cluster.issue_changed("bob", |claims| claims["scope"] = "openid trunk".into());
+    for token in [person, asked_for, cluster.token("alice")] {
+        assert_eq!(trunk_refusal(&cluster, &token).await.as_deref(), Some("SCOPE_MISSING"));
     }
 
     let create = ["token", "create", "load", "--scope", "trunk"];
     let refused = cluster.try_run("bob", 0, &create);
     assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_OPERATOR"), "{refused:?}");
-    cluster.run("alice", 0, &create);
+    let made = cluster.run("alice", 0, &create);
+    assert_eq!(trunk_refusal(&cluster, &made).await, None);
 
     cluster.restart_with(&SMALL);
     assert!(is_for_load_tests(&cluster), "without the flag, too");
     assert_eq!(ready_file(&cluster)["for_load_tests"], true);
 }
 
-#[test]
-fn another_cluster_never_becomes_one_for_load_tests() {
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+async fn another_cluster_never_becomes_one_for_load_tests() {
     let mut cluster = Cluster::start(&SMALL);
     assert!(!is_for_load_tests(&cluster));
     let ready = ready_file(&cluster);
     assert!(ready["for_load_tests"] == false && ready.get("trunk_token").is_none(), "{ready}");
+    let token = cluster.issue(&["--subject", "alice", "--role", "operator", "--scope", "trunk"]);
+    assert_eq!(trunk_refusal(&cluster, &token).await.as_deref(), Some("NOT_FOR_LOAD_TESTS"));
     cluster.stop();
 
     let refused = hansard().args(["dev", "--for-load-tests"]).args(SMALL).arg("--data").arg(cluster.data()).output();

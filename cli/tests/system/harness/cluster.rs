@@ -163,13 +163,18 @@ impl Cluster {
 
     /// A token of the cluster's own key, from an issuer whose clock is so many seconds ahead.
     pub fn issue_ahead(&self, subject: &str, seconds: u64) -> String {
+        self.issue_changed(subject, |claims| claims["iat"] = (claims["iat"].as_u64().unwrap() + seconds).into())
+    }
+
+    /// A token of the cluster's own key, with other claims than `hansard token issue` writes.
+    pub fn issue_changed(&self, subject: &str, change: impl FnOnce(&mut Value)) -> String {
         let token = self.issue(&["--subject", subject]);
         let part = |at: usize| -> Value {
             let json = BASE64URL_NOPAD.decode(token.split('.').nth(at).unwrap().as_bytes()).unwrap();
             serde_json::from_slice(&json).unwrap()
         };
         let (header, mut claims) = (part(0), part(1));
-        claims["iat"] = (claims["iat"].as_u64().unwrap() + seconds).into();
+        change(&mut claims);
         let key = std::fs::read_to_string(self.data().join("dev/signing.key")).unwrap();
         let key = EncodingKey::from_ed_der(&rcgen::KeyPair::from_pem(&key).unwrap().serialize_der());
         let kid = header["kid"].as_str().map(str::to_owned);
