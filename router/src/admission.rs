@@ -87,7 +87,6 @@ pub(crate) async fn admit(
 }
 
 /// Returns who opens a trunk. They are admitted as for a unary call, and keep none of its slots.
-#[allow(dead_code)]
 pub(crate) async fn admit_trunk(
     identity: &Identity,
     slots: &CallSlots,

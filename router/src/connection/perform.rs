@@ -312,6 +312,7 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
             true => edge.directory.ws_alternates(&edge.advertise_ws),
             false => edge.directory.alternates(&edge.advertise),
         },
+        for_load_tests: edge.directory.is_for_load_tests(),
         principal,
     })
 }

@@ -104,6 +104,7 @@ impl Conversation {
             rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), self.now))),
             session: "session".to_owned(),
             alternates: vec![],
+            for_load_tests: false,
         }
     }
 

@@ -19,7 +19,9 @@ use std::time::Duration;
 use bytes::Bytes;
 use hansard_proto::hot::BytesCodec;
 use hansard_proto::status;
-use hansard_router_base::limits::{CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, TRUNK_MESSAGE_BYTES, UNARY_BODY_TIMEOUT};
+use hansard_router_base::limits::{
+    CONNECTION_AGE, HEADER_BYTES, PENDING_RESETS, STREAMS, TRUNK_MESSAGE_BYTES, UNARY_BODY_TIMEOUT,
+};
 use hansard_router_base::principal::Principal;
 use hansard_router_base::reason;
 use hansard_runtime::Drain;

@@ -78,8 +78,19 @@ impl Stage {
 
     /// A token with an id and a lifetime, seconds.
     pub(crate) fn token_with(&self, subject: &str, id: &str, lives_s: i64) -> String {
+        self.sign(subject, lives_s, json!({"jti": id}))
+    }
+
+    /// A credential for trunks.
+    pub(crate) fn trunk_token(&self) -> String {
+        self.sign("generator", 600, json!({"scope": "trunk"}))
+    }
+
+    fn sign(&self, subject: &str, lives_s: i64, mut claims: serde_json::Value) -> String {
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
-        let claims = json!({"iss": "https://id", "sub": subject, "aud": "hansard", "iat": now - 5, "exp": now + lives_s, "jti": id});
+        let common =
+            json!({"iss": "https://id", "sub": subject, "aud": "hansard", "iat": now - 5, "exp": now + lives_s});
+        claims.as_object_mut().unwrap().extend(common.as_object().unwrap().clone());
         let header = Header { kid: Some("k".into()), ..Header::new(Algorithm::EdDSA) };
         jsonwebtoken::encode(&header, &claims, &self.key).unwrap()
     }

@@ -119,6 +119,8 @@ pub struct Admission {
     pub session: String,
     /// Other routers.
     pub alternates: Vec<String>,
+    /// Whether the cluster was founded for load tests.
+    pub for_load_tests: bool,
 }
 
 /// Where a session reads live entries.

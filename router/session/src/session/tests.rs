@@ -54,6 +54,7 @@ pub(super) fn admission(now: Instant) -> Admission {
         rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), now))),
         session: "s".into(),
         alternates: vec!["http://other".into()],
+        for_load_tests: false,
     }
 }
 

@@ -77,7 +77,7 @@ struct Credential {
 }
 
 async fn admit(edge: &Arc<Edge>, headers: &http::HeaderMap, peer: &PeerInfo) -> Result<Credential, Status> {
-    let principal = Arc::new(admission::admit_trunk(edge, headers, peer).await?);
+    let principal = Arc::new(admission::admit_trunk(&edge.identity, &edge.call_slots, headers, peer).await?);
     let credential = Credential { edge: edge.clone(), inbox: Arc::new(Inbox::new(edge.sessions.number())) };
     edge.sessions.enter(principal.clone(), credential.inbox.clone())?;
     // Check again: a revocation that arrived before the trunk was registered would have missed it.

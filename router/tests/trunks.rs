@@ -1,0 +1,136 @@
+//! The bounds of a trunk, as a client meets them that speaks the protocol by hand.
+
+mod support;
+
+use std::collections::VecDeque;
+
+use hansard_proto::cluster::v1::Directory;
+use hansard_proto::status::reason_of;
+use hansard_proto::v1::connect_request::Frame as Ask;
+use hansard_proto::v1::connect_response::Frame;
+use hansard_proto::v1::trunk_input::Input;
+use hansard_proto::v1::trunk_output::Output;
+use hansard_proto::v1::trunk_service_client::TrunkServiceClient;
+use hansard_proto::v1::*;
+use hansard_router::limits::{CHANNEL_CREDIT, CHANNEL_INBOUND_FRAMES};
+use prost::Message;
+use prost::bytes::Bytes;
+use support::Stage;
+use support::client::PATIENCE;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, timeout};
+use tokio_stream::wrappers::ReceiverStream;
+use tonic::transport::Channel;
+use tonic::{Request, Streaming};
+
+struct Trunk {
+    sender: mpsc::Sender<OpenTrunkRequest>,
+    stream: Streaming<OpenTrunkResponse>,
+    came: VecDeque<TrunkOutput>,
+}
+
+impl Trunk {
+    async fn open(stage: &Stage) -> Self {
+        stage.node.tell(Directory { for_load_tests: true, ..Directory::default() });
+        let address = format!("http://{}", stage.router.grpc_addr);
+        let mut client = TrunkServiceClient::new(Channel::from_shared(address).unwrap().connect().await.unwrap());
+        let deadline = Instant::now() + PATIENCE;
+        loop {
+            let (sender, receiver) = mpsc::channel(16);
+            let mut request = Request::new(ReceiverStream::new(receiver));
+            request.metadata_mut().insert("authorization", format!("Bearer {}", stage.trunk_token()).parse().unwrap());
+            match client.open_trunk(request).await {
+                Ok(response) => return Self { sender, stream: response.into_inner(), came: VecDeque::new() },
+                // The router may not have heard yet what the cluster is for.
+                Err(refused) => assert!(Instant::now() < deadline, "{refused}"),
+            }
+        }
+    }
+
+    async fn say(&self, session: u32, inputs: impl IntoIterator<Item = Input>) {
+        let inputs = inputs.into_iter().map(|input| TrunkInput { session, input: Some(input) }).collect();
+        self.sender.send(OpenTrunkRequest { inputs }).await.unwrap();
+    }
+
+    async fn hello(&mut self, session: u32, token: String) {
+        self.say(session, [Input::Open(encoded(Ask::Hello(Hello { token, ..Hello::default() })))]).await;
+        assert!(matches!(self.frame(session).await, Frame::Welcome(Welcome { for_load_tests: true, .. })));
+    }
+
+    /// What comes next, which must be for this session.
+    async fn next(&mut self, session: u32) -> Output {
+        while self.came.is_empty() {
+            self.came.extend(timeout(PATIENCE, self.stream.message()).await.unwrap().unwrap().unwrap().outputs);
+        }
+        let next = self.came.pop_front().unwrap();
+        assert_eq!(next.session, session, "{next:?}");
+        next.output.unwrap()
+    }
+
+    async fn frame(&mut self, session: u32) -> Frame {
+        match self.next(session).await {
+            Output::Frame(frame) => ConnectResponse::decode(frame).unwrap().frame.unwrap(),
+            Output::Closed(closed) => panic!("{closed:?}"),
+        }
+    }
+
+    async fn closed(&mut self, session: u32) -> Option<String> {
+        match self.next(session).await {
+            Output::Closed(closed) => closed.status.as_ref().and_then(reason_of),
+            Output::Frame(frame) => panic!("{:?}", ConnectResponse::decode(frame)),
+        }
+    }
+
+    async fn pongs(&mut self, session: u32, nonces: impl IntoIterator<Item = u64>) {
+        for nonce in nonces {
+            assert!(matches!(self.frame(session).await, Frame::Pong(pong) if pong.nonce == nonce));
+        }
+    }
+}
+
+fn encoded(frame: Ask) -> Bytes {
+    ConnectRequest { frame: Some(frame) }.encode_to_vec().into()
+}
+
+fn ping(nonce: u64) -> Input {
+    Input::Frame(encoded(Ask::Ping(Ping { nonce })))
+}
+
+// Promise clients-are-isolated: A session on a trunk that gets no credit falls behind alone.
+#[tokio::test]
+async fn a_session_is_sent_no_more_than_its_credit_and_holds_up_no_other() {
+    let stage = Stage::new().await;
+    let mut trunk = Trunk::open(&stage).await;
+    trunk.hello(1, stage.token("alice")).await;
+    trunk.hello(2, stage.token("bob")).await;
+    let credit = u64::from(CHANNEL_CREDIT);
+    trunk.say(1, (1..credit + 10).map(ping)).await;
+    // The welcome took one.
+    trunk.pongs(1, 1..credit).await;
+    trunk.say(2, [ping(7)]).await;
+    trunk.pongs(2, [7]).await;
+    trunk.say(1, [Input::Credit(10)]).await;
+    trunk.pongs(1, credit..credit + 10).await;
+}
+
+// Promise resources-are-bounded.
+#[tokio::test]
+async fn a_session_that_ends_ends_alone_and_frees_its_number() {
+    let stage = Stage::new().await;
+    let mut trunk = Trunk::open(&stage).await;
+    trunk.hello(1, stage.token("alice")).await;
+    trunk.hello(2, stage.token("mallory")).await;
+    trunk.say(2, (0..=CHANNEL_INBOUND_FRAMES as u64).map(ping)).await;
+    assert!(matches!(trunk.frame(2).await, Frame::Reconnect(_)));
+    assert_eq!(trunk.closed(2).await.as_deref(), Some("OVERLOADED"));
+
+    let forged = encoded(Ask::Hello(Hello { token: "forged".into(), ..Hello::default() }));
+    trunk.say(2, [ping(1), Input::Open(forged)]).await;
+    assert!(trunk.closed(2).await.is_some_and(|reason| reason.starts_with("TOKEN_")));
+
+    trunk.hello(2, stage.token("bob")).await;
+    trunk.say(2, [Input::Close(TrunkClose::default())]).await;
+    assert_eq!(trunk.closed(2).await, None);
+    trunk.say(1, [ping(3)]).await;
+    trunk.pongs(1, [3]).await;
+}
