@@ -33,7 +33,7 @@ const SECRET_BYTES: usize = 16;
 
 /// What the controller and its workers share.
 #[derive(Clone)]
-pub struct Secret(pub(super) String);
+pub(super) struct Secret(pub(super) String);
 
 impl Secret {
     pub(super) fn random() -> Result<Self> {

@@ -9,8 +9,7 @@ use std::path::Path;
 
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
-pub use units::Span;
-pub(crate) use units::{Fraction, Moment, SECOND, TimeOfDay, Weight};
+pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 
 use crate::results::Threshold;
 

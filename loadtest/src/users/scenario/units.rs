@@ -14,7 +14,7 @@ const LONGEST: u64 = 7 * 24 * HOUR;
 /// A span of time above 0, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(try_from = "String")]
-pub struct Span(pub(crate) u64);
+pub(crate) struct Span(pub(crate) u64);
 
 impl Span {
     pub(crate) fn duration(self) -> Duration {

@@ -2,6 +2,7 @@
 
 use std::{net::IpAddr, time::Duration};
 
+use futures_util::FutureExt;
 use hansard_client::wire::{Event, Sessions, Sockets, Trunk};
 use tokio::{sync::mpsc, task::JoinSet};
 
@@ -33,8 +34,7 @@ pub(super) fn start(job: &Job, sources: Vec<IpAddr>, tasks: &mut JoinSet<()>) ->
         for (socket, address) in [(false, &router.grpc), (true, &router.ws)] {
             if !address.is_empty() {
                 let way = if socket { Way::Sockets(sockets.clone()) } else { Way::Trunk(trunk.clone()) };
-                let (address, sender) = (address.clone(), sender.clone());
-                tasks.spawn(async move { drop(keep(number(index, socket), way, address, sender).await) });
+                tasks.spawn(keep(number(index, socket), way, address.clone(), sender.clone()).map(drop));
             }
         }
     }
