@@ -54,14 +54,16 @@ pub struct UsersArgs {
     #[arg(long, help_heading = DEV)]
     pub(super) dev: bool,
     /// How many nodes.
-    #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9), value_name = "N", help_heading = DEV)]
+    #[arg(long, default_value_t = 3, value_parser = value_parser!(u16).range(1..=9), value_name = "N")]
+    #[arg(help_heading = DEV)]
     pub(super) nodes: u16,
     /// How many routers. Not given: as many as the sockets need by the limit of open files, and at least 2.
     #[arg(long, value_parser = value_parser!(u16).range(1..=64), value_name = "N", help_heading = DEV)]
     #[arg(conflicts_with_all = ["ready_file", "router"])]
     pub(super) routers: Option<u16>,
     /// How many shards.
-    #[arg(long, default_value_t = 12, value_parser = value_parser!(u16).range(1..=256), value_name = "N", help_heading = DEV)]
+    #[arg(long, default_value_t = 12, value_parser = value_parser!(u16).range(1..=256), value_name = "N")]
+    #[arg(help_heading = DEV)]
     pub(super) shards: u16,
     /// The directory under which a fresh data directory is made; on a real disk.
     #[arg(long, default_value = "./data/load", value_name = "DIR", help_heading = DEV)]
@@ -74,7 +76,8 @@ pub struct UsersArgs {
     #[arg(long, value_name = "FILE", help_heading = RUNNING)]
     pub(super) ready_file: Option<PathBuf>,
     /// Its routers' gRPC listeners, separated by commas.
-    #[arg(long, value_delimiter = ',', value_name = "URL", requires_all = ["issuer_key", "trunk_token"], help_heading = RUNNING)]
+    #[arg(long, value_delimiter = ',', value_name = "URL", help_heading = RUNNING)]
+    #[arg(requires_all = ["issuer_key", "trunk_token"])]
     pub(super) router: Vec<String>,
     /// The same routers' WebSocket listeners, in the same order.
     #[arg(long, value_delimiter = ',', value_name = "URL", help_heading = RUNNING)]

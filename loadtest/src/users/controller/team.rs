@@ -70,7 +70,8 @@ impl Team {
                 }
                 Some(greeted) = handshakes.join_next() => match greeted? {
                     (from, Ok((offset, sender, receiver))) => {
-                        let machine = if from.ip().is_loopback() { String::new() } else { format!(" at {}", from.ip()) };
+                        let ip = from.ip();
+                        let machine = if ip.is_loopback() { String::new() } else { format!(" at {ip}") };
                         let name = format!("worker{}{machine}", team.members.len() + 1);
                         team.members.push(Member { name, offset, sender, receiver: Some(receiver) });
                     }
@@ -80,7 +81,9 @@ impl Team {
                     let output = ended??;
                     bail!("a worker ended ({}): {}", output.status, String::from_utf8_lossy(&output.stderr).trim());
                 }
-                () = sleep_until(deadline) => bail!("only {} of {count} workers came in {GATHERING:?}", team.members.len()),
+                () = sleep_until(deadline) => {
+                    bail!("only {} of {count} workers came in {GATHERING:?}", team.members.len());
+                }
             }
         }
         Ok(team)

@@ -104,7 +104,8 @@ impl Crowd {
         let (sockets, most) = (plan.sockets_among(numbers.clone()), capacity::sockets_per_process());
         ensure!(
             sockets <= most,
-            "{sockets} sockets are its share, and its limit of open files allows {most}; add workers or raise `ulimit -n`"
+            "{sockets} sockets are its share, and its limit of open files allows {most}; \
+             add workers or raise `ulimit -n`"
         );
         let follows = Follows::new(&plan.rooms, numbers.clone());
         Ok(Self {
