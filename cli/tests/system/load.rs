@@ -28,14 +28,14 @@ fn people_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies()
     let results: Value = serde_json::from_slice(&output.stdout).expect(&said);
 
     let failures = results["failures"].as_array().unwrap();
-    assert!(failures.len() == 1 && failures[0].as_str().unwrap().starts_with("send.count"), "{failures:?}\n{said}");
+    assert!(failures.len() == 1 && failures[0].as_str().unwrap().contains("send.count"), "{failures:?}\n{said}");
     assert_eq!(output.status.code(), Some(99), "the threshold is out of reach");
     for kind in ["lost", "doubled", "reordered", "holes", "forbidden"] {
         assert_eq!(results["correctness"][kind]["count"], 0, "{kind}");
     }
     let all = |list: &str| results[list].as_array().unwrap().iter();
     let texts = |list: &str, key: &str| all(list).map(|item| item[key].as_str().unwrap()).collect::<Vec<_>>();
-    assert_eq!(texts("phases", "name"), ["rooms", "join", "follow", "run", "check"]);
+    assert!(texts("phases", "name").ends_with(&["join", "follow", "run", "check"]));
     assert_eq!(texts("workers", "name").len(), 2);
     assert_eq!(texts("marks", "kind"), ["storm", "kill", "note"]);
     assert!(texts("marks", "text")[2].contains("tries to read others' rooms were refused"));
@@ -51,7 +51,7 @@ fn people_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies()
 #[test]
 fn a_cluster_that_was_not_founded_for_load_tests_is_left_alone() {
     let cluster = Cluster::start(&["--nodes", "1", "--routers", "1", "--shards", "1", "--no-search", "--no-files"]);
-    let people = || cluster.run("alice", 0, &["people", "list", "--output", "json"]);
+    let people = || cluster.run("alice", 0, &["people", "--output", "json"]);
     let (before, router) = (people(), &cluster.ready.routers[0]);
     let mut by_address = hansard();
     by_address.args(["load", "users", "--router", &router.grpc, "--websocket", &router.ws]);

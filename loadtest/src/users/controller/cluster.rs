@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail, ensure};
 use hansard_client::{
-    ClientError, Detail,
+    Client, ClientError, Detail,
     v1::{Hello, connect_response::Frame},
     wire::{Event, Sockets, Trunk},
 };
@@ -21,9 +21,10 @@ use crate::{
     },
 };
 
-/// The reason with which routers refuse a trunk.
+/// The reasons with which routers refuse a trunk.
+const SCOPE_MISSING: &str = "SCOPE_MISSING";
 const NOT_FOR_LOAD_TESTS: &str = "NOT_FOR_LOAD_TESTS";
-/// gRPC's codes for that, and for a router of a release without trunks.
+/// gRPC's codes for the latter, and for a router of a release without trunks.
 const FAILED_PRECONDITION: i32 = 9;
 const UNIMPLEMENTED: i32 = 12;
 /// The most routers that `hansard dev` starts.
@@ -185,15 +186,27 @@ impl Cluster {
         self.access.routers.iter().all(|router| router.ws.contains("://127."))
     }
 
+    /// Whether that is why a router has refused a trunk. It looks at the token's scopes first, and no token of another
+    /// cluster has the right one, so then the cluster's status has to tell.
+    async fn is_for_other_purpose(&self, router: usize, why: &Detail, scenario: &Scenario) -> bool {
+        if why.reason != SCOPE_MISSING {
+            return why.reason == NOT_FOR_LOAD_TESTS || why.code == UNIMPLEMENTED;
+        }
+        let (token, patience) = (self.access.trunk_token.clone(), scenario.pace.patience.duration());
+        let config = self.access.config(std::iter::once(router), token, patience);
+        let status = async { Client::connect(config).await?.cluster_status().await };
+        status.await.is_ok_and(|status| !status.for_load_tests)
+    }
+
     /// Makes sure that every address belongs to a cluster for load tests, before anything is written. Trunks are asked
     /// first, as they sign in nobody but their credential; a WebSocket takes one sign-in to tell.
     pub(super) async fn require_purpose(&self, scenario: &Scenario) -> Result<()> {
         let Access { routers, trunk_token, ca_pem, .. } = &self.access;
         let (issuer, has_sockets) = (self.access.issuer()?, scenario.sockets() > 0);
-        for Router { grpc, .. } in routers {
+        for (index, Router { grpc, .. }) in routers.iter().enumerate() {
             match Trunk::new(trunk_token, ca_pem.clone()).connect(grpc).await {
                 Ok(_) => {}
-                Err(ClientError::Refused(why)) if why.reason == NOT_FOR_LOAD_TESTS || why.code == UNIMPLEMENTED => {
+                Err(ClientError::Refused(why)) if self.is_for_other_purpose(index, &why, scenario).await => {
                     return Err(refusal(&format!("the cluster at {grpc}")));
                 }
                 Err(error) => return Err(error).with_context(|| format!("can't open a trunk to {grpc}")),
