@@ -35,6 +35,11 @@ pub const MAX_PAGES: usize = 8;
 pub const PAGE_ENTRIES: u32 = 256;
 /// Content bytes in one such page.
 pub const PAGE_BYTES: u32 = 128 << 10;
+/// Entries in a follow's first page. A node takes as many pages at a time as their largest sizes allow, so small ones
+/// let a storm of reconnects through.
+pub const FIRST_PAGE_ENTRIES: u32 = 32;
+/// Content bytes in it.
+pub const FIRST_PAGE_BYTES: u32 = 8 << 10;
 /// Pages (of history, and lists) that one person may have under way at one shard, over all sessions and calls: a quarter of
 /// those that a node takes from a router, so that others always find room.
 pub const PAGES_PER_PERSON: usize = 64;

@@ -15,7 +15,7 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status;
 use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
-use hansard_router_base::limits::{PAGE_BYTES, PAGE_ENTRIES};
+use hansard_router_base::limits::{FIRST_PAGE_BYTES, FIRST_PAGE_ENTRIES, PAGE_BYTES, PAGE_ENTRIES};
 use hansard_router_base::own_news::OwnNews;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
@@ -323,12 +323,14 @@ fn session_name(edge: &Edge, session: u64) -> String {
 }
 
 async fn page(edge: &Edge, who: &Principal, request: PageRequest) -> Result<Page, Status> {
-    let PageRequest { room, after, from_now, .. } = request;
+    let PageRequest { room, after, from_now, is_first, .. } = request;
+    let (limit, limit_bytes) =
+        if is_first { (FIRST_PAGE_ENTRIES, FIRST_PAGE_BYTES) } else { (PAGE_ENTRIES, PAGE_BYTES) };
     let call = Call::ReadHistory(ReadHistory {
         room: bytes(room),
         after_seq: after,
-        limit: PAGE_ENTRIES,
-        limit_bytes: PAGE_BYTES,
+        limit,
+        limit_bytes,
         from_now,
         ..ReadHistory::default()
     });

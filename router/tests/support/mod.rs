@@ -83,7 +83,7 @@ impl Stage {
 
     /// A credential for trunks.
     pub(crate) fn trunk_token(&self) -> String {
-        self.sign("generator", 600, json!({"scope": "trunk"}))
+        self.sign("generator", 600, json!({"scope": "trunk", "roles": ["operator"]}))
     }
 
     fn sign(&self, subject: &str, lives_s: i64, mut claims: serde_json::Value) -> String {

@@ -119,7 +119,7 @@ impl World {
 
     fn read(&mut self, who: PersonId, call: &Call) -> Result<Outcome, rpc::Status> {
         Ok(match call {
-            Call::Claim(_) => Outcome::Proposed(Proposed::default()),
+            Call::Claim(_) | Call::ChangeMeta(_) => Outcome::Proposed(Proposed::default()),
             Call::ReportRefusals(report) => {
                 if self.report_requests.insert(report.request_id.clone()) {
                     self.reported.push((report.reason.clone(), report.count));

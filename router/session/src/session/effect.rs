@@ -106,6 +106,8 @@ pub struct PageRequest {
     pub after: u64,
     /// An empty page at the head instead.
     pub from_now: bool,
+    /// The follow does not stand yet. Most have missed little or nothing, so a small page will do.
+    pub is_first: bool,
 }
 
 /// An admitted person.

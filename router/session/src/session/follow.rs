@@ -220,7 +220,7 @@ impl Follows {
             self.pages.push(room);
             follow.step = Step::Paging;
             let (generation, after, from_now) = (follow.generation, follow.cursor, follow.from_now);
-            out.push(Effect::Page(PageRequest { room, generation, after, from_now }));
+            out.push(Effect::Page(PageRequest { room, generation, after, from_now, is_first: !follow.standing }));
         }
         if self.live.is_empty() && self.replays.is_empty() && self.pages.is_empty() {
             // Idle sessions hold no buffers.
