@@ -50,14 +50,38 @@ pub(crate) enum DialError {
     Fatal(ClientError),
 }
 
+/// The router that was dialled last. Its endpoint has the tickets by which TLS resumes, and no other router takes those.
+#[derive(Default)]
+pub(crate) struct LastRouter(Option<(String, Endpoint)>);
+
+impl LastRouter {
+    async fn connect(&mut self, config: &Config, address: &str) -> Result<Channel, DialError> {
+        let endpoint = match self.0.take() {
+            Some((last, endpoint)) if last == address => endpoint,
+            _ => endpoint(config, address)?,
+        };
+        let connected = connect_to(&endpoint, config, address).await;
+        // A router that was away knows no tickets, and one that is distrusted may need the machine's roots read anew.
+        if !matches!(connected, Err(DialError::Absent(_))) {
+            self.0 = Some((address.to_owned(), endpoint));
+        }
+        connected
+    }
+}
+
 /// Opens a session at a router.
-pub(crate) async fn dial(core: &Arc<Core>, config: &Config, address: &str) -> Result<Session, DialError> {
+pub(crate) async fn dial(
+    core: &Arc<Core>,
+    config: &Config,
+    address: &str,
+    last: &mut LastRouter,
+) -> Result<Session, DialError> {
     let token = config
         .token
         .get()
         .await
         .map_err(|why| DialError::Unauthenticated(status::new(Code::Unauthenticated, "TOKEN_MISSING", why)))?;
-    let channel = connect(config, address).await?;
+    let channel = last.connect(config, address).await?;
     let opening = tokio::time::timeout(WELCOME_TIMEOUT, open(core, config, channel, token));
     match opening.await {
         Ok(session) => session.map_err(|error| match error {
@@ -70,7 +94,10 @@ pub(crate) async fn dial(core: &Arc<Core>, config: &Config, address: &str) -> Re
 
 /// Connects to a router.
 pub(crate) async fn connect(config: &Config, address: &str) -> Result<Channel, DialError> {
-    let endpoint = endpoint(config, address)?;
+    connect_to(&endpoint(config, address)?, config, address).await
+}
+
+async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Result<Channel, DialError> {
     let connecting = async {
         match &config.connector {
             Some(connector) => endpoint.connect_with_connector(service(connector)).await,
@@ -186,4 +213,37 @@ fn causes(error: &dyn std::error::Error) -> String {
         next = cause.source();
     }
     text
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::net::TcpListener;
+    use tokio_rustls::{
+        TlsAcceptor,
+        rustls::{HandshakeKind, ServerConfig, crypto::aws_lc_rs, version::TLS12},
+    };
+
+    use super::*;
+
+    #[tokio::test]
+    async fn tls_resumes_at_the_same_router() {
+        let made = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
+        // In TLS 1.2 a client has all that it needs to resume when its handshake ends, so nothing has to be waited for.
+        let server = ServerConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()));
+        let server = server.with_protocol_versions(&[&TLS12]).unwrap().with_no_client_auth();
+        let key = made.signing_key.serialize_der().try_into().unwrap();
+        let mut server = server.with_single_cert(vec![made.cert.der().clone()], key).unwrap();
+        server.alpn_protocols = vec![b"h2".to_vec()];
+        let (acceptor, listener) =
+            (TlsAcceptor::from(Arc::new(server)), TcpListener::bind("127.0.0.1:0").await.unwrap());
+        let address = format!("https://{}", listener.local_addr().unwrap());
+        let (mut config, mut last) = (Config::new([&address], "token"), LastRouter::default());
+        config.ca_pem = Some(made.cert.pem().into());
+        for expected in [HandshakeKind::Full, HandshakeKind::Resumed] {
+            let accepting = async { acceptor.accept(listener.accept().await.unwrap().0).await.unwrap() };
+            let (channel, stream) = tokio::join!(last.connect(&config, &address), accepting);
+            assert!(channel.is_ok());
+            assert_eq!(stream.get_ref().1.handshake_kind(), Some(expected));
+        }
+    }
 }

@@ -19,7 +19,7 @@ use crate::{
     addresses::Addresses,
     backoff::Backoff,
     core::{Control, Core},
-    dial::{DialError, Session, dial, is_ours},
+    dial::{DialError, LastRouter, Session, dial, is_ours},
     dice,
     pulse::{Beat, Pulse},
 };
@@ -85,11 +85,12 @@ impl Driver {
             let why = "no router is known; give at least one, such as http://127.0.0.1:7000";
             self.core.end(ClientError::Invalid(why.into()));
         }
+        let mut last = LastRouter::default();
         while self.core.ended().is_none() {
             let address = self.addresses.next();
             let core = self.core.clone();
             let dialled = tokio::select! {
-                dialled = dial(&core, &self.config, &address) => dialled,
+                dialled = dial(&core, &self.config, &address, &mut last) => dialled,
                 () = core.closed() => break,
             };
             let wait = match dialled {

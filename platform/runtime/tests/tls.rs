@@ -5,11 +5,14 @@ mod support;
 use std::sync::Arc;
 use std::time::Duration;
 
-use hansard_runtime::net::{Incoming, PeerInfo, Role, TcpTransport, Tls, TlsError, Transport, channel, incoming};
+use hansard_runtime::net::{
+    Incoming, PeerInfo, Role, TcpTransport, Tls, TlsError, TlsPaths, Transport, channel, incoming,
+};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
-use rustls::{ClientConfig, RootCertStore};
+use rustls::{ClientConfig, HandshakeKind, RootCertStore};
 use support::{NODE, ca, identity, write};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio_rustls::TlsConnector;
 use tokio_stream::StreamExt;
 use tonic::transport::server::Connected;
@@ -169,4 +172,41 @@ fn unusable_files_are_named() {
     assert!(error.contains("node.pem") && error.contains("no certificate"), "{error}");
     paths.cert = directory.path().join("absent");
     assert!(Tls::load(&paths).unwrap_err().to_string().contains("absent"));
+}
+
+/// A handshake, and a byte from the server, behind which its tickets have come.
+async fn visit(server: &Tls, client: &TlsConnector) -> Option<HandshakeKind> {
+    let (near, far) = tokio::io::duplex(16 << 10);
+    let name = ServerName::try_from("localhost").unwrap();
+    let (near, far) = tokio::join!(client.connect(name, near), server.accept(Box::new(far)));
+    let (mut near, (mut far, _)) = (near.unwrap(), far.unwrap());
+    far.write_all(b"x").await.unwrap();
+    near.read_u8().await.unwrap();
+    near.get_ref().1.handshake_kind()
+}
+
+#[tokio::test]
+async fn a_client_resumes_however_many_came_since_but_only_at_the_same_listener() {
+    let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
+    let paths = TlsPaths { ca: None, ..identity(directory.path(), "router", &ca, &ca, NODE) };
+    let (server, another) = (Tls::load(&paths).unwrap(), Tls::load(&paths).unwrap());
+    let client = |version| {
+        let mut roots = RootCertStore::empty();
+        roots.add(ca.der().clone()).unwrap();
+        let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+        let config = config.with_protocol_versions(&[version]).unwrap().with_root_certificates(roots);
+        TlsConnector::from(Arc::new(config.with_no_client_auth()))
+    };
+    let early = [client(&rustls::version::TLS13), client(&rustls::version::TLS12)];
+    for client in &early {
+        assert_eq!(visit(&server, client).await, Some(HandshakeKind::Full));
+    }
+    // Without tickets, rustls would remember 256 sessions, two of each client.
+    for _ in 0..150 {
+        visit(&server, &client(&rustls::version::TLS13)).await;
+    }
+    for client in &early {
+        assert_eq!(visit(&server, client).await, Some(HandshakeKind::Resumed));
+        assert_eq!(visit(&another, client).await, Some(HandshakeKind::Full));
+    }
 }

@@ -244,6 +244,11 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
         .with_single_cert(files.chain()?, files.key()?)
         .map_err(|error| unusable(error.to_string()))?;
     server.alpn_protocols = vec![http.alpn().to_vec()];
+    if !mutual {
+        // Clients keep what they need to resume, so any number of them can. The keys of their tickets never leave this
+        // process, change every six hours, and end with the certificate.
+        server.ticketer = aws_lc_rs::Ticketer::new().map_err(|error| unusable(error.to_string()))?;
+    }
 
     let client = match roots {
         Some(roots) => {
