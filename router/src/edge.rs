@@ -25,6 +25,7 @@ use tokio::time::Instant;
 
 use crate::admission::CallSlots;
 use crate::file_store::{self, Store};
+use crate::hellos::HelloQueue;
 use crate::presence::PresenceRelay;
 
 /// The router's parts, as connections and request handlers use them.
@@ -49,6 +50,8 @@ pub(crate) struct Edge {
     pub(crate) store: Option<Store>,
     /// Unary calls under way.
     pub(crate) call_slots: CallSlots,
+    /// Sessions that wait for the check of their tokens.
+    pub(crate) hellos: HelloQueue,
     /// Open sessions.
     pub(crate) sessions: Arc<Sessions>,
     /// Wakes silent sessions.

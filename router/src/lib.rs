@@ -21,6 +21,7 @@ mod files;
 #[doc(hidden)]
 pub mod fuzzing;
 mod grpc;
+mod hellos;
 mod http;
 mod jobs;
 mod links;

@@ -26,6 +26,7 @@ use hansard_runtime::{DrainTrigger, Health, Metrics as Registry, serve_health};
 use crate::admission::CallSlots;
 use crate::edge::Edge;
 use crate::file_store::Store;
+use crate::hellos::HelloQueue;
 use crate::jobs::{JobInputs, RunningJobs};
 use crate::presence::PresenceRelay;
 use crate::{draining, websocket};
@@ -206,6 +207,7 @@ pub(crate) async fn build(
         identity,
         store,
         call_slots,
+        hellos: HelloQueue::new(),
         sessions,
         sweep: Sweep::default(),
         refusals,

@@ -19,6 +19,7 @@ pub mod panics;
 pub mod shares;
 pub mod telemetry;
 pub mod text;
+pub mod turnstile;
 
 pub use clock::{Clock, Moment, SystemClock};
 pub use drain::{Drain, DrainTrigger, stop_signal};

@@ -287,7 +287,9 @@ fn is_mark(proposal: &Proposal) -> bool {
 
 async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Result<Admission, Status> {
     let Connection { edge, peer, carrier, .. } = connection;
-    let checked = edge.identity.auth.check(token, &peer.host()).await?;
+    let host = peer.host();
+    edge.hellos.turn(&host, edge.entropy.as_ref()).await?;
+    let checked = edge.identity.auth.check(token, &host).await?;
     let mut principal = edge.identity.auth.identify(checked, &edge.upstream).await?;
     if !principal.scopes.chat {
         let text = "this token may not be used for sessions: make one with the scope \"chat\"";

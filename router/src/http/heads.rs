@@ -49,6 +49,10 @@ impl<T> Heads<T> {
     pub(super) fn new(io: T, answering: Answering) -> Self {
         Self { io, answering, heads: 0, timer: Some(Box::pin(sleep(HEAD_TIMEOUT))) }
     }
+
+    pub(super) fn into_inner(self) -> T {
+        self.io
+    }
 }
 
 impl<T: AsyncRead + Unpin> AsyncRead for Heads<T> {

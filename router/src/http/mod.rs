@@ -11,8 +11,7 @@ mod scim;
 mod stall;
 
 use std::convert::Infallible;
-use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use axum::response::Response;
 use axum::{Extension, Router};
@@ -20,19 +19,20 @@ use futures_util::StreamExt;
 use hansard_router_base::limits::{HEADER_BYTES, KEEP_ALIVE};
 use hansard_runtime::Drain;
 use hansard_runtime::net::{Incoming, PeerIo};
-use http::{Request, StatusCode};
+use http::Request;
 use hyper::server::conn::http1;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use tower::{Layer, ServiceExt};
 
 use crate::edge::Edge;
+use crate::websocket::Accepted;
 use heads::{Answering, Heads};
 use stall::Stall;
 
 /// Serves until the drain has begun; sessions are ended by the router's own drain.
 pub(crate) async fn serve(edge: Arc<Edge>, mut incoming: Incoming, mut drain: Drain) {
-    let routes = routes::table(edge);
+    let routes = routes::table(edge.clone());
     loop {
         let io = tokio::select! {
             next = incoming.next() => match next {
@@ -43,44 +43,53 @@ pub(crate) async fn serve(edge: Arc<Edge>, mut incoming: Incoming, mut drain: Dr
             () = drain.wait() => return,
         };
         #[expect(clippy::disallowed_methods, reason = "serves one connection")]
-        tokio::spawn(serve_one(io, routes.clone(), drain.clone()));
+        tokio::spawn(serve_one(edge.clone(), io, routes.clone(), drain.clone()));
     }
 }
 
-async fn serve_one(io: PeerIo, routes: Router, mut drain: Drain) {
+async fn serve_one(edge: Arc<Edge>, io: PeerIo, routes: Router, mut drain: Drain) {
     let (info, answering) = (io.info().clone(), Answering::default());
     let (admittance, answered) = (info.admittance.clone(), answering.clone());
+    let websocket = Arc::new(OnceLock::new());
+    let accepted = websocket.clone();
     let routes = Extension(info).layer(routes);
     let routes = tower::service_fn(move |request: Request<hyper::body::Incoming>| {
         let (routes, admittance, answering) = (routes.clone(), admittance.clone(), answered.clone());
+        let accepted = accepted.clone();
         async move {
             answering.begin();
-            let answer: Result<Response, Infallible> = routes.oneshot(request).await;
-            if answer.as_ref().is_ok_and(|answer| answer.status() != StatusCode::SWITCHING_PROTOCOLS) {
+            let answer: Response = routes.oneshot(request).await?;
+            if let Some(websocket) = answer.extensions().get::<Accepted>() {
+                accepted.get_or_init(|| *websocket);
+            } else {
                 answering.end();
                 admittance.keep();
             }
-            answer
+            Ok::<_, Infallible>(answer)
         }
     });
-    let connection = http1::Builder::new()
+    let mut connection = http1::Builder::new()
         .timer(TokioTimer::new())
         // Holds between two requests, too. Heads that have begun are timed by `Heads`.
         .header_read_timeout(KEEP_ALIVE)
         .max_buf_size(HEADER_BYTES as usize)
-        .serve_connection(TokioIo::new(Heads::new(Stall::new(io), answering)), TowerToHyperService::new(routes))
-        .with_upgrades();
-    let mut connection = pin!(connection);
+        .serve_connection(TokioIo::new(Heads::new(Stall::new(io), answering)), TowerToHyperService::new(routes));
     let ended = tokio::select! {
         ended = &mut connection => ended,
         () = drain.wait() => {
             // Let the request in progress finish.
-            connection.as_mut().graceful_shutdown();
-            connection.await
+            std::pin::Pin::new(&mut connection).graceful_shutdown();
+            (&mut connection).await
         }
     };
-    // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
-    if let Err(error) = ended {
-        tracing::debug!(%error, "an HTTP connection broke");
+    match (ended, websocket.get()) {
+        // Clients disconnect in all kinds of ways, so these errors are logged only at debug level.
+        (Err(error), _) => tracing::debug!(%error, "an HTTP connection broke"),
+        (Ok(()), Some(websocket)) => {
+            // A session has deadlines of its own, and needs none of the wrappers.
+            let http1::Parts { io, read_buf, .. } = connection.into_parts();
+            websocket.begin(edge, io.into_inner().into_inner().into_inner(), &read_buf);
+        }
+        (Ok(()), None) => {}
     }
 }

@@ -20,6 +20,10 @@ impl<T: AsyncWrite + Unpin> Stall<T> {
         Self { io, timer: None }
     }
 
+    pub(super) fn into_inner(self) -> T {
+        self.io
+    }
+
     /// Polls a write operation, and fails it if it has been stalled for too long.
     fn timely<R>(
         &mut self,

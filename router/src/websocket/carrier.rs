@@ -1,91 +1,149 @@
 //! Carries frames in WebSocket messages.
 
-use std::collections::VecDeque;
+use std::mem::MaybeUninit;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 
-use axum::extract::ws::{CloseFrame, Message, Utf8Bytes, WebSocket, close_code};
 use bytes::Bytes;
-use futures_util::{Sink as _, StreamExt};
 use hansard_domain::limits::MAX_FRAME_BYTES;
 use hansard_proto::{FrameIds, status};
 use hansard_router_base::reason;
 use hansard_router_session::codec::{ClientFrame, Codec, FrameFault};
 use hansard_router_session::session::End;
+use hansard_runtime::net::BoxIo;
+use tokio::io::{AsyncRead, ReadBuf};
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Control, Data, OpCode};
 
+use super::reader::{Message, Reader, Violation};
+use super::writer::Writer;
 use crate::connection::{Disconnected, Transport};
 
 /// Longest reason in a close frame, bytes (RFC 6455: 125 with the code).
 const MAX_CLOSE_REASON: usize = 120;
+/// What one read takes from the socket, bytes: a record of TLS. The buffer is on the stack.
+const READ_BYTES: usize = 16 << 10;
 
-pub(super) struct Socket {
-    socket: WebSocket,
+/// The server's end of a WebSocket. While nothing moves it holds no buffer.
+pub(super) struct WebSocket {
+    socket: BoxIo,
     codec: Codec,
-    farewell: VecDeque<Message>,
+    reader: Reader,
+    writer: Writer,
+    /// A pong is not written yet. The session knows nothing of it, and so would not flush it.
+    owes_pong: bool,
 }
 
-impl Socket {
-    pub(super) fn new(socket: WebSocket, codec: Codec) -> Self {
-        Self { socket, codec, farewell: VecDeque::new() }
+impl WebSocket {
+    /// Takes over a connection after its handshake. `early` is what was read beyond the request.
+    pub(super) fn new(socket: BoxIo, early: &[u8], codec: Codec) -> Self {
+        let mut reader = Reader::default();
+        reader.add(early);
+        Self { socket, codec, reader, writer: Writer::default(), owes_pong: false }
     }
 
-    fn decode(&self, message: Result<Message, axum::Error>) -> Option<Result<ClientFrame, FrameFault>> {
-        let bytes = match (message, self.codec) {
-            (Ok(Message::Text(text)), Codec::Json) => Bytes::from(text),
-            (Ok(Message::Binary(bytes)), Codec::Proto) => bytes,
-            (Ok(Message::Text(_)), Codec::Proto) => return Some(Err(wrong_kind("binary messages"))),
-            (Ok(Message::Binary(_)), Codec::Json) => return Some(Err(wrong_kind("text messages"))),
-            (Ok(Message::Ping(_) | Message::Pong(_)), _) => return Some(Ok(ClientFrame::Nothing)),
-            (Ok(Message::Close(_)), _) => return None,
-            (Err(error), _) => return fault(&error.to_string()).map(Err),
-        };
-        if bytes.len() > MAX_FRAME_BYTES {
-            return Some(Err(FrameFault::TooLarge));
+    /// The next message; `None` if the connection has ended or broken.
+    fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<Message, Violation>>> {
+        loop {
+            if let Some(message) = self.reader.take().transpose() {
+                return Poll::Ready(Some(message));
+            }
+            let mut space = [const { MaybeUninit::uninit() }; READ_BYTES];
+            let mut read = ReadBuf::uninit(&mut space);
+            // The runtime knows whether the socket is readable, so this makes no system call if it is not.
+            if ready!(Pin::new(&mut self.socket).poll_read(cx, &mut read)).is_err() || read.filled().is_empty() {
+                return Poll::Ready(None);
+            }
+            self.reader.add(read.filled());
         }
-        Some(self.codec.decode(&bytes))
     }
 
-    fn message(&self, frame: Bytes) -> Result<Message, Disconnected> {
-        Ok(match self.codec {
-            Codec::Proto => Message::Binary(frame),
-            Codec::Json => Message::Text(Utf8Bytes::try_from(frame).map_err(|_| Disconnected)?),
+    /// What a message means to the session; `None` if the client closes.
+    fn frame_of(&mut self, message: Message) -> Option<Result<ClientFrame, FrameFault>> {
+        Some(match (message, self.codec) {
+            (Message::Text(_), Codec::Proto) => Err(wrong_kind("binary messages")),
+            (Message::Binary(_), Codec::Json) => Err(wrong_kind("text messages")),
+            (Message::Text(bytes) | Message::Binary(bytes), _) if bytes.len() > MAX_FRAME_BYTES => {
+                Err(FrameFault::TooLarge)
+            }
+            (Message::Text(bytes) | Message::Binary(bytes), codec) => codec.decode(&bytes),
+            (Message::Ping(payload), _) => {
+                self.writer.pong(&payload);
+                self.owes_pong = true;
+                Ok(ClientFrame::Nothing)
+            }
+            (Message::Pong, _) => Ok(ClientFrame::Nothing),
+            (Message::Close(payload), _) => {
+                self.answer_close(&payload);
+                return None;
+            }
         })
     }
 
-    fn start(&mut self, message: Message) -> Result<(), Disconnected> {
-        Pin::new(&mut self.socket).start_send(message).map_err(|_| Disconnected)
+    /// Echoes a close frame, unless its code is one that may not be sent.
+    fn answer_close(&mut self, payload: &[u8]) {
+        match payload.first_chunk().map(|code| CloseCode::from(u16::from_be_bytes(*code))) {
+            Some(code) if !code.is_allowed() => self.add_close(CloseCode::Protocol, "Protocol violation"),
+            _ => _ = self.writer.add(OpCode::Control(Control::Close), payload),
+        }
+    }
+
+    fn add_close(&mut self, code: CloseCode, reason: &str) {
+        let payload = [&u16::from(code).to_be_bytes(), reason.as_bytes()].concat();
+        self.writer.add(OpCode::Control(Control::Close), &payload);
+    }
+
+    fn flush_pong(&mut self, cx: &mut Context<'_>) {
+        // A broken connection shows in the next read.
+        self.owes_pong = self.owes_pong && self.poll_flush(cx).is_pending();
     }
 }
 
-impl Transport for Socket {
+impl Transport for WebSocket {
     fn poll_frame(&mut self, cx: &mut Context<'_>) -> Poll<Option<Result<ClientFrame, FrameFault>>> {
-        self.socket.poll_next_unpin(cx).map(|message| self.decode(message?))
+        self.flush_pong(cx);
+        let frame = match ready!(self.poll_message(cx)) {
+            Some(Ok(message)) => self.frame_of(message),
+            Some(Err(violation)) => fault_of(violation).map(Err),
+            None => None,
+        };
+        self.flush_pong(cx);
+        Poll::Ready(frame)
     }
 
     fn poll_ready(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
-        Pin::new(&mut self.socket).poll_ready(cx).map_err(|_| Disconnected)
+        if self.writer.is_full() { self.poll_flush(cx) } else { Poll::Ready(Ok(())) }
     }
 
     fn push(&mut self, frame: Bytes) -> Result<(), Disconnected> {
-        self.start(self.message(frame)?)
+        let kind = match self.codec {
+            Codec::Proto => Data::Binary,
+            Codec::Json => Data::Text,
+        };
+        self.writer.add(OpCode::Data(kind), &frame).then_some(()).ok_or(Disconnected)
     }
 
     /// Sends a Ping. Browsers and libraries answer it automatically, even when a hidden page's timers are throttled.
     fn probe(&mut self) -> Result<(), Disconnected> {
-        self.start(Message::Ping(Bytes::new()))
+        self.writer.add(OpCode::Control(Control::Ping), &[]).then_some(()).ok_or(Disconnected)
     }
 
     fn poll_flush(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Disconnected>> {
-        while !self.farewell.is_empty() {
-            ready!(self.poll_ready(cx))?;
-            self.farewell.pop_front().map_or(Ok(()), |message| self.start(message))?;
-        }
-        Pin::new(&mut self.socket).poll_flush(cx).map_err(|_| Disconnected)
+        self.writer.poll_flush(cx, &mut self.socket).map_err(|_| Disconnected)
     }
 
     fn close(&mut self, end: &End) {
-        let last = end.farewell().and_then(|frame| self.message(self.codec.encode(frame)).ok());
-        self.farewell.extend(last.into_iter().chain([Message::Close(Some(close_frame(end)))]));
+        if let Some(frame) = end.farewell() {
+            // A client that has closed needs no farewell.
+            let _ = self.push(self.codec.encode(frame));
+        }
+        let reason = end.status.as_ref().and_then(status::reason_of).unwrap_or_default();
+        let code = match reason.as_str() {
+            "" => CloseCode::Normal,
+            reason::FRAME_TOO_LARGE => CloseCode::Size,
+            _ if end.invites_back() => CloseCode::Away,
+            _ => CloseCode::Policy,
+        };
+        self.add_close(code, &reason.chars().take(MAX_CLOSE_REASON).collect::<String>());
     }
 }
 
@@ -93,26 +151,86 @@ fn wrong_kind(wanted: &str) -> FrameFault {
     FrameFault::Malformed(format!("this subprotocol has {wanted} only"), FrameIds::default())
 }
 
-/// Maps a read error of the WebSocket library to a fault. The library reads nothing after such an error.
-fn fault(error: &str) -> Option<FrameFault> {
-    let error = error.to_ascii_lowercase();
-    if error.contains("too long") || error.contains("too large") || error.contains("too big") {
-        Some(FrameFault::TooLarge)
-    } else if error.contains("utf-8") || error.contains("utf8") {
-        Some(FrameFault::Broken("a text message is not UTF-8".to_owned()))
-    } else {
-        None
+/// The fault that ends the session for a violation. A client that does not speak WebSocket is told nothing.
+fn fault_of(violation: Violation) -> Option<FrameFault> {
+    match violation {
+        Violation::TooLarge => Some(FrameFault::TooLarge),
+        Violation::NotUtf8 => Some(FrameFault::Broken("a text message is not UTF-8".to_owned())),
+        Violation::Protocol => None,
     }
 }
 
-fn close_frame(end: &End) -> CloseFrame {
-    let reason = end.status.as_ref().and_then(status::reason_of).unwrap_or_default();
-    let code = match reason.as_str() {
-        "" => close_code::NORMAL,
-        reason::FRAME_TOO_LARGE => close_code::SIZE,
-        _ if end.invites_back() => close_code::AWAY,
-        _ => close_code::POLICY,
-    };
-    let reason: String = reason.chars().take(MAX_CLOSE_REASON).collect();
-    CloseFrame { code, reason: reason.into() }
+#[cfg(test)]
+mod tests {
+    use std::future::poll_fn;
+
+    use futures_util::{FutureExt, StreamExt};
+    use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};
+    use tokio_tungstenite::WebSocketStream;
+    use tokio_tungstenite::tungstenite::Message;
+    use tokio_tungstenite::tungstenite::protocol::Role;
+
+    use super::*;
+    use crate::websocket::reader::tests::frame;
+    use crate::websocket::writer::BATCH_BYTES;
+
+    /// The server's end, to which `early` has come, and the client's. Between them there is room for 100 bytes.
+    fn pair(early: &[u8]) -> (WebSocket, DuplexStream) {
+        let (near, far) = tokio::io::duplex(100);
+        (WebSocket::new(Box::new(near), early, Codec::Proto), far)
+    }
+
+    #[tokio::test]
+    async fn a_slow_client_gets_every_frame_and_then_nothing_is_held() {
+        let (mut server, far) = pair(&[]);
+        let sent = [0, 125, 126, 65_535, 65_536, 1].map(|length| Bytes::from(vec![length as u8; length]));
+        let writing = async {
+            for payload in &sent {
+                poll_fn(|cx| server.poll_ready(cx)).await.unwrap();
+                server.push(payload.clone()).unwrap();
+            }
+            poll_fn(|cx| server.poll_flush(cx)).await.unwrap();
+        };
+        let client = WebSocketStream::from_raw_socket(far, Role::Client, None).await;
+        let ((), came) = tokio::join!(writing, client.take(sent.len()).map(Result::unwrap).collect::<Vec<_>>());
+        assert!(came == sent.map(Message::Binary));
+        assert_eq!(server.writer.capacity(), 0);
+    }
+
+    #[tokio::test]
+    async fn pings_of_a_client_that_does_not_read_fill_one_batch_and_the_last_is_answered() {
+        let mut pings = frame(0x89, &[1; 125]).repeat(4 * BATCH_BYTES / 125);
+        pings.extend(frame(0x89, b"last"));
+        let (mut server, far) = pair(&pings);
+        while let Some(frame) = poll_fn(|cx| server.poll_frame(cx)).now_or_never() {
+            assert!(matches!(frame, Some(Ok(ClientFrame::Nothing))));
+        }
+        assert!(server.writer.capacity() <= 2 * BATCH_BYTES);
+        let mut client = WebSocketStream::from_raw_socket(far, Role::Client, None).await;
+        let answered = async { while client.next().await.unwrap().unwrap() != Message::Pong("last".into()) {} };
+        tokio::select! {
+            () = answered => {}
+            _ = poll_fn(|cx| server.poll_frame(cx)) => panic!("nothing more was sent"),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_close_is_answered_and_nothing_follows() {
+        let cases: [(&[u8], &[u8]); 3] = [
+            (b"", b"\x88\x00"),
+            (b"\x03\xe9bye", b"\x88\x05\x03\xe9bye"),
+            (b"\x03\xed", b"\x88\x14\x03\xeaProtocol violation"),
+        ];
+        for (said, expected) in cases {
+            let (mut server, mut far) = pair(&[]);
+            far.write_all(&[frame(0x88, said), frame(0x89, b"")].concat()).await.unwrap();
+            assert!(poll_fn(|cx| server.poll_frame(cx)).await.is_none());
+            assert_eq!(server.push(Bytes::new()), Err(Disconnected));
+            poll_fn(|cx| server.poll_flush(cx)).await.unwrap();
+            drop(server);
+            let mut answer = Vec::new();
+            far.read_to_end(&mut answer).await.unwrap();
+            assert_eq!(answer, expected);
+        }
+    }
 }

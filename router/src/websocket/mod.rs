@@ -1,21 +1,27 @@
 //! The WebSocket adapter: `/v1/connect`, one frame per message.
+//!
+//! Libraries check the handshake and read and write the headers of frames. Their streams are not used, as they keep
+//! buffers for as long as a connection lasts, and most connections are idle.
 
 mod carrier;
+mod reader;
+mod writer;
 
 use std::sync::Arc;
 
 use axum::Extension;
-use axum::extract::State;
 use axum::extract::ws::{WebSocketUpgrade, rejection::WebSocketUpgradeRejection};
-use axum::http::StatusCode;
+use axum::http::header::{CONNECTION, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, SEC_WEBSOCKET_PROTOCOL, UPGRADE};
+use axum::http::{HeaderMap, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
-use hansard_router_base::limits::REPLY_BYTES;
 use hansard_router_base::metrics::Carrier;
 use hansard_router_session::codec::Codec;
-use hansard_runtime::net::PeerInfo;
+use hansard_runtime::net::PeerIo;
+use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 
 use crate::connection::{self, Connection};
 use crate::edge::Edge;
+use carrier::WebSocket;
 
 /// Where sessions are.
 pub(crate) const PATH: &str = "/v1/connect";
@@ -23,19 +29,14 @@ pub(crate) const PATH: &str = "/v1/connect";
 pub(crate) const JSON: &str = "hansard.v1.json";
 /// The subprotocol of binary protobuf.
 pub(crate) const PROTO: &str = "hansard.v1.proto";
-/// Buffers of a WebSocket, bytes: small, as most connections are idle.
-const BUFFER: usize = 4 << 10;
-/// What may wait inside the WebSocket library, bytes: the largest frame, behind what it has not written yet. Beyond it the
-/// library ends the connection.
-const WRITE_BUFFER: usize = REPLY_BYTES + 4 * BUFFER;
-/// Maximum message size that is read, in bytes. Smaller messages that exceed the frame limit get an error that states
-/// that limit.
-const READ_BOUND: usize = 1 << 20;
 
-/// Begins a session.
+/// An extension of the response to a handshake: once that is sent, the server calls [`Accepted::begin`].
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Accepted(Codec);
+
+/// Answers a handshake.
 pub(crate) async fn connect(
-    State(edge): State<Arc<Edge>>,
-    Extension(peer): Extension<PeerInfo>,
+    headers: HeaderMap,
     upgrade: Result<WebSocketUpgrade, WebSocketUpgradeRejection>,
 ) -> Response {
     let upgrade = match upgrade {
@@ -47,23 +48,34 @@ pub(crate) async fn connect(
             return (rejection.status(), text).into_response();
         }
     };
-    let (codec, transport) = match upgrade.selected_protocol() {
-        Some(protocol) if protocol == JSON => (Codec::Json, "websocket_json"),
-        Some(_) => (Codec::Proto, "websocket_proto"),
+    let (codec, protocol) = match upgrade.selected_protocol() {
+        Some(protocol) if protocol == JSON => (Codec::Json, JSON),
+        Some(_) => (Codec::Proto, PROTO),
         None => {
             let text =
                 format!("Ask for the WebSocket subprotocol {JSON} (ProtoJSON text) or {PROTO} (binary protobuf).\n");
             return (StatusCode::BAD_REQUEST, text).into_response();
         }
     };
-    upgrade
-        .read_buffer_size(BUFFER)
-        .write_buffer_size(BUFFER)
-        .max_write_buffer_size(WRITE_BUFFER)
-        .max_message_size(READ_BOUND)
-        .max_frame_size(READ_BOUND)
-        .on_upgrade(move |socket| {
-            let connection = Connection::new(edge, peer, codec, Carrier { transport });
-            connection::serve(connection, carrier::Socket::new(socket, codec))
-        })
+    // A request without a key was rejected above.
+    let key = headers.get(SEC_WEBSOCKET_KEY).map(HeaderValue::as_bytes).unwrap_or_default();
+    let agreed = [(CONNECTION, "upgrade"), (UPGRADE, "websocket"), (SEC_WEBSOCKET_PROTOCOL, protocol)];
+    let proof = [(SEC_WEBSOCKET_ACCEPT, derive_accept_key(key))];
+    (StatusCode::SWITCHING_PROTOCOLS, agreed, proof, Extension(Accepted(codec)), ()).into_response()
+}
+
+impl Accepted {
+    /// Begins the session on the bare connection. `early` is what was read beyond the request.
+    ///
+    /// The session gets a task of its own, so that the larger one that spoke HTTP is freed with all its buffers.
+    pub(crate) fn begin(self, edge: Arc<Edge>, io: PeerIo, early: &[u8]) {
+        let (Self(codec), (socket, peer)) = (self, io.into_parts());
+        let transport = match codec {
+            Codec::Json => "websocket_json",
+            Codec::Proto => "websocket_proto",
+        };
+        let connection = Connection::new(edge, peer, codec, Carrier { transport });
+        #[expect(clippy::disallowed_methods, reason = "serves one session")]
+        tokio::spawn(connection::serve(connection, WebSocket::new(socket, early, codec)));
+    }
 }

@@ -12,9 +12,10 @@ use tokio::sync::mpsc;
 use tokio_stream::Stream;
 use tonic::transport::server::Connected;
 
-use super::handshakes::{Handshakes, host_of};
+use super::handshakes::{Handshakes, MAX_HANDSHAKES, host_of};
 use super::unadmitted::{AdmissionDeadline, UnadmittedConnections};
 use super::{Admittance, BoxIo, Listener, Role, Tls};
+use crate::turnstile::{PER_ROUND, Turnstile};
 
 /// The longest a handshake may take.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -61,6 +62,11 @@ impl PeerIo {
     /// What is known of the other side.
     pub fn info(&self) -> &PeerInfo {
         &self.info
+    }
+
+    /// The bare stream, for a caller that itself bounds the time until somebody is admitted.
+    pub fn into_parts(self) -> (BoxIo, PeerInfo) {
+        (self.io, self.info)
     }
 }
 
@@ -126,7 +132,12 @@ async fn accept_all(
     refused: Counter,
 ) {
     let handshakes = Arc::new(Handshakes::default());
-    loop {
+    let turnstile = Turnstile::new(MAX_HANDSHAKES);
+    for count in 1_usize.. {
+        if count % PER_ROUND == 0 {
+            // A crowd waits in the kernel's backlog, where it delays nobody and none of its deadlines here has begun.
+            tokio::task::yield_now().await;
+        }
         let accepted = tokio::select! {
             accepted = listener.accept() => accepted,
             () = ready.closed() => return,
@@ -155,6 +166,7 @@ async fn accept_all(
         };
         let info = PeerInfo { role: None, encrypted: true, address, admittance };
         let greeting = PendingHandshake { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
+        let turnstile = turnstile.clone();
         if let Some(share) = handshakes.share_of(&greeting.info.address) {
             // However many come from one address, they never fill the slots: only several together can make others wait here.
             let slot = tokio::select! {
@@ -163,7 +175,7 @@ async fn accept_all(
             };
             tokio::spawn(async move {
                 let _held = (share, slot);
-                greeting.go_on().await;
+                greeting.go_on(&turnstile).await;
             });
             continue;
         }
@@ -179,7 +191,7 @@ async fn accept_all(
             };
             let _held = (share, handshakes.slot().await);
             drop(queued);
-            greeting.go_on().await;
+            greeting.go_on(&turnstile).await;
         });
     }
 }
@@ -195,7 +207,9 @@ struct PendingHandshake {
 }
 
 impl PendingHandshake {
-    async fn go_on(self) {
+    async fn go_on(self, turnstile: &Turnstile) {
+        // There is a place for each handshake under way. Its time begins with its turn.
+        turnstile.pass().await;
         let Self { tls, io, mut info, patience, ready, refused } = self;
         match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(io)).await {
             Ok(Ok((io, role))) => {

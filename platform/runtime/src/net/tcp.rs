@@ -15,6 +15,11 @@ const KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// Unanswered probes after which the kernel gives a connection up.
 const KEEPALIVE_PROBES: u32 = 3;
+/// Connections that may wait to be accepted; the kernel allows no more than its `net.core.somaxconn`. Beyond it a client
+/// hears nothing, and tries again after a second or more.
+const BACKLOG: i32 = 65_535;
+/// Whether accepted sockets have the options of their listener, which saves five system calls for each.
+const INHERITS_OPTIONS: bool = cfg!(target_os = "linux");
 
 /// Connections over the operating system's TCP, without Nagle's delay and with keepalive probes.
 #[derive(Debug, Clone, Copy, Default)]
@@ -25,7 +30,7 @@ impl Transport for TcpTransport {
         let address = address.to_owned();
         async move {
             let stream = TcpStream::connect(&address).await?;
-            prepare(&stream)?;
+            prepare(&SockRef::from(&stream))?;
             Ok(Box::new(stream) as BoxIo)
         }
         .boxed()
@@ -34,7 +39,7 @@ impl Transport for TcpTransport {
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
         let address = address.to_owned();
         async move {
-            let listener = TcpListener::bind(&address)
+            let listener = bind(&address)
                 .await
                 .map_err(|error| io::Error::new(error.kind(), format!("cannot listen on {address}: {error}")))?;
             let local = listener.local_addr()?.to_string();
@@ -53,7 +58,9 @@ impl Listener for Tcp {
     fn accept(&mut self) -> BoxFuture<'_, io::Result<(BoxIo, String)>> {
         async move {
             let (stream, peer) = self.listener.accept().await?;
-            prepare(&stream)?;
+            if !INHERITS_OPTIONS {
+                prepare(&SockRef::from(&stream))?;
+            }
             Ok((Box::new(stream) as BoxIo, peer.to_string()))
         }
         .boxed()
@@ -64,11 +71,20 @@ impl Listener for Tcp {
     }
 }
 
-fn prepare(stream: &TcpStream) -> io::Result<()> {
-    stream.set_nodelay(true)?;
+async fn bind(address: &str) -> io::Result<TcpListener> {
+    let listener = TcpListener::bind(address).await?;
+    let socket = SockRef::from(&listener);
+    prepare(&socket)?;
+    // Listening again changes only the backlog, which was 128.
+    socket.listen(BACKLOG)?;
+    Ok(listener)
+}
+
+fn prepare(socket: &SockRef<'_>) -> io::Result<()> {
+    socket.set_tcp_nodelay(true)?;
     let keepalive =
         TcpKeepalive::new().with_time(KEEPALIVE_IDLE).with_interval(KEEPALIVE_INTERVAL).with_retries(KEEPALIVE_PROBES);
-    SockRef::from(stream).set_tcp_keepalive(&keepalive)
+    socket.set_tcp_keepalive(&keepalive)
 }
 
 #[cfg(test)]
@@ -86,6 +102,19 @@ mod tests {
         assert!(peer.starts_with("127.0.0.1:"));
         near.write_all(b"x").await.unwrap();
         assert_eq!(far.read_u8().await.unwrap(), b'x');
+    }
+
+    #[cfg(target_os = "linux")]
+    #[tokio::test]
+    async fn an_accepted_socket_has_the_options_of_its_listener() {
+        let listener = bind("127.0.0.1:0").await.unwrap();
+        let _near = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+        let (far, _) = listener.accept().await.unwrap();
+        let far = SockRef::from(&far);
+        assert!(far.tcp_nodelay().unwrap() && far.keepalive().unwrap());
+        assert_eq!(far.tcp_keepalive_time().unwrap(), KEEPALIVE_IDLE);
+        assert_eq!(far.tcp_keepalive_interval().unwrap(), KEEPALIVE_INTERVAL);
+        assert_eq!(far.tcp_keepalive_retries().unwrap(), KEEPALIVE_PROBES);
     }
 
     #[tokio::test]

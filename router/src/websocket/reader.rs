@@ -1,0 +1,222 @@
+//! Puts a client's bytes together to WebSocket messages (RFC 6455, section 5), and keeps only what is incomplete.
+
+use std::io::Cursor;
+
+use bytes::{Buf, Bytes, BytesMut};
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, Data, OpCode};
+
+/// Maximum message size that is read, in bytes. Smaller messages that exceed the frame limit get an error that states
+/// that limit.
+pub(super) const READ_BOUND: usize = 1 << 20;
+/// Largest payload of a control frame, bytes.
+const CONTROL_BYTES: usize = 125;
+
+/// A whole message.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Message {
+    /// It is UTF-8.
+    Text(Bytes),
+    Binary(Bytes),
+    Ping(Bytes),
+    Pong,
+    /// Empty, or a code of two bytes and a reason in UTF-8.
+    Close(Bytes),
+}
+
+/// Why nothing more can be read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Violation {
+    TooLarge,
+    NotUtf8,
+    /// Any other breach of the RFC.
+    Protocol,
+}
+
+/// What has come of a client and was not taken yet. It holds no memory while that is nothing.
+#[derive(Debug, Default)]
+pub(super) struct Reader {
+    unread: BytesMut,
+    /// The kind of a fragmented message, and its payload so far.
+    fragments: Option<(Data, Vec<u8>)>,
+}
+
+impl Reader {
+    /// Adds bytes from the socket. The caller first takes all messages, which bounds what is kept.
+    pub(super) fn add(&mut self, bytes: &[u8]) {
+        self.unread.extend_from_slice(bytes);
+    }
+
+    /// The next message, if all of it has come.
+    pub(super) fn take(&mut self) -> Result<Option<Message>, Violation> {
+        while let Some((header, payload)) = self.frame()? {
+            let message = match header.opcode {
+                OpCode::Control(kind) if header.is_final => Some(control(kind, payload)?),
+                OpCode::Control(_) => return Err(Violation::Protocol),
+                OpCode::Data(kind) => self.data(kind, header.is_final, payload)?,
+            };
+            if message.is_some() {
+                return Ok(message);
+            }
+        }
+        Ok(None)
+    }
+
+    /// The next frame with its payload unmasked, if all of it has come.
+    fn frame(&mut self) -> Result<Option<(FrameHeader, Bytes)>, Violation> {
+        if self.unread.is_empty() {
+            return Ok(None);
+        }
+        let mut cursor = Cursor::new(&self.unread[..]);
+        let Some((header, length)) = FrameHeader::parse(&mut cursor).map_err(|_| Violation::Protocol)? else {
+            return Ok(None);
+        };
+        let length = usize::try_from(length).ok().filter(|length| *length <= READ_BOUND).ok_or(Violation::TooLarge)?;
+        // No extension is ever agreed on that would give the reserved bits a meaning.
+        let mask = header.mask.filter(|_| !(header.rsv1 || header.rsv2 || header.rsv3)).ok_or(Violation::Protocol)?;
+        let header_bytes = cursor.position() as usize;
+        if self.unread.len() < header_bytes + length {
+            return Ok(None);
+        }
+        self.unread.advance(header_bytes);
+        let mut payload = match self.unread.len() == length {
+            true => std::mem::take(&mut self.unread),
+            false => self.unread.split_to(length),
+        };
+        unmask(&mut payload, mask);
+        Ok(Some((header, payload.freeze())))
+    }
+
+    fn data(&mut self, kind: Data, is_final: bool, payload: Bytes) -> Result<Option<Message>, Violation> {
+        let (kind, mut so_far) = match (kind, self.fragments.take()) {
+            (Data::Text | Data::Binary, None) if is_final => return whole(kind, payload).map(Some),
+            (Data::Text | Data::Binary, None) => (kind, Vec::new()),
+            (Data::Continue, Some(begun)) => begun,
+            _ => return Err(Violation::Protocol),
+        };
+        if so_far.len() + payload.len() > READ_BOUND {
+            return Err(Violation::TooLarge);
+        }
+        so_far.extend_from_slice(&payload);
+        if is_final {
+            return whole(kind, so_far.into()).map(Some);
+        }
+        self.fragments = Some((kind, so_far));
+        Ok(None)
+    }
+}
+
+fn whole(kind: Data, payload: Bytes) -> Result<Message, Violation> {
+    match kind {
+        Data::Text => check_utf8(&payload).map(|()| Message::Text(payload)),
+        _ => Ok(Message::Binary(payload)),
+    }
+}
+
+fn control(kind: Control, payload: Bytes) -> Result<Message, Violation> {
+    match (kind, payload.len()) {
+        (_, length) if length > CONTROL_BYTES => Err(Violation::TooLarge),
+        (Control::Ping, _) => Ok(Message::Ping(payload)),
+        (Control::Pong, _) => Ok(Message::Pong),
+        (Control::Close, 0) => Ok(Message::Close(payload)),
+        (Control::Close, 2..) => check_utf8(&payload[2..]).map(|()| Message::Close(payload)),
+        _ => Err(Violation::Protocol),
+    }
+}
+
+fn check_utf8(text: &[u8]) -> Result<(), Violation> {
+    str::from_utf8(text).map(drop).map_err(|_| Violation::NotUtf8)
+}
+
+/// Works on whole words, which the compiler turns into vector instructions.
+fn unmask(payload: &mut [u8], mask: [u8; 4]) {
+    let (words, rest) = payload.as_chunks_mut::<4>();
+    for word in words {
+        *word = (u32::from_ne_bytes(*word) ^ u32::from_ne_bytes(mask)).to_ne_bytes();
+    }
+    rest.iter_mut().zip(mask).for_each(|(byte, mask)| *byte ^= mask);
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+
+    /// A client's frame whose first byte is `first`: the final bit, the reserved bits and the opcode.
+    pub(in crate::websocket) fn frame(first: u8, payload: &[u8]) -> Vec<u8> {
+        let (mask, mut bytes) = ([0x37, 0xfa, 0x21, 0x3d], Vec::new());
+        FrameHeader { mask: Some(mask), ..FrameHeader::default() }.format(payload.len() as u64, &mut bytes).unwrap();
+        bytes[0] = first;
+        bytes.extend(payload.iter().zip(mask.iter().cycle()).map(|(byte, mask)| byte ^ mask));
+        bytes
+    }
+
+    fn read(bytes: &[u8], at_once: usize) -> Result<Vec<Message>, Violation> {
+        let (mut reader, mut messages) = (Reader::default(), Vec::new());
+        for piece in bytes.chunks(at_once) {
+            reader.add(piece);
+            while let Some(message) = reader.take()? {
+                messages.push(message);
+            }
+        }
+        assert!(reader.unread.capacity() == 0 && reader.fragments.is_none(), "an idle reader holds nothing");
+        Ok(messages)
+    }
+
+    #[test]
+    fn messages_are_the_same_however_their_bytes_come() {
+        let (middle, long) = (vec![7; 126], vec![9; 65_537]);
+        let frames = [
+            // The example of the RFC's section 5.7.
+            vec![0x81, 0x85, 0x37, 0xfa, 0x21, 0x3d, 0x7f, 0x9f, 0x4d, 0x51, 0x58],
+            // A character may be cut in two, and control frames may stand between fragments.
+            frame(0x01, b"gr\xc3"),
+            frame(0x89, b"there?"),
+            frame(0x00, b""),
+            frame(0x8a, b""),
+            frame(0x80, b"\xbcn"),
+            frame(0x82, &middle),
+            frame(0x82, &long),
+            frame(0x88, b"\x03\xe8bye"),
+            frame(0x88, b""),
+        ];
+        let expected = [
+            Message::Text("Hello".into()),
+            Message::Ping("there?".into()),
+            Message::Pong,
+            Message::Text("grün".into()),
+            Message::Binary(middle.into()),
+            Message::Binary(long.into()),
+            Message::Close(Bytes::from_static(b"\x03\xe8bye")),
+            Message::Close(Bytes::new()),
+        ];
+        for at_once in [1, 3, 13, 4_096, usize::MAX] {
+            assert!(read(&frames.concat(), at_once).unwrap() == expected, "{at_once} bytes at once");
+        }
+    }
+
+    #[test]
+    fn what_the_rfc_forbids_ends_the_reading() {
+        use Violation::{NotUtf8, Protocol, TooLarge};
+        let half = vec![0; READ_BOUND / 2 + 1];
+        for (what, bytes, expected) in [
+            ("no mask", vec![0x82, 0x01, 0x00], Protocol),
+            ("the first reserved bit", frame(0xc2, b""), Protocol),
+            ("the second", frame(0xa2, b""), Protocol),
+            ("the third", frame(0x92, b""), Protocol),
+            ("a reserved kind of data", frame(0x83, b""), Protocol),
+            ("a reserved kind of control", frame(0x8b, b""), Protocol),
+            ("a fragment of a ping", frame(0x09, b""), Protocol),
+            ("a continuation of nothing", frame(0x80, b""), Protocol),
+            ("a message inside another", [frame(0x01, b"a"), frame(0x81, b"b")].concat(), Protocol),
+            ("half a close code", frame(0x88, b"\x03"), Protocol),
+            ("a text", frame(0x81, b"\xff"), NotUtf8),
+            ("a text in fragments", [frame(0x01, b"a"), frame(0x80, b"\xc3")].concat(), NotUtf8),
+            ("a close reason", frame(0x88, b"\x03\xe8\xff"), NotUtf8),
+            ("a long ping", frame(0x89, &[0; 126]), TooLarge),
+            ("a header alone", [&[0x82][..], &[0xff; 13]].concat(), TooLarge),
+            ("fragments together", [frame(0x02, &half), frame(0x00, &half)].concat(), TooLarge),
+        ] {
+            assert_eq!(read(&bytes, 4_096), Err(expected), "{what}");
+        }
+    }
+}

@@ -1,0 +1,82 @@
+//! Gathers WebSocket frames for one write, and keeps only what the socket has not taken.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use tokio::io::AsyncWrite;
+use tokio_tungstenite::tungstenite::protocol::frame::FrameHeader;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{Control, OpCode};
+
+/// Bytes that are gathered before they have to be written; one frame may cross it.
+pub(super) const BATCH_BYTES: usize = 32 << 10;
+
+/// Frames on their way to a client. It holds no memory while there are none.
+///
+/// Frames are copied: most have a few hundred bytes, for which a plain write is cheaper than a vectored one.
+#[derive(Debug, Default)]
+pub(super) struct Writer {
+    bytes: Vec<u8>,
+    /// How many of them the socket has taken.
+    written: usize,
+    /// The answer to the last ping that came while the batch was full. The RFC lets earlier ones go unanswered.
+    pong: Option<Box<[u8]>>,
+    /// A close frame was added, which nothing may follow.
+    is_closed: bool,
+}
+
+impl Writer {
+    /// Whether the batch has to be written before more is added.
+    pub(super) fn is_full(&self) -> bool {
+        self.bytes.len() >= BATCH_BYTES
+    }
+
+    /// Adds a whole message, unless a close frame was added before. Returns whether it did.
+    pub(super) fn add(&mut self, opcode: OpCode, payload: &[u8]) -> bool {
+        if self.is_closed {
+            return false;
+        }
+        self.is_closed = opcode == OpCode::Control(Control::Close);
+        let (header, length) = (FrameHeader { opcode, ..FrameHeader::default() }, payload.len() as u64);
+        self.bytes.reserve(header.len(length) + payload.len());
+        header.format(length, &mut self.bytes).expect("a vector takes all that is written to it");
+        self.bytes.extend_from_slice(payload);
+        true
+    }
+
+    /// Answers a ping. A client that pings and never reads fills one batch, and no more.
+    pub(super) fn pong(&mut self, payload: &[u8]) {
+        if self.is_full() {
+            self.pong = Some(payload.into());
+        } else {
+            self.add(OpCode::Control(Control::Pong), payload);
+        }
+    }
+
+    /// Writes all that was added.
+    pub(super) fn poll_flush(
+        &mut self,
+        cx: &mut Context<'_>,
+        socket: &mut (impl AsyncWrite + Unpin),
+    ) -> Poll<io::Result<()>> {
+        while !self.bytes.is_empty() {
+            match ready!(Pin::new(&mut *socket).poll_write(cx, &self.bytes[self.written..]))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                taken => self.written += taken,
+            }
+            if self.written == self.bytes.len() {
+                (self.bytes, self.written) = (Vec::new(), 0);
+                if let Some(payload) = self.pong.take() {
+                    self.pong(&payload);
+                }
+            }
+        }
+        Pin::new(socket).poll_flush(cx)
+    }
+
+    /// The memory that it holds, bytes.
+    #[cfg(test)]
+    pub(super) fn capacity(&self) -> usize {
+        self.bytes.capacity()
+    }
+}
