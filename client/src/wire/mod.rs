@@ -12,6 +12,9 @@ mod tickets;
 mod trunk;
 mod trunk_state;
 
+#[cfg(test)]
+mod tests;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 pub use frame::{AckView, EventView, Frame, View};
@@ -59,7 +62,7 @@ pub enum WireError {
     #[error("the router does not read as fast as this is sent; try again later")]
     Full,
     /// A session with this number is open.
-    #[error("the number is in use; wait until its session is told to be closed")]
+    #[error("the number is in use; wait for the event that its session is closed")]
     InUse,
     /// No session with this number is open, or it is being closed.
     #[error("no session with this number is open")]
@@ -108,7 +111,8 @@ impl Sessions {
     }
 
     /// Makes a session a slow reader: the router can't send more to it. What is under way still comes, on a trunk up to
-    /// 256 frames. Routers close a session that has not taken what waits for it for 30 s.
+    /// 256 frames. Routers close a session that has not taken what waits for it for 30 s; a socket learns of that only
+    /// once it is resumed.
     pub fn pause(&self, number: u32) {
         self.0.set_paused(number, true);
     }
@@ -141,7 +145,7 @@ impl Events {
     /// order. Nothing is lost if the future is dropped.
     ///
     /// # Errors
-    /// Why the trunk has ended, or that all was aborted. All sessions have been told to be closed before.
+    /// Why the trunk has ended, or that all was aborted. Every session has had its [`Event::Closed`] before.
     pub async fn next(&mut self, batch: &mut Vec<(u32, Event)>) -> Result<(), Status> {
         match &mut self.source {
             Source::Trunk(reader) => reader.next(batch).await,

@@ -38,6 +38,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// A socket's buffer for reading, bytes: small, as most are idle. It grows for a larger frame.
 const READ_BUFFER: usize = 1 << 10;
+/// The first byte of a `reconnect`: field 12, with a length.
+const RECONNECT_KEY: u8 = 12 << 3 | 2;
 
 /// Where sockets connect to, and from.
 pub(super) struct Target {
@@ -115,22 +117,23 @@ impl Socket {
     pub(super) async fn run(mut self, target: Arc<Target>) {
         // Boxed, so that the handshakes' kilobytes are not part of the task for all its life.
         let connected = Box::pin(timeout(CONNECT_TIMEOUT, target.connect(self.number))).await;
-        let failed = |why| Some(status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {why}", target.uri)));
+        let failed = |why| status::new(Code::Unavailable, CONNECT_FAILED, format!("{}: {why}", target.uri));
         let end = match connected.map(|connected| connected.map(StreamExt::split)) {
             Ok(Ok((sink, stream))) => self.talk(sink, stream).await,
             Ok(Err(error)) => failed(error.to_string()),
             Err(_) => failed(format!("not connected within {CONNECT_TIMEOUT:?}")),
         };
+        let end = (!self.frames.is_closed()).then_some(end);
         // If nobody reads events any more, nobody needs to know.
         let _ = self.events.send((self.number, Event::Closed(end))).await;
     }
 
-    /// Reads and writes side by side, and returns why the session has ended.
+    /// Reads and writes side by side, and returns how the socket has ended.
     async fn talk(
         &mut self,
         mut sink: impl Sink<Message> + Unpin,
         mut stream: impl Stream<Item = Result<Message, tungstenite::Error>> + Unpin,
-    ) -> Option<Status> {
+    ) -> Status {
         let Self { number, frames, paused, events } = self;
         let mut reading = pin!(async {
             let mut last = None;
@@ -141,7 +144,7 @@ impl Socket {
                 match message {
                     Some(Ok(Message::Binary(bytes))) => {
                         let frame = Frame(bytes);
-                        last = frame.farewell();
+                        last = farewell(&frame);
                         let _ = events.send((*number, Event::Frame(frame))).await;
                     }
                     Some(Ok(Message::Close(Some(close)))) => return closed(&close, last),
@@ -154,37 +157,26 @@ impl Socket {
         });
         let writing = async {
             while let Some(frame) = frames.recv().await {
-                sink.send(Message::Binary(frame.into())).await.ok()?;
+                sink.send(Message::Binary(frame.into())).await?;
             }
-            sink.close().await.ok()
+            sink.close().await
         };
-        let written = tokio::select! {
-            end = &mut reading => return Some(end),
-            written = writing => written,
-        };
-        match written {
-            // To drop a socket with unread frames would reset it, and the router could lose what was written last.
-            Some(()) => {
-                let _ = timeout(CLOSE_TIMEOUT, reading).await;
-                None
-            }
-            // What the router said before the socket broke tells more than the error does.
-            None => Some(reading.await),
+        tokio::select! {
+            end = &mut reading => return end,
+            _ = writing => {}
         }
+        // After a close, to drop a socket with unread frames would reset it, and the router could lose what was written
+        // last. After an error, what the router said before tells more than the error does.
+        timeout(CLOSE_TIMEOUT, reading).await.unwrap_or_else(|_| lost("the socket takes nothing any more"))
     }
 }
 
-impl Frame {
-    /// The status, if this is a `reconnect` or a `refusal`: routers say by one of these why they close a socket.
-    fn farewell(&self) -> Option<Status> {
-        const REFUSAL: u8 = 3 << 3 | 2;
-        const RECONNECT: u8 = 12 << 3 | 2;
-        self.0.first().filter(|key| [REFUSAL, RECONNECT].contains(key))?;
-        match self.decode().ok()?? {
-            connect_response::Frame::Refusal(refusal) => refusal.status,
-            connect_response::Frame::Reconnect(reconnect) => reconnect.status,
-            _ => None,
-        }
+/// The status of a frame that is a `reconnect`, by which routers say why they close a socket.
+fn farewell(frame: &Frame) -> Option<Status> {
+    frame.0.first().filter(|&&key| key == RECONNECT_KEY)?;
+    match frame.decode().ok()?? {
+        connect_response::Frame::Reconnect(reconnect) => reconnect.status,
+        _ => None,
     }
 }
 
