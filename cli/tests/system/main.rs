@@ -59,4 +59,5 @@ mod talk;
 mod terminal;
 mod threads;
 mod traces;
+mod trunks;
 mod watched;

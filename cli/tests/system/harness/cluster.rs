@@ -20,6 +20,17 @@ pub struct Ready {
     pub nodes: Vec<Node>,
     pub tokens: std::collections::BTreeMap<String, String>,
     pub ca: PathBuf,
+    #[serde(flatten)]
+    pub load_tests: Option<LoadTests>,
+}
+
+/// What it says besides of a cluster that was founded for load tests.
+#[derive(Debug, Clone, Deserialize)]
+pub struct LoadTests {
+    pub trunk_token: String,
+    pub issuer_key: PathBuf,
+    pub issuer: String,
+    pub audience: String,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -76,12 +87,20 @@ pub fn hansard() -> Command {
 /// The cluster that tests share which only talk: 3 nodes, 2 routers. It ends with the test process.
 pub fn shared() -> &'static Arc<Cluster> {
     static SHARED: OnceLock<(Arc<Cluster>, Child)> = OnceLock::new();
-    let start = || {
-        let cluster = Cluster::start(&["--nodes", "3", "--routers", "2"]);
-        let heir = cluster.heir();
-        (Arc::new(cluster), heir)
-    };
-    &SHARED.get_or_init(start).0
+    &SHARED.get_or_init(|| start_shared(&["--nodes", "3", "--routers", "2"])).0
+}
+
+/// The same for tests that need a cluster that was founded for load tests: 1 node, 1 router.
+pub fn shared_for_load_tests() -> &'static Arc<Cluster> {
+    static SHARED: OnceLock<(Arc<Cluster>, Child)> = OnceLock::new();
+    let args = ["--nodes", "1", "--routers", "1", "--for-load-tests", "--no-search", "--no-files"];
+    &SHARED.get_or_init(|| start_shared(&args)).0
+}
+
+fn start_shared(args: &[&str]) -> (Arc<Cluster>, Child) {
+    let cluster = Cluster::start(args);
+    let heir = cluster.heir();
+    (Arc::new(cluster), heir)
 }
 
 impl Cluster {

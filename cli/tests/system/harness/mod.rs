@@ -16,7 +16,7 @@ mod tls_router;
 
 pub use browser::{Browser, Page};
 pub use clock::eight_days_ago;
-pub use cluster::{Cluster, Router, hansard, shared};
+pub use cluster::{Cluster, LoadTests, Router, hansard, shared, shared_for_load_tests};
 pub use conn::{Conn, Over, Raw};
 pub use domain::Domain;
 pub use http::{get, metric, ready};
