@@ -51,7 +51,8 @@ impl Issuer {
         })
     }
 
-    /// A token for the person `subject` with the display name `name`, good from now on for `lifetime`.
+    /// A token for the person `subject`, good from now on for `lifetime`. `name` is the claim with the display name;
+    /// routers take that into a profile only when somebody signs in by a browser.
     pub fn token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
         let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let expires_s = now_s.saturating_add(lifetime.as_secs());
