@@ -94,7 +94,16 @@ pub(crate) async fn dial(
 
 /// Connects to a router.
 pub(crate) async fn connect(config: &Config, address: &str) -> Result<Channel, DialError> {
-    connect_to(&endpoint(config, address)?, config, address).await
+    connect_with(config, address, |endpoint| endpoint).await
+}
+
+/// Connects to a router, with other settings of HTTP/2 than the usual ones.
+pub(crate) async fn connect_with(
+    config: &Config,
+    address: &str,
+    tune: impl FnOnce(Endpoint) -> Endpoint,
+) -> Result<Channel, DialError> {
+    connect_to(&tune(endpoint(config, address)?), config, address).await
 }
 
 async fn connect_to(endpoint: &Endpoint, config: &Config, address: &str) -> Result<Channel, DialError> {
@@ -205,7 +214,7 @@ fn is_absence(error: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// An error with its causes, since the outermost says only "transport error".
-fn causes(error: &dyn std::error::Error) -> String {
+pub(crate) fn causes(error: &dyn std::error::Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
     while let Some(cause) = next {
