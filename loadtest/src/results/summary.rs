@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::{
     figures::{Distribution, Results},
-    interval::Violation,
+    interval::{Operation, Violation},
     units::{self, printable},
 };
 
@@ -23,6 +23,7 @@ impl fmt::Display for Summary<'_> {
         let (all, counted) = (units::span(run.seconds), units::span(run.totals.seconds));
         writeln!(f, "{}: {all}, of which {counted} count; seed {}", printable(&run.about.scenario), run.about.seed)?;
         writeln!(f, "sessions at most: {}\n", run.peak_sessions())?;
+        self.phases(f)?;
         self.operations(f)?;
         for (operation, kind, reason, count) in run.reasons() {
             writeln!(f, "{} {kind}, {} times: {}", operation.name(), units::count(count), printable(reason))?;
@@ -50,6 +51,23 @@ impl fmt::Display for Summary<'_> {
 }
 
 impl Summary<'_> {
+    /// Most people sign in before anything counts, so this is where their connects are shown.
+    fn phases(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{:<12}{:>11}{:>8}{:>12}{:>10}{:>9}", "PHASE", "FOR", "COUNTS", "CONNECTS", "A SECOND", "P99")?;
+        for phase in &self.0.phases {
+            let (name, span) = (printable(&phase.name), units::span(phase.totals.seconds));
+            write!(f, "{name:<12}{span:>11}{:>8}", if phase.counts { "yes" } else { "no" })?;
+            if let Some(connects) = phase.totals.operations.get(&Operation::Connect)
+                && let Some(times) = &connects.latency
+            {
+                let (count, rate) = (units::count(connects.count), units::number(connects.rate));
+                write!(f, "{count:>12}{rate:>10}{:>9}", units::time(times.p99_ms))?;
+            }
+            writeln!(f)?;
+        }
+        writeln!(f)
+    }
+
     fn operations(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let mut row = |[name, count, rate, p50, p99, p999, max, service]: [&str; 8]| {
             writeln!(f, "{name:<9}{count:>14}{rate:>10}{p50:>9}{p99:>9}{p999:>9}{max:>9}{service:>11}")

@@ -84,8 +84,8 @@ fn verdict(run: &Results) -> Markup {
             count => format!("All {count} thresholds held."),
         };
         markup!(
-            "<div class=\"banner good\"><h2>✓ Passed</h2><p>Nothing was lost, doubled, reordered, skipped, or shown to \
-             the wrong person. {}</p></div>",
+            "<div class=\"banner good\"><h2>✓ Passed</h2><p>Nothing was lost, doubled, reordered, skipped, or shown \
+             to the wrong person. {}</p></div>",
             thresholds,
         )
     } else {
