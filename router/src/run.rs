@@ -7,6 +7,7 @@ use std::time::Duration;
 use hansard_proto::cluster::v1::LinkHello;
 use hansard_router_base::config::{ConfigError, RouterConfig};
 use hansard_router_base::directory::Directory;
+use hansard_router_base::inbox::Sweep;
 use hansard_router_base::metrics::Metrics;
 use hansard_router_base::refusals::Refusals;
 use hansard_router_base::seams::Seams;
@@ -174,7 +175,7 @@ pub(crate) async fn build(
     let Seams { transport, clock, entropy } = seams.clone();
     let auth = Auth::new(config, directory.clone(), transport.clone(), clock.clone(), metrics.clone()).await?;
     let upstream = Arc::new(Upstream::new(directory.clone(), seams.clone(), tls, hello, metrics.clone()));
-    let hubs = Arc::new(Hubs::new(config.rings_bytes));
+    let hubs = Arc::new(Hubs::new(config.rings_bytes, config.capacity.presence_followers));
     let ldap = Ldap::new(&config.sign_in.ldap);
     let store = Store::open(config.files.as_deref(), config.files_max_bytes)?;
     let call_slots = CallSlots::default();
@@ -195,7 +196,13 @@ pub(crate) async fn build(
         entropy: entropy.clone(),
     });
     Ok(Edge {
-        presence: PresenceRelay::new(hubs.clone(), sessions.clone(), upstream.clone(), clock.clone()),
+        presence: PresenceRelay::new(
+            config.capacity.presences,
+            hubs.clone(),
+            sessions.clone(),
+            upstream.clone(),
+            clock.clone(),
+        ),
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
         advertise,
         advertise_ws,
@@ -206,6 +213,7 @@ pub(crate) async fn build(
         store,
         call_slots,
         sessions,
+        sweep: Sweep::default(),
         refusals,
         metrics,
         clock,

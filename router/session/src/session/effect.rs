@@ -112,13 +112,15 @@ pub struct PageRequest {
 #[derive(Debug, Clone)]
 pub struct Admission {
     /// Who.
-    pub principal: Principal,
+    pub principal: Arc<Principal>,
     /// The person's rate limiter, shared by all their sessions on this router.
     pub rate: Arc<Mutex<Pace>>,
     /// The session's id, for logs and support.
     pub session: String,
     /// Other routers.
     pub alternates: Vec<String>,
+    /// Whether the cluster was founded for load tests.
+    pub for_load_tests: bool,
 }
 
 /// Where a session reads live entries.
