@@ -126,6 +126,8 @@ impl Collector {
     }
 
     pub(super) fn mark(&mut self, at: f64, kind: MarkKind, text: String) {
+        // Every output puts the kind before the text, and would say it twice.
+        let text = text.strip_prefix(&format!("{} ", kind.name())).unwrap_or(&text).to_owned();
         keep(&mut self.marks, Mark { at: rounded(at), kind, text });
     }
 
