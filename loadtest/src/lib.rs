@@ -7,6 +7,7 @@
 mod append;
 mod args;
 mod connect;
+mod dev;
 mod disk;
 mod failover;
 mod fanout;
@@ -22,10 +23,12 @@ mod readback;
 mod readers;
 mod recovery;
 mod report;
+pub mod results;
 mod scrape;
 mod search;
 mod target;
 mod transcript;
+mod users;
 
 use anyhow::Result;
 
@@ -46,6 +49,10 @@ pub fn run(command: LoadCommand) -> Result<bool> {
             LoadCommand::History(args) => history::run(args).await,
             LoadCommand::Recovery(args) => recovery::run(args).await,
             LoadCommand::Search(args) => search::run(args).await,
+            LoadCommand::Users(args) => users::run(*args).await,
+            LoadCommand::Scenario(args) => users::print_scenario(&args).map(|()| true),
+            LoadCommand::Worker(args) => users::work(args).await.map(|()| true),
+            LoadCommand::Report(args) => results::rerender(&args).map(|()| true),
         }
     })
 }

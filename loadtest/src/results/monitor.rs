@@ -1,0 +1,204 @@
+//! The controller's side of a run, with the clock and all that reads and writes.
+
+use std::{
+    fs,
+    io::{self, Write},
+    net::SocketAddr,
+    sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc},
+    thread,
+    time::{Duration, Instant, SystemTime},
+};
+
+use anyhow::{Context, Result};
+use chrono::{DateTime, SecondsFormat, Utc};
+use tokio::{net::TcpListener, task::JoinSet, time::MissedTickBehavior};
+
+use super::{
+    collector::Collector,
+    figures::{About, MarkKind, Results},
+    interval::Interval,
+    live::{LiveView, Screen},
+    prometheus::{self, Exposition},
+    servers::{Sampler, Server},
+    threshold::Threshold,
+    units,
+};
+
+/// What a monitor is to know from the start.
+#[derive(Clone, Debug, Default)]
+pub struct Setup {
+    /// What is run.
+    pub about: About,
+    /// What has to hold.
+    pub thresholds: Vec<Threshold>,
+    /// The servers to measure, if any are known.
+    pub servers: Vec<Server>,
+    /// Where to serve `/metrics` while the run lasts.
+    pub prometheus: Option<SocketAddr>,
+    /// Print nothing while the run lasts.
+    pub quiet: bool,
+}
+
+/// Collects a run and shows it while it lasts. It has stderr to itself: what is to be said goes through it.
+pub struct Monitor {
+    shared: Arc<Shared>,
+    started: SystemTime,
+    tasks: JoinSet<()>,
+    display: Option<DisplayThread>,
+}
+
+/// Draws the live view until it is dropped. It is a thread, so that a terminal that stalls holds up no load.
+struct DisplayThread {
+    stop: mpsc::Sender<()>,
+    thread: Option<thread::JoinHandle<()>>,
+}
+
+impl DisplayThread {
+    fn start(shared: Arc<Shared>) -> Self {
+        let (stop, stopped) = mpsc::channel();
+        let thread = thread::spawn(move || {
+            let mut view = LiveView::new(Screen::of_stderr());
+            // A reader that has enough changes nothing of the run.
+            let show = |text: String| drop(io::stderr().write_all(text.as_bytes()));
+            while stopped.recv_timeout(Duration::from_secs_f64(1.0 - shared.now().fract())).is_err() {
+                let state = shared.state();
+                let text = view.next(&state.collector, shared.now(), state.planned_end);
+                drop(state);
+                show(text);
+            }
+            let text = view.clear(&shared.state().collector);
+            show(text);
+        });
+        Self { stop, thread: Some(thread) }
+    }
+}
+
+impl Drop for DisplayThread {
+    fn drop(&mut self) {
+        let _ = self.stop.send(());
+        let _ = self.thread.take().map(thread::JoinHandle::join);
+    }
+}
+
+struct Shared {
+    since: Instant,
+    state: Mutex<State>,
+}
+
+struct State {
+    collector: Collector,
+    servers: Vec<Server>,
+    /// When the run is expected to end, seconds since its start.
+    planned_end: Option<f64>,
+}
+
+impl Shared {
+    fn now(&self) -> f64 {
+        self.since.elapsed().as_secs_f64()
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    async fn sample(&self, sampler: &mut Sampler) {
+        let (at, servers) = (self.now(), self.state().servers.clone());
+        let samples = sampler.sample(servers).await;
+        self.state().collector.add_servers(at, &samples);
+    }
+}
+
+impl Monitor {
+    /// The run begins now, in a phase `set-up` that does not count. No session should be open yet: what the routers
+    /// hold now is taken as their memory without any.
+    pub async fn start(setup: Setup) -> Result<Self> {
+        let collector = Collector::new(setup.about, setup.thresholds);
+        let state = State { collector, servers: setup.servers, planned_end: None };
+        let shared = Arc::new(Shared { since: Instant::now(), state: Mutex::new(state) });
+        let (started, mut tasks) = (SystemTime::now(), JoinSet::new());
+        if let Some(address) = setup.prometheus {
+            let listener = TcpListener::bind(address).await;
+            let listener =
+                listener.with_context(|| format!("can't serve metrics on {address}; name another address"))?;
+            let shared = shared.clone();
+            tasks.spawn(prometheus::serve(listener, move || Exposition(&shared.state().collector).to_string()));
+        }
+        let mut sampler = Sampler::default();
+        shared.sample(&mut sampler).await;
+        let display = (!setup.quiet).then(|| DisplayThread::start(shared.clone()));
+        let mut monitor = Self { shared: shared.clone(), started, tasks, display };
+        monitor.tasks.spawn(async move {
+            let mut seconds = each_second(shared.since + Duration::from_secs(1));
+            loop {
+                seconds.tick().await;
+                shared.sample(&mut sampler).await;
+            }
+        });
+        Ok(monitor)
+    }
+
+    /// A phase begins. Totals and thresholds are of the phases that count; violations count in all.
+    pub fn phase(&self, name: &str, counts: bool) {
+        self.shared.state().collector.begin_phase(self.shared.now(), name, counts);
+    }
+
+    /// The run is expected to last so much longer, which the live view shows.
+    pub fn expect_end_in(&self, remaining: Duration) {
+        self.shared.state().planned_end = Some(self.shared.now() + remaining.as_secs_f64());
+    }
+
+    /// A worker's interval has arrived. A worker's name is its own, and stays.
+    pub fn add(&self, worker: &str, interval: Interval) {
+        self.shared.state().collector.add(self.shared.now(), worker, interval);
+    }
+
+    /// Something is done to the cluster now.
+    pub fn mark(&self, kind: MarkKind, text: impl Into<String>) {
+        self.shared.state().collector.mark(self.shared.now(), kind, text.into());
+    }
+
+    /// Something makes the figures worth less.
+    pub fn warn(&self, warning: impl Into<String>) {
+        self.shared.state().collector.warn(warning.into());
+    }
+
+    /// Something fails the run, such as a worker that was lost.
+    pub fn fail(&self, failure: impl Into<String>) {
+        self.shared.state().collector.fail(failure.into());
+    }
+
+    /// The servers are others now, as after a restart.
+    pub fn set_servers(&self, servers: Vec<Server>) {
+        self.shared.state().servers = servers;
+    }
+
+    /// Ends the run, after the workers' last intervals.
+    pub async fn finish(mut self) -> Results {
+        self.tasks.shutdown().await;
+        drop(self.display.take());
+        let started = DateTime::<Utc>::from(self.started).to_rfc3339_opts(SecondsFormat::Secs, true);
+        std::mem::take(&mut self.shared.state().collector).finish(self.shared.now(), started, machine())
+    }
+}
+
+fn each_second(first: Instant) -> tokio::time::Interval {
+    let mut seconds = tokio::time::interval_at(first.into(), Duration::from_secs(1));
+    seconds.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    seconds
+}
+
+/// This machine in a line. Its name is left out, as reports are passed around.
+fn machine() -> String {
+    let field = |file: &str, key: &str| {
+        let text = fs::read_to_string(file).ok()?;
+        Some(text.lines().find(|line| line.starts_with(key))?.split_once(':')?.1.trim().to_owned())
+    };
+    let memory_kib = field("/proc/meminfo", "MemTotal").and_then(|kib| kib.strip_suffix(" kB")?.parse::<f64>().ok());
+    let parts = [
+        std::thread::available_parallelism().ok().map(|cores| format!("{cores} cores")),
+        field("/proc/cpuinfo", "model name"),
+        memory_kib.map(|kib| format!("{} GiB", units::short(kib / 1_048_576.0))),
+        Some(format!("{} {}", std::env::consts::OS, std::env::consts::ARCH)),
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
