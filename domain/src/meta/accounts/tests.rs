@@ -33,13 +33,8 @@ impl World {
         let mut world = Self { meta, rows, drawn: 0, now_us: START_US, level: 2 };
         let node = NodeInfo { id: 1, name: "n".into(), site: "s".into(), address: "a:1".into() };
         let shards = vec![(ShardId::from_bytes([1; 16]), vec![1])];
-        let found = MetaAction::Found {
-            cluster: ClusterId::from_bytes([8; 16]),
-            nodes: vec![node],
-            meta: vec![1],
-            shards,
-            for_load_tests: false,
-        };
+        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), vec![node]);
+        let found = MetaAction::Found { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
         assert!(matches!(world.run(PersonId::SYSTEM, 18, found), MetaOutcome::Committed { .. }));
         for (person, name) in [(ANN, "ann"), (BEN, "ben"), (CID, "cid")] {
             world.ok(PersonId::SYSTEM, RuleId::DirectoryKeepsPeople, made(person, name));
