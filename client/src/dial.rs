@@ -50,7 +50,7 @@ pub(crate) enum DialError {
     Fatal(ClientError),
 }
 
-/// The router that was dialled last. Its endpoint has the tickets by which TLS resumes, and no other router takes those.
+/// The router that was dialled last. Its endpoint has the tickets by which TLS resumes, which no other router takes.
 #[derive(Default)]
 pub(crate) struct LastRouter(Option<(String, Endpoint)>);
 

@@ -15,8 +15,8 @@ const KEEPALIVE_IDLE: Duration = Duration::from_secs(30);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(10);
 /// Unanswered probes after which the kernel gives a connection up.
 const KEEPALIVE_PROBES: u32 = 3;
-/// Connections that may wait to be accepted; the kernel allows no more than its `net.core.somaxconn`. Beyond it a client
-/// hears nothing, and tries again after a second or more.
+/// Connections that may wait to be accepted; the kernel allows no more than its `net.core.somaxconn`. Beyond it a
+/// client hears nothing, and tries again after a second or more.
 const BACKLOG: i32 = 65_535;
 /// Whether accepted sockets have the options of their listener, which saves five system calls for each.
 const INHERITS_OPTIONS: bool = cfg!(target_os = "linux");
