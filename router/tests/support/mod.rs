@@ -83,7 +83,7 @@ impl Stage {
 
     /// A credential for trunks.
     pub(crate) fn trunk_token(&self) -> String {
-        self.sign("generator", 600, json!({"scope": "trunk"}))
+        self.sign("generator", 600, json!({"scope": "trunk", "roles": ["operator"]}))
     }
 
     fn sign(&self, subject: &str, lives_s: i64, mut claims: serde_json::Value) -> String {
@@ -143,6 +143,7 @@ async fn start_router(jwks: &tempfile::TempDir, node: &str, set: impl FnOnce(&mu
         files: None,
         files_max_bytes: 0,
         rings_bytes: RINGS_BYTES,
+        capacity: Default::default(),
         drain_seconds: 2,
     };
     set(&mut config);
