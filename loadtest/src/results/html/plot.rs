@@ -106,7 +106,12 @@ impl Scale {
             let least = values().fold(most, f64::min).max(0.01);
             let low = least.log10().floor() as i32;
             let high = (most.log10().ceil() as i32).max(low + 1);
-            return Self { ticks: (low..=high).map(|power| 10_f64.powi(power)).collect(), logarithmic: true };
+            let mut ticks: Vec<_> = (low..=high).map(|power| 10_f64.powi(power)).collect();
+            // Nothing could be read off a scale that has only its two ends.
+            if let [first, last] = ticks[..] {
+                ticks = vec![first, first * 2.0, first * 5.0, last];
+            }
+            return Self { ticks, logarithmic: true };
         }
         let power = 10_f64.powf((most / 4.0).log10().floor());
         let step = [1.0, 2.0, 5.0].map(|step| step * power).into_iter().find(|step| most / step <= 5.0);
