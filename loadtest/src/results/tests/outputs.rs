@@ -141,14 +141,3 @@ fn a_page_with_as_many_points_as_any_is_small_and_needs_nothing_else() {
     }
     assert!(finish(collector(&[]), 0.0).html().contains("no operation succeeded"));
 }
-
-#[test]
-#[ignore = "writes pages to look at, into the directory for temporary files"]
-fn write_sample_pages() {
-    for (name, seconds, troubled) in [("passed", 3_600, false), ("failed", 240, true)] {
-        let (results, path) = (sample::run(seconds, 1_000.0, troubled), std::env::temp_dir().join(name));
-        std::fs::write(path.with_extension("html"), results.html()).unwrap();
-        std::fs::write(path.with_extension("json"), results.json()).unwrap();
-        println!("{}", results.summary());
-    }
-}

@@ -1,4 +1,4 @@
-//! An invented run that has everything a real one can have, for tests and for work on the report's looks.
+//! An invented run that has everything a real one can have.
 
 use std::time::Duration;
 
