@@ -9,6 +9,8 @@
 mod answer_tests;
 mod effect;
 mod follow;
+#[cfg(test)]
+mod follow_tests;
 mod frames;
 mod page;
 mod pending_follows;
