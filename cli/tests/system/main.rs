@@ -60,4 +60,5 @@ mod talk;
 mod terminal;
 mod threads;
 mod traces;
+mod trunks;
 mod watched;
