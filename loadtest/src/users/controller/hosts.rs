@@ -80,11 +80,7 @@ impl<'a> Hosts<'a> {
                 let role = if plan.is_guest(person) { Role::Guest } else { Role::Member };
                 host.invite(&id, &host.resolve_person(&subject(person)).await?.id, role).await.map(drop)
             };
-            stream::iter(invited(plan, room))
-                .map(|person| invite(person))
-                .buffer_unordered(CALLS)
-                .try_collect::<()>()
-                .await?;
+            stream::iter(invited(plan, room)).map(&invite).buffer_unordered(CALLS).try_collect::<()>().await?;
             Ok(RoomState { id, ..RoomState::default() })
         };
         this.rooms = this.for_each_room(create).await.context("can't make the rooms")?;
