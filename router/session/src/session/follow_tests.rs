@@ -1,7 +1,7 @@
 //! Follows: their pages, and when they are attached to the hub.
 
 use hansard_domain::{Interval, PersonId, RoomId, Sight};
-use hansard_proto::status::reason_of;
+use hansard_proto::status::{has_reason, reason_of};
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::{Cursor, Event, Follow, GapReason, SetPresence, SetTyping, Unfollow};
 

@@ -6,7 +6,7 @@ use hansard_domain::{PersonId, RequestId, RoomId};
 use hansard_proto::status::{code_of, has_reason, reason_of, retry_after};
 use hansard_proto::v1::connect_request::Frame as RequestFrame;
 use hansard_proto::v1::connect_response::Frame;
-use hansard_proto::v1::{Call, ConnectRequest, Cursor, Follow, Hello, Ping, Send, SetReadMark};
+use hansard_proto::v1::{Call, ConnectRequest, Cursor, Follow, Hello, Ping, Send, SetReadMark, Unfollow};
 use hansard_router_base::limits::{MAX_CALLS, MAX_PAGES, MAX_SENDS};
 use hansard_router_base::pace::MessageRates;
 use hansard_router_base::principal::Principal;
