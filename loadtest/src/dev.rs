@@ -40,6 +40,16 @@ pub(crate) struct Dev {
 impl Dev {
     /// Starts `hansard dev` in a fresh directory under `parent`, and waits until it serves.
     pub(crate) async fn start(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
+        let mut dev = Self::spawn(parent, keep, size, flags)?;
+        if let Err(error) = dev.ready().await {
+            dev.stop().await;
+            return Err(error);
+        }
+        Ok(dev)
+    }
+
+    /// The same without waiting.
+    pub(crate) fn spawn(parent: &Path, keep: bool, size: Size, flags: &[&str]) -> Result<Self> {
         std::fs::create_dir_all(parent).with_context(|| format!("can't make {}", parent.display()))?;
         disk::require_disk(parent)?;
         let started = std::time::SystemTime::now().duration_since(std::time::UNIX_EPOCH).unwrap_or_default();
@@ -64,14 +74,14 @@ impl Dev {
             .kill_on_drop(true)
             .spawn()
             .context("can't start `hansard dev`")?;
-        let mut dev = Self { child, directory, keep };
-        if let Err(error) = dev.wait_until_ready(&ready).await {
-            dev.keep = true;
-            let directory = dev.directory.display().to_string();
-            dev.stop().await;
-            return Err(error.context(format!("its log and data are in {directory}")));
-        }
-        Ok(dev)
+        Ok(Self { child, directory, keep })
+    }
+
+    /// Waits until it serves. The data of one that fails to is kept.
+    pub(crate) async fn ready(&mut self) -> Result<()> {
+        let outcome = self.wait_until_ready(&self.ready_file()).await;
+        self.keep |= outcome.is_err();
+        outcome.with_context(|| format!("its log and data are in {}", self.directory.display()))
     }
 
     pub(crate) fn ready_file(&self) -> PathBuf {

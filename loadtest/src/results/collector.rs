@@ -32,6 +32,8 @@ pub(super) struct OpenPhase {
     operations: Operations,
     peak_sessions: Sessions,
     server_cpu_us: u64,
+    /// For how long it had load, if that is less than it lasted.
+    active_seconds: Option<f64>,
 }
 
 #[derive(Default)]
@@ -114,6 +116,10 @@ impl Collector {
         } else {
             self.phases.push(OpenPhase { name: name.to_owned(), counts, at, ..OpenPhase::default() });
         }
+    }
+
+    pub(super) fn was_active_for(&mut self, seconds: f64) {
+        self.phase_at(f64::MAX).active_seconds = Some(seconds);
     }
 
     pub(super) fn phase(&self) -> &OpenPhase {
@@ -211,12 +217,15 @@ impl Collector {
     /// Of the chosen phases together, if the run ended at `end`.
     fn totals(&self, end: f64, chosen: impl Fn(usize, &OpenPhase) -> bool) -> Totals {
         let (mut operations, mut seconds, mut peak) = (Operations::default(), 0.0, Sessions::default());
+        let mut active = 0.0;
         for (index, phase) in self.phases.iter().enumerate().filter(|(index, phase)| chosen(*index, phase)) {
             operations.merge(&phase.operations);
-            seconds += self.phases.get(index + 1).map_or(end, |next| next.at) - phase.at;
+            let lasted = self.phases.get(index + 1).map_or(end, |next| next.at) - phase.at;
+            seconds += lasted;
+            active += phase.active_seconds.unwrap_or(lasted);
             peak = std::cmp::max_by_key(peak, phase.peak_sessions, |sessions| sessions.total());
         }
-        Totals::of(&operations, seconds, peak)
+        Totals { seconds: rounded(seconds), ..Totals::of(&operations, active, peak) }
     }
 
     fn costs(&self) -> Costs {

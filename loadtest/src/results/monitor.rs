@@ -152,6 +152,11 @@ impl Monitor {
         self.shared.state().collector.add(self.shared.now(), worker, interval);
     }
 
+    /// The present phase had load for so long, by which its rates are reckoned. The rest of it is waiting.
+    pub fn was_active_for(&self, time: Duration) {
+        self.shared.state().collector.was_active_for(time.as_secs_f64());
+    }
+
     /// Something is done to the cluster now.
     pub fn mark(&self, kind: MarkKind, text: impl Into<String>) {
         self.shared.state().collector.mark(self.shared.now(), kind, text.into());

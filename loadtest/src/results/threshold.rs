@@ -164,7 +164,7 @@ impl Figure {
                 let successes =
                     |of, all: &OperationFigures| all.count * u64::from(operation.is_some() || asked_for(of));
                 let attempts: u64 = chosen().map(|(of, all)| successes(*of, all) + all.refusals + all.errors).sum();
-                Some(if share { count as f64 / attempts.max(1) as f64 } else { count as f64 })
+                if share { (attempts > 0).then(|| count as f64 / attempts as f64) } else { Some(count as f64) }
             }
             Self::PeakSessions => Some(totals.peak_sessions.total() as f64),
             Self::SessionBytes => costs.router_bytes_per_session,

@@ -102,6 +102,15 @@ fn a_run_in_which_nothing_succeeded_fails() {
 }
 
 #[test]
+fn rates_leave_out_the_wait_at_the_end_and_a_share_of_no_tries_shows_nothing() {
+    let mut run = collector(&["send.rate == 30/s", "search.errors.rate < 1%"]);
+    run.add(1.0, "worker", sends(60, 10));
+    run.was_active_for(2.0);
+    let results = finish(run, 3.0);
+    assert_eq!(results.failures, ["threshold search.errors.rate < 1%: not measured"]);
+}
+
+#[test]
 fn thresholds_hold_or_break() {
     let held = [
         "send.p50<11ms",

@@ -68,7 +68,7 @@ struct Credentials {
 }
 
 /// Starts a cluster with as many routers as the scenario needs, and without the workers that it does not.
-pub(super) async fn start_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
+pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
     let per_process = capacity::sockets_per_process();
     let routers = args.routers.map_or(capacity::routers(scenario, per_process), u32::from);
     let sockets = scenario.sockets();
@@ -82,7 +82,7 @@ pub(super) async fn start_dev(args: &UsersArgs, scenario: &Scenario) -> Result<D
     flags.extend((!scenario.has(|actions| actions.search)).then_some("--no-search"));
     flags.extend((!scenario.has(|actions| actions.file)).then_some("--no-files"));
     let size = Size { nodes: args.nodes, routers: routers as u16, shards: args.shards };
-    Dev::start(&args.data, args.keep, size, &flags).await
+    Dev::spawn(&args.data, args.keep, size, &flags)
 }
 
 fn read(path: &Path) -> Result<Vec<u8>> {
@@ -209,7 +209,13 @@ impl Cluster {
                 Err(ClientError::Refused(why)) if self.is_for_other_purpose(index, &why, scenario).await => {
                     return Err(refusal(&format!("the cluster at {grpc}")));
                 }
-                Err(error) => return Err(error).with_context(|| format!("can't open a trunk to {grpc}")),
+                // Not as a cause, for which the program would advise flags that this command does not have.
+                Err(error @ (ClientError::Refused(_) | ClientError::Unauthenticated(_))) => {
+                    bail!("can't open a trunk to {grpc}: {error}; check --trunk-token (or HANSARD_TRUNK_TOKEN)")
+                }
+                Err(error) => {
+                    bail!("can't open a trunk to {grpc}: {error}; --router takes the address of a gRPC listener")
+                }
             }
         }
         for Router { ws, .. } in routers.iter().filter(|_| has_sockets) {

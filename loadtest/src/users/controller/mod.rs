@@ -77,11 +77,11 @@ pub(crate) async fn run(args: UsersArgs) -> Result<bool> {
     }
 
     let mut interrupts = Interrupts([signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?]);
-    let dev = match args.dev {
-        true => Some(interrupts.guard(cluster::start_dev(&args, &plan.scenario)).await?),
-        false => None,
-    };
+    let mut dev = args.dev.then(|| cluster::spawn_dev(&args, &plan.scenario)).transpose()?;
     let outcome = async {
+        if let Some(dev) = &mut dev {
+            interrupts.guard(dev.ready()).await?;
+        }
         let cluster = Cluster::find(&args, dev.as_ref())?;
         let run = Run { plan: &plan, clock: Clock::new(), dev: dev.as_ref(), cluster, shares };
         run.perform(&args, source, &mut interrupts).await
@@ -122,6 +122,9 @@ impl Run<'_> {
         for member in team.members.iter().filter(|member| member.offset.uncertainty > CLOCK_UNCERTAINTY) {
             let (name, ms) = (&member.name, member.offset.uncertainty as f64 / 1e3);
             monitor.warn(format!("The clock of {name} may be {ms:.1} ms off, and so may the times of deliveries."));
+        }
+        if args.router_metrics.is_empty() != args.node_metrics.is_empty() {
+            monitor.warn("The servers' CPU is too low: give both --router-metrics and --node-metrics.");
         }
         let outcome = interrupts.guard(steps::lead(self, &job, &mut team, &monitor)).await;
         if let Err(error) = &outcome {

@@ -1,9 +1,9 @@
 //! Leads the workers through the steps of a run, while their reports go to the monitor.
 
-use std::cell::RefCell;
+use std::{cell::RefCell, time::Duration};
 
 use anyhow::{Context, Result, bail};
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::sleep};
 
 use super::{Run, hooks, hosts::Hosts, team::Team};
 use crate::{
@@ -12,7 +12,7 @@ use crate::{
         checker::{Findings, Receipt},
         clock::between,
         protocol::{Job, Order, Report, Step, Tally},
-        scenario::PHASES,
+        scenario::{PHASES, SECOND},
     },
 };
 
@@ -74,6 +74,9 @@ impl Steps<'_> {
         let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run).await?;
         self.team.tell_rooms(&hosts.rooms).await?;
 
+        // Workers report whole seconds, and each counts for one phase. All later phases begin with one by themselves.
+        let into_second = clock.now().saturating_sub(job.epoch) % SECOND;
+        sleep(Duration::from_micros(SECOND - into_second)).await;
         monitor.phase(join, false);
         self.take(Step::Join).await?;
 
@@ -86,7 +89,9 @@ impl Steps<'_> {
         let start = clock.now() + HEAD_START_US + u64::from(plan.scenario.people() / PEOPLE_PER_US);
         monitor.expect_end_in(between(clock.now(), start + plan.scenario.duration.0));
         let hooks = hooks::play(&plan.scenario, clock.instant(start), cluster, dev, monitor);
-        let unanswered = tokio::join!(self.take(Step::Run(start)), hooks).0?.unanswered;
+        let playing = async { self.take(Step::Run(start)).await.map(|tally| (tally.unanswered, clock.now())) };
+        let (unanswered, end) = tokio::join!(playing, hooks).0?;
+        monitor.was_active_for(between(start, end));
         if unanswered > 0 {
             monitor.fail(format!("{unanswered} requests never got an answer"));
         }
@@ -104,6 +109,9 @@ impl Steps<'_> {
         self.team.tell_rooms(&stored).await?;
         let probes = self.take(Step::Check).await?.refused_probes;
         let messages = receipts.iter().flatten().filter(|receipt| receipt.seq.is_some()).count();
+        if messages == 0 {
+            monitor.warn("No message was sent, so no delivery was checked. Give a habit the action `write`.");
+        }
         let probes =
             if probes > 0 { format!("; {probes} tries to read others' rooms were refused") } else { String::new() };
         monitor.mark(MarkKind::Note, format!("{messages} acked messages were checked{probes}"));
