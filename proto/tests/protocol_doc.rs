@@ -134,7 +134,8 @@ fn codes(folder: &Path, found: &mut Vec<(String, String)>) {
         if path.is_dir() {
             codes(&path, found);
         } else if path.extension().is_some_and(|extension| extension == "rs") {
-            let text = fs::read_to_string(&path).unwrap();
+            // WebSocket's codes are no codes of gRPC.
+            let text = fs::read_to_string(&path).unwrap().replace("CloseCode::", "");
             for after in text.split("Code::").skip(1) {
                 let word =
                     |text: &str| text.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap().to_owned();
