@@ -9,6 +9,7 @@ pub mod book;
 pub mod brake;
 mod command;
 mod nodes;
+mod office;
 mod orders;
 mod outcome;
 mod people;
@@ -24,6 +25,7 @@ mod view;
 pub(crate) use rows::row;
 
 pub use command::{MetaAction, MetaBatch, MetaCommand};
+pub use office::{Form, Home, Office};
 pub use orders::{Order, Orders, Shift};
 pub use outcome::MetaOutcome;
 pub use read::{PersonView, find_person, list_people, person};

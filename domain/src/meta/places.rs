@@ -68,7 +68,8 @@ pub(super) fn set(
     let living = |id| view.nodes.get(&id).is_some_and(|node: &Node| node.state != NodeState::Decommissioned);
     check_voters(voters, living)?;
     let orders = place.orders.among(voters);
-    put(stage, view, ordinal, ShardPlace { shard, voters: voters.to_vec(), epoch, orders });
+    let place = ShardPlace { voters: voters.to_vec(), epoch, orders, ..place.clone() };
+    put(stage, view, ordinal, place);
     Ok(())
 }
 

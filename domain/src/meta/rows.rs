@@ -124,7 +124,7 @@ pub(super) fn decode_shard(shard: ShardId, bytes: &[u8]) -> Result<(u16, ShardPl
     r.end()?;
     match ordered && orders.is_empty() {
         true => Err(r.malformed()),
-        false => Ok((ordinal, ShardPlace { shard, voters, epoch, orders })),
+        false => Ok((ordinal, ShardPlace { epoch, orders, ..ShardPlace::new(shard, &voters) })),
     }
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use super::accounts::audit::Notice;
 use super::book::Book;
+use super::office::{Home, Office};
 use super::orders::Orders;
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
@@ -68,12 +69,16 @@ pub struct ShardPlace {
     pub epoch: u64,
     /// What operators have ordered of it.
     pub orders: Orders,
+    /// Its office; without one its voters are spread over the sites.
+    pub home: Option<Home>,
+    /// Nodes that have a replica without a vote.
+    pub observers: Vec<NodeId>,
 }
 
 impl ShardPlace {
     /// A shard's first place.
     pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
-        Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default() }
+        Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
     }
 }
 
@@ -153,6 +158,8 @@ pub struct MetaView {
     pub notice: Option<NoticeHead>,
     /// Whose messages the brake has stopped, and until when, microseconds UTC.
     pub stopped: Arc<BTreeMap<PersonId, i64>>,
+    /// What the company has set for its sites, by their names.
+    pub offices: BTreeMap<String, Office>,
     /// Grows with every change of this view.
     pub revision: u64,
 }
@@ -181,6 +188,11 @@ impl MetaView {
     pub fn home_of(&self, person: PersonId) -> Option<&ShardPlace> {
         let ordinal = *self.slots.get(usize::from(person.slot()))?;
         self.shards.get(usize::from(ordinal))
+    }
+
+    /// The room shards that are at home at a site, by ordinal. The first one speaks for the office while it is cut off.
+    pub fn shards_at<'a>(&'a self, site: &'a str) -> impl Iterator<Item = &'a ShardPlace> {
+        self.shards.iter().filter(move |place| place.home.as_ref().is_some_and(|home| home.site == site))
     }
 
     /// Where a shard is, the meta group included.
