@@ -42,6 +42,8 @@ pub(crate) struct Session {
 pub(crate) enum DialError {
     /// Another router, or the same one later, may do.
     Lost(String),
+    /// The router has no room now, and says for how long to stay away.
+    Busy(String, Duration),
     /// Nobody listens there, or nobody who can be trusted.
     Absent(String),
     /// The token does not do.
@@ -86,6 +88,7 @@ pub(crate) async fn dial(
     match opening.await {
         Ok(session) => session.map_err(|error| match error {
             DialError::Lost(why) => DialError::Lost(format!("{address}: {why}")),
+            DialError::Busy(why, after) => DialError::Busy(format!("{address}: {why}"), after),
             other => other,
         }),
         Err(_) => Err(DialError::Lost(format!("{address}: no welcome within {WELCOME_TIMEOUT:?}"))),
@@ -187,7 +190,10 @@ fn refused(status: Status) -> DialError {
         Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented | Code::FailedPrecondition => {
             DialError::Fatal(ClientError::from_status(&status, None))
         }
-        code => DialError::Lost(format!("{code}: {}", status.message)),
+        code => match status::retry_after(&status) {
+            Some(after) => DialError::Busy(format!("{code}: {}", status.message), after),
+            None => DialError::Lost(format!("{code}: {}", status.message)),
+        },
     }
 }
 

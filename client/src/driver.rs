@@ -117,6 +117,12 @@ impl Driver {
                 self.remember(why);
                 ControlFlow::Continue(self.backoff.next())
             }
+            DialError::Busy(why, after) => {
+                tracing::debug!(%why, ?after, "no session yet");
+                self.absent = 0;
+                self.remember(why);
+                ControlFlow::Continue(self.backoff.next().max(after.min(MAX_HINTED_WAIT)))
+            }
             DialError::Absent(why) => {
                 tracing::debug!(%why, "nobody listens");
                 self.absent += 1;

@@ -226,7 +226,7 @@ impl<'a> Line<'a> {
                 let address = &self.config.routers[self.tried % self.config.routers.len()];
                 let channel = connect(self.config, address).await.map_err(|error| match error {
                     DialError::Fatal(error) => Lost::Refused(error),
-                    DialError::Lost(why) | DialError::Absent(why) => Lost::Line(why),
+                    DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => Lost::Line(why),
                     DialError::Unauthenticated(status) => Lost::Refused(ClientError::from_status(&status, None)),
                 })?;
                 self.channel.insert(channel)

@@ -99,7 +99,7 @@ async fn by_any<Response: Message + Default>(
                 let answer = call(channel, path.clone(), request, token.clone()).await;
                 return answer.map_err(|error| ClientError::from_status(&status::from_tonic(&error), id));
             }
-            Err(DialError::Absent(said) | DialError::Lost(said)) => why = said,
+            Err(DialError::Absent(said) | DialError::Lost(said) | DialError::Busy(said, _)) => why = said,
             Err(DialError::Unauthenticated(status)) => return Err(ClientError::from_status(&status, id)),
             Err(DialError::Fatal(error)) => return Err(error),
         }

@@ -64,7 +64,7 @@ impl Trunk {
                 .keep_alive_timeout(PING_TIMEOUT)
         };
         let channel = dial::connect_with(&config, address, tune).await.map_err(|error| match error {
-            DialError::Lost(why) | DialError::Absent(why) => ClientError::Unreachable(why),
+            DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => ClientError::Unreachable(why),
             DialError::Unauthenticated(status) => ClientError::from_status(&status, None),
             DialError::Fatal(error) => error,
         })?;
