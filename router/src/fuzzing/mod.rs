@@ -18,6 +18,28 @@ pub use calls::Calls;
 pub use conversation::{Conversation, Deed};
 
 use crate::unary::page::PageCursor;
+use crate::websocket::reader::{Message, Reader};
+
+/// The WebSocket messages in a client's bytes, which come `at_once` at a time, each with its opcode; and whether the
+/// reading ended by a violation.
+pub fn websocket_messages(bytes: &[u8], at_once: usize) -> (Vec<(u8, Vec<u8>)>, bool) {
+    let (mut reader, mut messages) = (Reader::default(), Vec::new());
+    for piece in bytes.chunks(at_once) {
+        reader.add(piece);
+        loop {
+            messages.push(match reader.take() {
+                Ok(Some(Message::Text(text))) => (1, text.into()),
+                Ok(Some(Message::Binary(payload))) => (2, payload.into()),
+                Ok(Some(Message::Close(payload))) => (8, payload.into()),
+                Ok(Some(Message::Ping(payload))) => (9, payload.into()),
+                Ok(Some(Message::Pong)) => (10, Vec::new()),
+                Ok(None) => break,
+                Err(_) => return (messages, true),
+            });
+        }
+    }
+    (messages, false)
+}
 
 /// Checks tokens with fixed keys.
 pub struct Verifier {

@@ -4,7 +4,7 @@
 //! buffers for as long as a connection lasts, and most connections are idle.
 
 mod carrier;
-mod reader;
+pub(crate) mod reader;
 mod writer;
 
 use std::sync::Arc;

@@ -14,7 +14,7 @@ const CONTROL_BYTES: usize = 125;
 
 /// A whole message.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Message {
+pub(crate) enum Message {
     /// It is UTF-8.
     Text(Bytes),
     Binary(Bytes),
@@ -26,7 +26,7 @@ pub(super) enum Message {
 
 /// Why nothing more can be read.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Violation {
+pub(crate) enum Violation {
     TooLarge,
     NotUtf8,
     /// Any other breach of the RFC.
@@ -35,7 +35,7 @@ pub(super) enum Violation {
 
 /// What has come of a client and was not taken yet. It holds no memory while that is nothing.
 #[derive(Debug, Default)]
-pub(super) struct Reader {
+pub(crate) struct Reader {
     unread: BytesMut,
     /// The kind of a fragmented message, and its payload so far.
     fragments: Option<(Data, Vec<u8>)>,
@@ -43,12 +43,12 @@ pub(super) struct Reader {
 
 impl Reader {
     /// Adds bytes from the socket. The caller first takes all messages, which bounds what is kept.
-    pub(super) fn add(&mut self, bytes: &[u8]) {
+    pub(crate) fn add(&mut self, bytes: &[u8]) {
         self.unread.extend_from_slice(bytes);
     }
 
     /// The next message, if all of it has come.
-    pub(super) fn take(&mut self) -> Result<Option<Message>, Violation> {
+    pub(crate) fn take(&mut self) -> Result<Option<Message>, Violation> {
         while let Some((header, payload)) = self.frame()? {
             let message = match header.opcode {
                 OpCode::Control(kind) if header.is_final => Some(control(kind, payload)?),

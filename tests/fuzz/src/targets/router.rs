@@ -6,7 +6,7 @@ use hansard_domain::RoomId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::v1::{self, connect_request::Frame as Asked, connect_response::Frame};
 use hansard_proto::{any, json, pool};
-use hansard_router::fuzzing::{Calls, Conversation, Deed, routes};
+use hansard_router::fuzzing::{Calls, Conversation, Deed, routes, websocket_messages};
 use prost::Message;
 
 use super::client::protobuf;
@@ -15,11 +15,12 @@ use crate::corpus::messages::samples;
 use crate::law::{demand, refused};
 use crate::target::{Seen, Shape, Target, Verdict};
 
-pub(super) const TARGETS: [Target; 5] = [
+pub(super) const TARGETS: [Target; 6] = [
     Target::new("router/session", sessions, |input| session(input, false)).allowed(256 << 10, 4_096),
     Target::new("router/session-json", json_sessions, |input| session(input, true))
         .shaped(Shape::Text(&["hello", "follow", "presence", "answerAt", "call", "send"]))
         .allowed(256 << 10, 8_192),
+    Target::new("router/websocket", websocket_streams, websocket),
     protobuf("router/call", calls, call).allowed(64 << 10, 1_024),
     protobuf("router/directory", directories, directory).allowed(64 << 10, 1_024),
     protobuf("router/page", pages, page).allowed(64 << 10, 2_048),
@@ -29,6 +30,35 @@ pub(super) const TARGETS: [Target; 5] = [
 const MAX_UNANSWERED: (usize, usize) = (256, 64);
 
 const ROOM: &str = "0123456789abcdef0123456789abcdef";
+
+/// Each kind of frame of RFC 6455, alone and in a row. The mask of zeros leaves payloads as they are.
+fn websocket_streams() -> Vec<Vec<u8>> {
+    let frame = |first: u8, payload: &[u8]| [&[first, 0x80 | payload.len() as u8, 0, 0, 0, 0], payload].concat();
+    let mut streams = vec![
+        frame(0x81, "grün".as_bytes()),
+        [frame(0x01, b"gr\xc3"), frame(0x89, b"there?"), frame(0x8a, b""), frame(0x80, b"\xbcn")].concat(),
+        [&[0x82, 0xfe, 0, 126, 1, 2, 3, 4][..], &[7; 126]].concat(),
+        frame(0x88, b"\x03\xe8bye"),
+    ];
+    streams.push(streams.concat());
+    streams
+}
+
+/// The messages are the same however the bytes are cut, no longer than what came, and texts are UTF-8.
+fn websocket(input: &[u8]) -> Verdict {
+    let whole = websocket_messages(input, usize::MAX);
+    for at_once in [1, 7] {
+        demand(websocket_messages(input, at_once) == whole, || {
+            format!("{at_once} bytes at a time are read otherwise")
+        })?;
+    }
+    let (messages, is_violation) = whole;
+    let bytes: usize = messages.iter().map(|(_, payload)| payload.len()).sum();
+    demand(bytes <= input.len(), || format!("{bytes} bytes of payload"))?;
+    let is_text = |(opcode, payload): &(u8, Vec<u8>)| *opcode != 1 || str::from_utf8(payload).is_ok();
+    demand(messages.iter().all(is_text), || "a text is no UTF-8".to_owned())?;
+    Ok(if is_violation || messages.is_empty() { Seen::Refused } else { Seen::Taken })
+}
 
 fn hello() -> v1::ConnectRequest {
     let cursor = v1::Cursor { room: ROOM.to_owned(), after_seq: 3 };
