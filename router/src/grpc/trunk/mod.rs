@@ -20,7 +20,7 @@ use hansard_proto::status::{self, to_tonic};
 use hansard_proto::v1::trunk_input::Input;
 use hansard_proto::v1::{OpenTrunkRequest, TrunkInput};
 use hansard_router_base::inbox::Inbox;
-use hansard_router_base::limits::{STALLED_TIMEOUT, TRUNK_INBOUND_BYTES};
+use hansard_router_base::limits::{STALLED_TIMEOUT, TRUNK_INBOUND_BYTES, TRUNK_MESSAGE_BYTES};
 use hansard_router_base::metrics::Carrier;
 use hansard_router_base::{reason, refuse};
 use hansard_router_session::codec::Codec;
@@ -165,7 +165,7 @@ impl Trunk {
             return Poll::Ready(room.map_err(|Disconnected| None));
         }
         ready!(self.stalled.get_or_insert_with(|| Box::pin(sleep(STALLED_TIMEOUT))).as_mut().poll(cx));
-        let text = "the client took nothing from the trunk for 30 s";
+        let text = format!("the client took nothing from the trunk for {} s", STALLED_TIMEOUT.as_secs());
         Poll::Ready(Err(Some(status::new(Code::Aborted, reason::CLIENT_STALLED, text))))
     }
 
@@ -173,7 +173,7 @@ impl Trunk {
         let message = match ready!(self.inbound.poll_next_unpin(cx)) {
             Some(Ok(message)) => message,
             Some(Err(status)) if status.code() == Code::OutOfRange => {
-                let text = "a message on a trunk may have at most 1 MiB";
+                let text = format!("a message on a trunk may have at most {} MiB", TRUNK_MESSAGE_BYTES >> 20);
                 return Poll::Ready(Err(Some(refuse::frame(reason::FRAME_TOO_LARGE, text))));
             }
             Some(Err(_)) | None => return Poll::Ready(Err(None)),
