@@ -1,8 +1,10 @@
 //! Which plots the report has.
 
+use std::ops::Range;
+
 use super::{
     markup::{Markup, markup},
-    plot::{Axis, Quantity, Series, percent},
+    plot::{Axis, Quantity, Series, extent},
 };
 use crate::results::{
     figures::{PointFigures, Results, Usage},
@@ -28,7 +30,20 @@ fn grid(plots: impl IntoIterator<Item = Markup>) -> Markup {
     if plots.0.is_empty() { plots } else { markup!("<div class=plots>{}</div>", plots) }
 }
 
-fn latency(run: &Results, time: &Axis, operation: Operation) -> Markup {
+/// The seconds that the plot of an operation's latency shows: the whole run, unless the operation took place in less
+/// than half of it, as messages do after a million people have signed in.
+fn shown(run: &Results, operation: Operation) -> Range<f64> {
+    let active = || run.timeline.iter().filter(|point| point.operations.contains_key(&operation));
+    match (active().next(), active().next_back()) {
+        (Some(first), Some(last)) if last.at - first.at < run.seconds / 2.0 => {
+            let margin = 3.0 * first.seconds;
+            (first.at - margin).max(0.0)..(last.at + last.seconds + margin).min(run.seconds)
+        }
+        _ => 0.0..run.seconds,
+    }
+}
+
+fn latency(run: &Results, operation: Operation) -> Markup {
     let (title, note) = match operation {
         Operation::Connect => ("Connect", "a new session, until its welcome"),
         Operation::Resume => ("Resume", "a session that comes back"),
@@ -50,7 +65,7 @@ fn latency(run: &Results, time: &Axis, operation: Operation) -> Markup {
         series("p99", "c2", |figures| figures.p99_ms),
         series("slowest", "faint thin", |figures| figures.max_ms),
     ];
-    time.plot(title, note, Quantity::Time, series)
+    Axis::of_time(run, &shown(run, operation)).plot(title, note, Quantity::Time, series)
 }
 
 /// The operation that the largest plot shows: deliveries, or else the first that there was.
@@ -60,25 +75,27 @@ fn headline_operation(run: &Results) -> Option<Operation> {
 }
 
 /// The largest plot, with the names of the phases beneath it.
-pub(super) fn headline(run: &Results, time: &Axis) -> Markup {
+pub(super) fn headline(run: &Results) -> Markup {
     let Some(operation) = headline_operation(run) else { return Markup::default() };
-    let phases = run.phases.iter().map(|phase| {
+    let shown = shown(run, operation);
+    let phases = run.phases.iter().map(|phase| (phase, extent(phase.at, phase.totals.seconds, &shown)));
+    let phases = phases.filter(|(_, (_, width))| *width > 0.0).map(|(phase, (left, width))| {
         markup!(
             "<li class={0} style=\"left:{1}%;width:{2}%\" title=\"{3}\"><span>{3}</span>",
             if phase.counts { "counted" } else { "uncounted" },
-            percent(phase.at / run.seconds),
-            percent(phase.totals.seconds / run.seconds),
+            left,
+            width,
             phase.name,
         )
     });
-    let (plot, phases) = (latency(run, time, operation), phases.collect::<Markup>());
+    let (plot, phases) = (latency(run, operation), phases.collect::<Markup>());
     markup!("<div class=\"card headline\">{}<ol class=phases aria-label=Phases>{}</ol></div>", plot, phases)
 }
 
-pub(super) fn latencies(run: &Results, time: &Axis) -> Markup {
+pub(super) fn latencies(run: &Results) -> Markup {
     let headline = headline_operation(run);
     let all = MESSAGES.into_iter().chain(SESSIONS).chain(READS_AND_FILES);
-    grid(all.filter(|(of, _)| Some(*of) != headline).map(|(operation, _)| latency(run, time, operation)))
+    grid(all.filter(|(of, _)| Some(*of) != headline).map(|(operation, _)| latency(run, operation)))
 }
 
 pub(super) fn percentiles(run: &Results) -> Markup {

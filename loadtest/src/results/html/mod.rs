@@ -17,7 +17,7 @@ use super::{
 impl Results {
     /// The report, a whole page.
     pub fn html(&self) -> String {
-        let time = Axis::of_time(self);
+        let time = Axis::of_time(self, &(0.0..self.seconds));
         let sections = [
             section("Correctness", "In all phases. One violation fails the run.", [correctness(self)]),
             section("Thresholds", "", [tables::thresholds(self)]),
@@ -26,7 +26,7 @@ impl Results {
                 "Latency over time",
                 "From when an operation was meant to begin, so that a stall counts for all who waited. Shaded phases \
                  do not count; numbered lines are events.",
-                [charts::headline(self, &time), tables::marks(self), charts::latencies(self, &time)],
+                [charts::headline(self), tables::marks(self), charts::latencies(self)],
             ),
             section(
                 "Latency by percentile",

@@ -1,7 +1,7 @@
 //! Plots as inline SVG that needs no script. Lines stretch with the page, while labels, which are placed by percent,
 //! keep their size: the same plot can be read on a phone and on paper.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, ops::Range};
 
 use super::markup::{Markup, markup};
 use crate::results::{
@@ -144,6 +144,12 @@ pub(super) fn percent(share: f64) -> f64 {
     (share.clamp(0.0, 1.0) * 1e3).round() / 10.0
 }
 
+/// Where so many seconds from `at` on begin, and how wide they are, as percentages of what is shown.
+pub(super) fn extent(at: f64, seconds: f64, shown: &Range<f64>) -> (f64, f64) {
+    let share = |at: f64| ((at - shown.start) / (shown.end - shown.start).max(1.0)).clamp(0.0, 1.0);
+    (percent(share(at)), percent(share(at + seconds) - share(at)))
+}
+
 fn tick(share: f64, label: &str) -> Markup {
     markup!("<text class=x x={}% y=100% dy=17>{}</text>", percent(share), label)
 }
@@ -158,28 +164,28 @@ impl Axis {
         Self { backdrop: ticks.collect(), left: 0.0, width: f64::from(PERCENTILE_STEPS) }
     }
 
-    /// The time of the run, with its phases and its marks.
-    pub(super) fn of_time(run: &Results) -> Self {
-        let seconds = run.seconds.clamp(1.0, 1e9);
+    /// A stretch of the run, in seconds, with its phases and its marks.
+    pub(super) fn of_time(run: &Results, shown: &Range<f64>) -> Self {
+        let seconds = (shown.end - shown.start).clamp(1.0, 1e9);
+        let share = |at: f64| (at - shown.start) / seconds;
         let mut backdrop = Vec::new();
-        for phase in &run.phases {
-            let (x, width) = (percent(phase.at / seconds), percent(phase.totals.seconds / seconds));
-            if !phase.counts {
-                backdrop.push(markup!("<rect class=uncounted x={}% width={}% height=100% />", x, width));
-            }
+        for phase in run.phases.iter().filter(|phase| !phase.counts) {
+            let (x, width) = extent(phase.at, phase.totals.seconds, shown);
+            backdrop.push(markup!("<rect class=uncounted x={}% width={}% height=100% />", x, width));
         }
-        let starts: BTreeSet<_> = run.phases.iter().skip(1).map(|phase| (phase.at / seconds * 1e3) as u32).collect();
-        let marks: BTreeSet<_> = run.marks.iter().map(|mark| (mark.at / seconds * 1e3) as u32).collect();
-        let lines = |all: BTreeSet<u32>| all.iter().map(|x| format!("M{x} 0v1")).collect::<String>();
+        let lines = |times: &mut dyn Iterator<Item = f64>| {
+            let all: BTreeSet<_> = times.filter(|at| shown.contains(at)).map(|at| (share(at) * 1e3) as u32).collect();
+            all.iter().map(|x| format!("M{x} 0v1")).collect::<String>()
+        };
         backdrop.push(markup!(
             "<svg viewBox=\"0 0 1000 1\" preserveAspectRatio=none><path class=grid d=\"{}\"/>\
              <path class=mark d=\"{}\"/></svg>",
-            lines(starts),
-            lines(marks),
+            lines(&mut run.phases.iter().skip(1).map(|phase| phase.at)),
+            lines(&mut run.marks.iter().map(|mark| mark.at)),
         ));
         let mut free_from = 0.0;
-        for (index, mark) in run.marks.iter().enumerate() {
-            let x = percent(mark.at / seconds);
+        for (index, mark) in run.marks.iter().enumerate().filter(|(_, mark)| (0.0..=1.0).contains(&share(mark.at))) {
+            let x = percent(share(mark.at));
             if x >= free_from {
                 free_from = x + MARK_DISTANCE;
                 let pin = markup!("<circle cx={0}% cy=-9 r=7.5 /><text x={0}% y=-5.5>{1}</text>", x, index + 1);
@@ -189,13 +195,15 @@ impl Axis {
         let steps = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200];
         let step = steps.map(f64::from).into_iter().find(|step| seconds / step < 6.0);
         let step = step.unwrap_or((seconds / 5.0 / 86_400.0).ceil() * 86_400.0);
-        for at in (0..=(seconds / step) as u32).map(|tick| f64::from(tick) * step) {
+        let first = (shown.start / step).ceil();
+        for at in (0..=6).map(|tick| (first + f64::from(tick)) * step).filter(|at| share(*at) <= 1.0) {
             let label = if step >= 3_600.0 { format!("{} h", at / 3_600.0) } else { units::clock(at) };
-            backdrop.push(tick(at / seconds, &label));
+            backdrop.push(tick(share(at), &label));
         }
         // A value stands in the middle of its stretch.
-        let width = seconds / run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
-        Self { backdrop: backdrop.into_iter().collect(), left: -0.5, width: units::rounded(width) }
+        let stretch = run.timeline.first().map_or(1.0, |point| point.seconds.max(1.0));
+        let (left, width) = (units::rounded(shown.start / stretch) - 0.5, units::rounded(seconds / stretch));
+        Self { backdrop: backdrop.into_iter().collect(), left, width }
     }
 
     /// A plot with its title and legend, or nothing if there is nothing to see. The first series lies on top.
