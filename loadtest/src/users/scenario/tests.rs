@@ -37,6 +37,8 @@ fn says_what_is_wrong() {
         ("share = 25", "write a quarter as 0.25"),
         ("speak_every = \"0%\"", "speak_every must be at least 1ms"),
         ("[[habits]]\nthink = \"soon\"", "write it like 250ms"),
+        ("[[habits]]\nthink = 30", "a span of time with its unit stands in quotes, like \"90s\""),
+        ("[day]\nbegins = 09:00:00", "a time of day stands in quotes"),
         ("[[habits]]\nactions = { probe = 1 }", "a probe needs [[rooms]] with private = true"),
         ("[[habits]]\nshare = nan", "is not from 0"),
         ("[[storms]]\nat = \"11s\"\nshare = 1", "11s is after the run's end"),

@@ -11,9 +11,17 @@ const HOUR: u64 = 3_600 * SECOND;
 /// The longest span: a week's soak test.
 const LONGEST: u64 = 7 * 24 * HOUR;
 
+/// A value that has to be a text, or what to write instead: the reader of TOML would only name types.
+fn quoted(value: toml::Value, what: &str, example: &str) -> Result<String, String> {
+    match value {
+        toml::Value::String(text) => Ok(text),
+        _ => Err(format!("{what} stands in quotes, like {example}")),
+    }
+}
+
 /// A span of time above 0, in microseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
-#[serde(try_from = "String")]
+#[serde(try_from = "toml::Value")]
 pub(crate) struct Span(pub(crate) u64);
 
 impl Span {
@@ -45,17 +53,18 @@ impl FromStr for Span {
     }
 }
 
-impl TryFrom<String> for Span {
+impl TryFrom<toml::Value> for Span {
     type Error = String;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(value: toml::Value) -> Result<Self, String> {
+        let text = quoted(value, "a span of time with its unit", r#""90s" or "1.5m""#)?;
         text.parse()
     }
 }
 
 /// A moment of the run. One that is given in percent moves with `--duration`.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
-#[serde(try_from = "String")]
+#[serde(try_from = "toml::Value")]
 pub(crate) enum Moment {
     Microseconds(u64),
     Percent(f64),
@@ -71,10 +80,11 @@ impl Moment {
     }
 }
 
-impl TryFrom<String> for Moment {
+impl TryFrom<toml::Value> for Moment {
     type Error = String;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(value: toml::Value) -> Result<Self, String> {
+        let text = quoted(value, "a moment", r#""30s" or "40%""#)?;
         let moment = match text.strip_suffix('%') {
             Some(number) => number.trim().parse().ok().filter(|n| (0.0..=100.0).contains(n)).map(Self::Percent),
             None => microseconds(&text).map(Self::Microseconds),
@@ -85,13 +95,14 @@ impl TryFrom<String> for Moment {
 
 /// A time of day, in hours.
 #[derive(Clone, Copy, Debug, PartialEq, Deserialize)]
-#[serde(try_from = "String")]
+#[serde(try_from = "toml::Value")]
 pub(crate) struct TimeOfDay(pub(crate) f64);
 
-impl TryFrom<String> for TimeOfDay {
+impl TryFrom<toml::Value> for TimeOfDay {
     type Error = String;
 
-    fn try_from(text: String) -> Result<Self, String> {
+    fn try_from(value: toml::Value) -> Result<Self, String> {
+        let text = quoted(value, "a time of day", r#""09:00""#)?;
         let read = text.split_once(':').and_then(|(hour, minute)| Some((hour.parse().ok()?, minute.parse().ok()?)));
         match read {
             Some((hour @ 0..24_u8, minute @ 0..60_u8)) => Ok(Self(f64::from(hour) + f64::from(minute) / 60.0)),
