@@ -38,6 +38,9 @@ pub(crate) struct RunArgs {
     /// How many routers; they stand in boston and denver in turn.
     #[arg(long, default_value_t = 2, value_parser = clap::value_parser!(u16).range(1..=64), value_name = "N")]
     routers: u16,
+    /// How many of the routers, the last ones, stand in the DMZ, where people from outside the company sign in as well.
+    #[arg(long, default_value_t = 0, value_name = "N")]
+    dmz_routers: u16,
     /// How many shards to found the cluster with; an existing cluster keeps its own.
     #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
     shards: u16,

@@ -46,6 +46,8 @@ pub(crate) struct Server {
     pub(crate) name: String,
     pub(crate) role: Role,
     pub(crate) site: &'static str,
+    /// A router at which people from outside the company sign in as well.
+    pub(crate) in_dmz: bool,
     ports: BTreeMap<String, u16>,
 }
 
@@ -92,7 +94,7 @@ impl Plan {
                 .map(|n| {
                     let name = format!("{role}{}", n + 1);
                     let ports = ports.remove(&name).unwrap_or_default();
-                    Server { name, role, site: sites[n % sites.len()], ports }
+                    Server { name, role, site: sites[n % sites.len()], in_dmz: false, ports }
                 })
                 .collect()
         };
@@ -177,6 +179,9 @@ fn router_settings(layout: &Layout, router: &Server, nodes: &[String], options: 
     put(&mut text, "demo_people", &people::DEMO);
     if options.scan.is_some() {
         put(&mut text, "files", &path(&layout.files()));
+    }
+    if router.in_dmz {
+        put(&mut text, "zone", "dmz");
     }
     put(&mut text, "drain_seconds", &DRAIN_SECONDS);
     if options.for_load_tests {

@@ -125,6 +125,7 @@ impl LoadTestEntry {
 struct RouterEntry {
     name: String,
     site: &'static str,
+    in_dmz: bool,
     grpc: String,
     ws: String,
     url: String,
@@ -157,6 +158,7 @@ pub(super) fn write(
     let routers = plan.routers.iter().map(|router| RouterEntry {
         name: router.name.clone(),
         site: router.site,
+        in_dmz: router.in_dmz,
         grpc: router.grpc_url(),
         ws: router.ws_url(),
         url: router.page_url(),

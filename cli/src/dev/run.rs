@@ -36,7 +36,8 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     }
     let ca = Ca::load_or_create(&layout)?;
     let tokens = people::issue_tokens(&layout)?;
-    let plan = Plan::make(&layout, args.nodes.into(), args.routers.into())?;
+    let mut plan = Plan::make(&layout, args.nodes.into(), args.routers.into())?;
+    plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
     if args.sealed && !layout.cluster_key().exists() {
         key::make(&layout.cluster_key())?;
     }

@@ -12,13 +12,14 @@ duration = "2s"
 thresholds = ["send.count > 1000000"]
 rooms = [{ name = "open", speak_every = "25%" }, { name = "closed", private = true }]
 habits = [{ think = "1s", actions = { write = 4, history = 1, probe = 1 }, read_marks = 0.2 }]
+offices = [{ name = "staff", share = 4 }, { name = "partners", zone = "outside" }]
 storms = [{ at = "30%", share = 0.5 }]
 hooks = [{ at = "60%", kill = "router1" }]
 pace = { patience = "5m" }
 "#;
 
 #[test]
-fn people_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies() {
+fn staff_and_outsiders_on_trunks_and_sockets_miss_nothing_in_a_storm_and_when_a_router_dies() {
     // A cluster for a load test insists on a real disk, which the usual place for temporary files may not be.
     let dir = tempfile::tempdir_in(env!("CARGO_TARGET_TMPDIR")).unwrap();
     std::fs::write(dir.path().join("small.toml"), SCENARIO).unwrap();

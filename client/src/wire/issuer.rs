@@ -54,10 +54,20 @@ impl Issuer {
     /// A token for the person `subject`, good from now on for `lifetime`. `name` is the claim with the display name;
     /// routers take that into a profile only when somebody signs in by a browser.
     pub fn token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
+        self.sign(subject, name, lifetime, "")
+    }
+
+    /// The same for an operator, as routers know one by the defaults of `operator_claim` and `operator_values`.
+    pub fn operator_token(&self, subject: &str, name: &str, lifetime: Duration) -> String {
+        self.sign(subject, name, lifetime, r#","roles":["operator"]"#)
+    }
+
+    fn sign(&self, subject: &str, name: &str, lifetime: Duration, more_claims: &str) -> String {
         let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let expires_s = now_s.saturating_add(lifetime.as_secs());
         let (parties, subject, name) = (&self.parties, Value::from(subject), Value::from(name));
-        let claims = format!(r#"{parties},"sub":{subject},"name":{name},"iat":{now_s},"exp":{expires_s}}}"#);
+        let claims =
+            format!(r#"{parties},"sub":{subject},"name":{name},"iat":{now_s},"exp":{expires_s}{more_claims}}}"#);
         let mut token = self.header.clone();
         BASE64URL_NOPAD.encode_append(claims.as_bytes(), &mut token);
         let signature = self.key.sign(token.as_bytes());

@@ -122,7 +122,7 @@ pub struct UsersArgs {
 /// `hansard load scenario`
 #[derive(Debug, Args)]
 pub struct ScenarioArgs {
-    /// office-day, monday-morning, all-hands, reconnect-storm or million-users.
+    /// office-day, monday-morning, all-hands, reconnect-storm, partners or million-users.
     pub(super) name: Option<String>,
 }
 

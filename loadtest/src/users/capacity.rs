@@ -36,6 +36,12 @@ pub(super) fn routers(scenario: &Scenario, per_process: u32) -> u32 {
     (needed + ended.len() as u32).max(2)
 }
 
+/// Further routers, which stand in the DMZ and hold the sockets of the people from outside.
+pub(super) fn dmz_routers(scenario: &Scenario, per_process: u32) -> u32 {
+    let (share, room) = (scenario.outside_share(), f64::from(per_process - per_process / 10));
+    (share * f64::from(scenario.sockets().max(1)) / room).ceil() as u32
+}
+
 /// The addresses from which so many sockets go to routers on the loopback interface; none if one will do.
 pub(super) fn loopback_sources(sockets: u32) -> Vec<IpAddr> {
     let addresses = Some(sockets.div_ceil(SOCKETS_PER_ADDRESS)).filter(|addresses| *addresses > 1).unwrap_or(0);

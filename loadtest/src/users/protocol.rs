@@ -105,6 +105,8 @@ pub(super) struct Access {
 pub(super) struct Router {
     pub(super) name: String,
     pub(super) site: String,
+    /// `None` if it is not known.
+    pub(super) in_dmz: Option<bool>,
     pub(super) grpc: String,
     /// Empty if it is not known.
     pub(super) ws: String,

@@ -17,7 +17,7 @@ use crate::{
         args::UsersArgs,
         capacity,
         protocol::{AGENT, Access, Router, TOKEN_LIFE},
-        scenario::Scenario,
+        scenario::{Scenario, Zone},
     },
 };
 
@@ -53,6 +53,7 @@ struct Ready {
 struct Process {
     name: String,
     site: String,
+    in_dmz: bool,
     grpc: String,
     ws: String,
     /// 0 while it is down.
@@ -71,17 +72,18 @@ struct Credentials {
 pub(super) fn spawn_dev(args: &UsersArgs, scenario: &Scenario) -> Result<Dev> {
     let per_process = capacity::sockets_per_process();
     let routers = args.routers.map_or(capacity::routers(scenario, per_process), u32::from);
-    let sockets = scenario.sockets();
+    let (sockets, dmz_routers) = (scenario.sockets(), capacity::dmz_routers(scenario, per_process));
     ensure!(
-        routers <= DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
+        routers + dmz_routers <= DEV_ROUTERS && sockets.div_ceil(routers) <= per_process,
         "{} routers can't hold {sockets} sockets, as the limit of open files allows each {per_process}; \
          raise `ulimit -n`, or lower --sockets",
         routers.min(DEV_ROUTERS)
     );
-    let mut flags = vec!["--for-load-tests"];
+    let in_dmz = dmz_routers.to_string();
+    let mut flags = vec!["--for-load-tests", "--dmz-routers", &in_dmz];
     flags.extend((!scenario.has(|actions| actions.search)).then_some("--no-search"));
     flags.extend((!scenario.has(|actions| actions.file)).then_some("--no-files"));
-    let size = Size { nodes: args.nodes, routers: routers as u16, shards: args.shards };
+    let size = Size { nodes: args.nodes, routers: (routers + dmz_routers) as u16, shards: args.shards };
     Dev::spawn(&args.data, args.keep, size, &flags)
 }
 
@@ -110,8 +112,13 @@ impl Cluster {
         let (routers, credentials) = match &ready_file {
             Some(path) => {
                 let Ready { routers, credentials, .. } = read_ready(path)?;
-                let routers =
-                    routers.into_iter().map(|Process { name, site, grpc, ws, .. }| Router { name, site, grpc, ws });
+                let routers = routers.into_iter().map(|Process { name, site, in_dmz, grpc, ws, .. }| Router {
+                    name,
+                    site,
+                    in_dmz: Some(in_dmz),
+                    grpc,
+                    ws,
+                });
                 (routers.collect(), credentials.ok_or_else(|| refusal(&format!("the cluster of {}", path.display())))?)
             }
             None => {
@@ -120,6 +127,7 @@ impl Cluster {
                 let routers = args.router.iter().enumerate().map(|(index, grpc)| Router {
                     name: format!("router{}", index + 1),
                     site: String::new(),
+                    in_dmz: None,
                     grpc: grpc.clone(),
                     ws: args.websocket.get(index).cloned().unwrap_or_default(),
                 });
@@ -174,9 +182,20 @@ impl Cluster {
                     names.join(", ")
                 );
             }
-            let is_used =
-                |router| office.routers.is_empty() || office.routers.iter().any(|name| is_called(router, name));
-            all.push((0..).zip(routers).filter(|(_, router)| is_used(router)).map(|(index, _)| index).collect());
+            // Unless routers are named, people from outside use those of the DMZ, and all others the rest.
+            let is_outside = office.zone == Zone::Outside;
+            let is_used = |router: &Router| match office.routers.is_empty() {
+                true => router.in_dmz.unwrap_or(false) == is_outside,
+                false => office.routers.iter().any(|name| is_called(router, name)),
+            };
+            let used: Vec<_> = (0..).zip(routers).filter(|(_, router)| is_used(router)).collect();
+            ensure!(
+                !used.is_empty() && !(is_outside && used.iter().any(|(_, router)| router.in_dmz == Some(false))),
+                "office {}: name its `routers`; for people from outside those whose setting `zone` is dmz, \
+                 which `hansard dev` starts with --dmz-routers",
+                office.name
+            );
+            all.push(used.into_iter().map(|(index, _)| index).collect());
         }
         Ok(all)
     }

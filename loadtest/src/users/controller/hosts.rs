@@ -10,9 +10,10 @@ use hansard_client::{
     v1::{Role, Visibility},
 };
 
+use super::outsiders::Operator;
 use crate::users::{
     checker::{Findings, Receipt, RoomAudit, RoomState},
-    plan::{Plan, subject},
+    plan::Plan,
     protocol::{Access, TOKEN_LIFE},
 };
 
@@ -71,6 +72,7 @@ impl<'a> Hosts<'a> {
             let advice = "a host can't sign in; are --issuer-key, --issuer and --audience right?";
             hosts.push((Client::connect(config).await.context(advice)?, share));
         }
+        let operator = Operator::prepare(plan, access).await?;
         let mut this = Self { plan, hosts, rooms: Vec::new() };
         let create = async |host: &Client, room: u32| {
             let group = plan.group(room);
@@ -78,7 +80,11 @@ impl<'a> Hosts<'a> {
             let id = host.create_room(&format!("{}-{room}", group.name), "", visibility).await?.id;
             let invite = async |person: u32| {
                 let role = if plan.is_guest(person) { Role::Guest } else { Role::Member };
-                host.invite(&id, &host.resolve_person(&subject(person)).await?.id, role).await.map(drop)
+                let account = host.resolve_person(&plan.account(person)).await?;
+                if let Some(operator) = operator.as_ref().filter(|_| plan.is_outsider(person)) {
+                    operator.move_outside(&account).await?;
+                }
+                host.invite(&id, &account.id, role).await.map(drop)
             };
             stream::iter(invited(plan, room)).map(&invite).buffer_unordered(CALLS).try_collect::<()>().await?;
             Ok(RoomState { id, ..RoomState::default() })

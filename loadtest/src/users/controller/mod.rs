@@ -3,6 +3,7 @@
 mod cluster;
 mod hooks;
 mod hosts;
+mod outsiders;
 mod steps;
 mod team;
 

@@ -5,7 +5,7 @@ use std::{cell::RefCell, time::Duration};
 use anyhow::{Context, Result, bail};
 use tokio::{sync::mpsc, time::sleep};
 
-use super::{Run, hooks, hosts::Hosts, team::Team};
+use super::{Run, hooks, hosts::Hosts, outsiders, team::Team};
 use crate::{
     results::{MarkKind, Monitor, Recorder, Sessions},
     users::{
@@ -73,6 +73,9 @@ impl Steps<'_> {
         monitor.phase(rooms, false);
         let mut hosts = Hosts::prepare(plan, shares.clone(), &cluster.access, job.run).await?;
         self.team.tell_rooms(&hosts.rooms).await?;
+        if let Some(router) = outsiders::find_open_router(plan, &cluster.access).await? {
+            monitor.fail(format!("{router} does not stand in the DMZ, and let somebody from outside in"));
+        }
 
         // Workers report whole seconds, and each counts for one phase. All later phases begin with one by themselves.
         let into_second = clock.now().saturating_sub(job.epoch) % SECOND;

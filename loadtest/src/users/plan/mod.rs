@@ -68,7 +68,16 @@ impl Plan {
     }
 
     pub(crate) fn is_guest(&self, person: u32) -> bool {
-        self.scenario.offices[self.office(person)].zone == Zone::Guests
+        self.scenario.offices[self.office(person)].zone != Zone::Staff
+    }
+
+    pub(crate) fn is_outsider(&self, person: u32) -> bool {
+        self.scenario.offices[self.office(person)].zone == Zone::Outside
+    }
+
+    /// An account keeps its zone, so people from outside have other accounts than the staff of another run.
+    pub(crate) fn account(&self, person: u32) -> String {
+        subject(person) + if self.is_outsider(person) { "-outside" } else { "" }
     }
 
     pub(crate) fn habit(&self, person: u32) -> &Habit {

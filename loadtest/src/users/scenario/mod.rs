@@ -14,11 +14,12 @@ pub(crate) use units::{Fraction, Moment, SECOND, Span, TimeOfDay, Weight};
 use crate::results::Threshold;
 
 /// The scenarios that are built in, by name.
-pub(crate) const READY: [(&str, &str); 5] = [
+pub(crate) const READY: [(&str, &str); 6] = [
     ("office-day", include_str!("ready/office-day.toml")),
     ("monday-morning", include_str!("ready/monday-morning.toml")),
     ("all-hands", include_str!("ready/all-hands.toml")),
     ("reconnect-storm", include_str!("ready/reconnect-storm.toml")),
+    ("partners", include_str!("ready/partners.toml")),
     ("million-users", include_str!("ready/million-users.toml")),
 ];
 
@@ -126,6 +127,13 @@ impl Scenario {
         self.count.saturating_add(self.sockets())
     }
 
+    /// The part of all people who are from outside the company.
+    pub(crate) fn outside_share(&self) -> f64 {
+        let shares = |offices: &mut dyn Iterator<Item = &Office>| offices.map(|office| office.share.0).sum::<f64>();
+        shares(&mut self.offices.iter().filter(|office| office.zone == Zone::Outside))
+            / shares(&mut self.offices.iter())
+    }
+
     /// Whether anybody ever does this.
     pub(crate) fn has(&self, action: impl Fn(&Actions) -> Weight) -> bool {
         self.habits.iter().any(|habit| habit.share.0 > 0.0 && action(&habit.actions).0 > 0.0)
@@ -189,6 +197,8 @@ pub(crate) enum Zone {
     Staff,
     /// They are invited into all their rooms, as guests.
     Guests,
+    /// Guests who are from outside the company: they sign in at routers of the DMZ alone.
+    Outside,
 }
 
 /// A point of the lines along which the number of people, and how much they do, rise and fall.

@@ -16,7 +16,7 @@ use crate::{
     users::{
         clock::between,
         dice::Draw,
-        plan::{Plan, subject},
+        plan::Plan,
         protocol::{AGENT, Step, TOKEN_LIFE},
     },
 };
@@ -219,7 +219,7 @@ impl Crowd {
     }
 
     pub(super) fn token(&self, person: u32) -> String {
-        self.issuer.token(&subject(person), &format!("Person {person}"), TOKEN_LIFE)
+        self.issuer.token(&self.plan.account(person), &format!("Person {person}"), TOKEN_LIFE)
     }
 
     /// Any of the office's routers that can be reached, and another one each time.
