@@ -7,10 +7,11 @@ use anyhow::{Context, Result, ensure};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use hansard_client::{
     Client,
-    v1::{Role, Visibility},
+    v1::{Role, Visibility, Zone},
+    wire::Issuer,
 };
 
-use super::outsiders::Operator;
+use super::outsiders;
 use crate::users::{
     checker::{Findings, Receipt, RoomAudit, RoomState},
     plan::Plan,
@@ -66,13 +67,15 @@ impl<'a> Hosts<'a> {
     pub(super) async fn prepare(plan: &'a Plan, shares: Vec<Range<u32>>, access: &Access, run: u64) -> Result<Self> {
         let (issuer, mut hosts) = (access.issuer()?, Vec::new());
         let token_life = TOKEN_LIFE + plan.scenario.duration.duration();
+        let has_book = outsiders::settle_rule_book(plan, access).await.context("can't read or put up the rule book")?;
+        // Under a rule book only operators can invite somebody who has never signed in, or give them a zone.
+        let sign = if has_book { Issuer::operator_token } else { Issuer::token };
         for (index, share) in shares.into_iter().enumerate() {
-            let token = issuer.token(&format!("load-host-{run:016x}-{index}"), "Load host", token_life);
+            let token = sign(&issuer, &format!("load-host-{run:016x}-{index}"), "Load host", token_life);
             let config = access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration());
             let advice = "a host can't sign in; are --issuer-key, --issuer and --audience right?";
             hosts.push((Client::connect(config).await.context(advice)?, share));
         }
-        let operator = Operator::prepare(plan, access).await?;
         let mut this = Self { plan, hosts, rooms: Vec::new() };
         let create = async |host: &Client, room: u32| {
             let group = plan.group(room);
@@ -81,8 +84,8 @@ impl<'a> Hosts<'a> {
             let invite = async |person: u32| {
                 let role = if plan.is_guest(person) { Role::Guest } else { Role::Member };
                 let account = host.resolve_person(&plan.account(person)).await?;
-                if let Some(operator) = operator.as_ref().filter(|_| plan.is_outsider(person)) {
-                    operator.move_outside(&account).await?;
+                if plan.is_outsider(person) && account.zone() != Zone::Outside {
+                    host.set_person_zone(&account.id, Zone::Outside).await?;
                 }
                 host.invite(&id, &account.id, role).await.map(drop)
             };

@@ -1,10 +1,7 @@
-//! Lets people from outside in, as operators would: by a rule book, and by the zone of each one's account.
+//! What people from outside need of a cluster: a rule book, and routers that keep them in the DMZ.
 
 use anyhow::{Context, Result};
-use hansard_client::{
-    Client, ClientError,
-    v1::{Person, Zone},
-};
+use hansard_client::{Client, ClientError};
 
 use crate::users::{
     plan::Plan,
@@ -14,37 +11,18 @@ use crate::users::{
 /// Zones need a rule book. This one asks for no approvals, which nobody would be there to give.
 const RULE_BOOK: &str = "outside_talks_to = [\"everybody\"]\n";
 
-/// The operator of the trunk's token.
-pub(super) struct Operator(Client);
-
-async fn connect(plan: &Plan, access: &Access, token: String) -> Result<Client, ClientError> {
-    Client::connect(access.config(0..access.routers.len(), token, plan.scenario.pace.patience.duration())).await
-}
-
-impl Operator {
-    /// Puts a rule book up, unless the cluster has one. `None` if the scenario has nobody from outside.
-    pub(super) async fn prepare(plan: &Plan, access: &Access) -> Result<Option<Self>> {
-        if plan.scenario.outside_share() == 0.0 {
-            return Ok(None);
-        }
-        let first = connect(plan, access, access.trunk_token.clone()).await?;
-        if first.policy(0).await?.version == 0 {
-            let token = access.issuer()?.operator_token("load-operator", "Load operator", TOKEN_LIFE);
-            let second = connect(plan, access, token).await?;
-            let confirmed = second.confirm_act(&first.propose_policy(RULE_BOOK).await?.id).await;
-            confirmed.with_context(|| {
-                format!("people from outside need a rule book; put one up, with the line {}", RULE_BOOK.trim_end())
-            })?;
-        }
-        Ok(Some(Self(first)))
+/// Puts a rule book up if the scenario needs one and the cluster has none. Returns whether one is in force.
+pub(super) async fn settle_rule_book(plan: &Plan, access: &Access) -> Result<bool> {
+    let patience = plan.scenario.pace.patience.duration();
+    let connect = async |token| Client::connect(access.config(0..access.routers.len(), token, patience)).await;
+    let first = connect(access.trunk_token.clone()).await?;
+    let has_book = first.policy(0).await?.version > 0;
+    if has_book || plan.scenario.outside_share() == 0.0 {
+        return Ok(has_book);
     }
-
-    pub(super) async fn move_outside(&self, person: &Person) -> Result<(), ClientError> {
-        if person.zone() != Zone::Outside {
-            self.0.set_person_zone(&person.id, Zone::Outside).await?;
-        }
-        Ok(())
-    }
+    let second = connect(access.issuer()?.operator_token("load-operator", "Load operator", TOKEN_LIFE)).await?;
+    second.confirm_act(&first.propose_policy(RULE_BOOK).await?.id).await?;
+    Ok(true)
 }
 
 /// Has somebody from outside try each router that is known to stand inside. Returns the name of one that lets them in.
