@@ -94,6 +94,26 @@ bugs! {
     RecoveryNeedsFlush = "recovery-needs-flush";
     /// A recovery takes the voters of the last flush for the newest.
     RecoveryByOldVoters = "recovery-by-old-voters";
+    /// A shard at home acks what no member outside its office has.
+    AckNotBeyond = "ack-not-beyond";
+    /// A repeated request is acked before a member outside the office has the first.
+    RepeatNotBeyond = "repeat-not-beyond";
+    /// Each try to create a room draws a slot of its own.
+    RetryDrawsSlot = "retry-draws-slot";
+    /// A rescued room goes on at the next seq, which the burnt office may have given out.
+    RescueSkipsNoSeqs = "rescue-skips-no-seqs";
+    /// Anybody may join a branch, member of its room or not.
+    StrangerJoinsBranch = "stranger-joins-branch";
+    /// Contents expire in an office that is alone, and can't hear of holds.
+    RetentionGoesOnAlone = "retention-goes-on-alone";
+    /// A request that an office has taken is called refused when its lease is over.
+    AloneRefusesTaken = "alone-refuses-taken";
+    /// An office counts its lease by the time of day alone.
+    LeaseByWallClock = "lease-by-wall-clock";
+    /// A node that starts counts the lease from its start.
+    RestartRenewsLease = "restart-renews-lease";
+    /// A rescue begins though the office's lease may still run.
+    RescueDoesNotWait = "rescue-does-not-wait";
 }
 
 /// Whether this bug is planted.
