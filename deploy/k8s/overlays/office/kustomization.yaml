@@ -1,4 +1,4 @@
-# One of several offices, each of which has a Kubernetes cluster of its own: docs/offices.md. Copy it for each, with the office's name in the place of `boston`.
+# One of several offices, each of which has a Kubernetes cluster of its own: docs/offices-install.md. Copy it for each, with the office's name in the place of `boston`.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: hansard
