@@ -1,5 +1,9 @@
 //! Which routers to try, and in what order.
 
+use std::collections::HashMap;
+
+use hansard_proto::v1::Welcome;
+
 use crate::dice;
 
 /// How many routers are remembered; those of the configuration always are.
@@ -11,6 +15,12 @@ pub(crate) struct Addresses {
     all: Vec<String>,
     next: usize,
     hint: Option<String>,
+    /// The site of each address that leads to one.
+    sites: HashMap<String, String>,
+    /// Sites in the order in which they are tried.
+    ranking: Vec<String>,
+    /// Addresses that are not tried again before all others were.
+    tried: Vec<String>,
 }
 
 impl Addresses {
@@ -18,7 +28,7 @@ impl Addresses {
     pub(crate) fn new(routers: &[String]) -> Self {
         let all: Vec<_> = routers.iter().filter_map(|router| normal(router)).collect();
         let next = if all.is_empty() { 0 } else { dice::index(all.len()) };
-        Self { all, next, hint: None }
+        Self { all, next, hint: None, sites: HashMap::new(), ranking: Vec::new(), tried: Vec::new() }
     }
 
     /// Whether there is nobody to try.
@@ -31,22 +41,53 @@ impl Addresses {
         self.all.len()
     }
 
-    /// The next router to try: the hint if there is one, else the next in turn.
+    /// The next router to try: the hint if there is one, else the next in turn of the best site that has one untried.
     pub(crate) fn next(&mut self) -> String {
         if let Some(hint) = self.hint.take() {
             return hint;
         }
-        let address = self.all[self.next % self.all.len()].clone();
-        self.next = (self.next + 1) % self.all.len();
-        address
+        let in_turn = (0..self.all.len()).map(|step| (self.next + step) % self.all.len());
+        let untried = in_turn.filter(|index| !self.tried.contains(&self.all[*index]));
+        let Some(index) = untried.min_by_key(|index| self.rank(&self.all[*index])) else {
+            self.tried.clear();
+            return self.next();
+        };
+        self.next = index + 1;
+        self.tried.push(self.all[index].clone());
+        self.all[index].clone()
     }
 
-    /// Remembers other routers. What is no URL of ours is passed over.
-    pub(crate) fn learn(&mut self, alternates: &[String]) {
-        for address in alternates.iter().filter_map(|address| normal(address)) {
+    /// Lower is better. An address without a site, such as a name for all offices, comes right after the best site.
+    fn rank(&self, address: &str) -> usize {
+        let Some(site) = self.sites.get(address) else { return 1 };
+        self.ranking.iter().position(|ranked| ranked == site).map_or(usize::MAX, |position| 2 * position)
+    }
+
+    /// Begins again at the best site; an address that has just `failed` comes last.
+    pub(crate) fn rewind(&mut self, failed: Option<&str>) {
+        self.tried = failed.map(str::to_owned).into_iter().collect();
+    }
+
+    /// Tries these sites first, in this order.
+    pub(crate) fn prefer(&mut self, ranking: Vec<String>) {
+        self.ranking = ranking;
+    }
+
+    /// Remembers other routers and their sites. What is no URL of ours is passed over.
+    pub(crate) fn learn(&mut self, welcome: &Welcome) {
+        let urls = welcome.alternates.iter().chain(welcome.routers.iter().map(|router| &router.url));
+        for address in urls.filter_map(|address| normal(address)) {
             if self.all.len() < MOST && !self.all.contains(&address) {
                 self.all.push(address);
             }
+        }
+        for router in &welcome.routers {
+            if let Some(address) = normal(&router.url).filter(|address| self.all.contains(address)) {
+                self.sites.insert(address, router.site.clone());
+            }
+        }
+        if self.ranking.is_empty() && !welcome.routers.is_empty() {
+            self.ranking.push(welcome.site.clone());
         }
     }
 
@@ -57,7 +98,7 @@ impl Addresses {
 }
 
 /// The URL without a trailing slash; `host:port` alone means plaintext.
-fn normal(address: &str) -> Option<String> {
+pub(crate) fn normal(address: &str) -> Option<String> {
     let address = address.trim().trim_end_matches('/');
     match address.split_once("://") {
         Some(("http" | "https", rest)) if !rest.is_empty() => Some(address.to_owned()),
@@ -69,6 +110,8 @@ fn normal(address: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
+    use hansard_proto::v1::RouterAddress;
+
     use super::*;
 
     #[test]
@@ -78,15 +121,29 @@ mod tests {
         assert!(two.contains(&"http://a:1".to_owned()) && two.contains(&"http://b:2".to_owned()));
         addresses.hint("https://d:4");
         assert_eq!(addresses.next(), "https://d:4");
-        addresses.learn(&["http://e:5".into(), "http://a:1".into(), "wss://f:6".into()]);
+        let alternates = vec!["http://e:5".into(), "http://a:1".into(), "wss://f:6".into()];
+        addresses.learn(&Welcome { alternates, ..Welcome::default() });
         assert_eq!(addresses.all.len(), 3);
+    }
+
+    #[test]
+    fn the_best_site_is_tried_first_and_a_router_that_failed_last() {
+        let mut addresses = Addresses::new(&["all".into()]);
+        let at = |site: &str, url: &str| RouterAddress { site: site.into(), url: url.into() };
+        let routers = vec![at("boston", "b1"), at("boston", "b2"), at("bangalore", "i"), at("denver", "d")];
+        addresses.learn(&Welcome { routers, site: "boston".into(), ..Welcome::default() });
+        let round = |addresses: &mut Addresses| [(); 5].map(|()| addresses.next().replace("http://", ""));
+        assert_eq!(round(&mut addresses), ["b1", "b2", "all", "i", "d"]);
+        addresses.prefer(vec!["boston".into(), "denver".into(), "bangalore".into()]);
+        addresses.rewind(Some("http://b1"));
+        assert_eq!(round(&mut addresses), ["b2", "all", "d", "i", "b1"]);
     }
 
     #[test]
     fn remembers_a_bounded_number() {
         let mut addresses = Addresses::new(&["http://a:1".into()]);
         let many: Vec<_> = (0..1_000).map(|port| format!("http://b:{port}")).collect();
-        addresses.learn(&many);
+        addresses.learn(&Welcome { alternates: many, ..Welcome::default() });
         assert_eq!(addresses.all.len(), MOST);
     }
 }

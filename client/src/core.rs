@@ -15,7 +15,7 @@ use hansard_proto::{
 };
 use prost::{Message, bytes::Bytes};
 use tokio::{
-    sync::{Notify, Semaphore, broadcast, mpsc, oneshot},
+    sync::{Notify, Semaphore, broadcast, mpsc, oneshot, watch},
     time::{Instant, sleep_until},
 };
 use tonic::Code;
@@ -83,6 +83,8 @@ pub(crate) struct Core {
     /// Wakes the keeper of deadlines when the client is closed, and when one is due sooner than it knows.
     deadlines: Notify,
     pub(crate) signals: broadcast::Sender<connect_response::Frame>,
+    /// The nonce of the newest pong.
+    pub(crate) pongs: watch::Sender<u64>,
     max_follows: usize,
     follow_buffer: usize,
 }
@@ -96,6 +98,7 @@ impl Core {
             attention: Notify::new(),
             deadlines: Notify::new(),
             signals: broadcast::channel(SIGNALS).0,
+            pongs: watch::Sender::default(),
             max_follows: config.max_follows,
             follow_buffer: config.follow_buffer.max(4),
         })
@@ -379,7 +382,7 @@ impl Core {
             Frame::Unfollowed(ended) => state.follow_ended(&ended.room, ended.status.as_ref()),
             Frame::Reconnect(reconnect) => return Some(Control::Reconnect(reconnect)),
             Frame::Welcome(_) => return Some(Control::Broken("a second welcome")),
-            Frame::Pong(_) => {}
+            Frame::Pong(pong) => self.pongs.send_modify(|nonce| *nonce = pong.nonce),
             signal @ (Frame::Typing(_) | Frame::Presence(_) | Frame::ReadMark(_) | Frame::OwnChange(_)) => {
                 drop(state);
                 // Nobody listening is fine.

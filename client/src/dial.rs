@@ -21,7 +21,7 @@ use tower::{Service, service_fn};
 use crate::{ClientError, Config, Connector, Io, core::Core, outgoing::Outgoing};
 
 /// The session's path.
-const CONNECT: PathAndQuery = PathAndQuery::from_static("/hansard.v1.SessionService/Connect");
+pub(crate) const CONNECT: PathAndQuery = PathAndQuery::from_static("/hansard.v1.SessionService/Connect");
 /// How long a TCP connection may take.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the TLS handshake may take besides. Routers under a rush let it wait for its turn; one whose machine has died never answers.

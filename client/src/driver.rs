@@ -20,7 +20,7 @@ use crate::{
     backoff::Backoff,
     core::{Control, Core},
     dial::{DialError, LastRouter, Session, dial, is_ours},
-    dice,
+    dice, nearest,
     pulse::{Beat, Pulse},
 };
 
@@ -41,6 +41,8 @@ enum End {
     Lost(String),
     /// The server asked the client to come back, elsewhere or later.
     Moved(Reconnect),
+    /// Another site answers much sooner.
+    Outdone,
     /// The token does not do any more.
     Unauthenticated(hansard_proto::rpc::Status),
 }
@@ -94,7 +96,7 @@ impl Driver {
                 () = core.closed() => break,
             };
             let wait = match dialled {
-                Ok(session) => self.serve(session).await,
+                Ok(session) => self.serve(session, &address).await,
                 Err(error) => self.not_connected(error),
             };
             self.core.offline();
@@ -155,15 +157,17 @@ impl Driver {
     }
 
     /// Serves a session to its end, and says how long to wait before the next.
-    async fn serve(&mut self, session: Session) -> ControlFlow<(), Duration> {
-        self.addresses.learn(&session.welcome.alternates);
+    async fn serve(&mut self, session: Session, address: &str) -> ControlFlow<(), Duration> {
+        self.addresses.learn(&session.welcome);
         self.core.welcome(&session.welcome);
         if let Some(connected) = self.connected.take() {
             let _ = connected.send(());
         }
         let begun = Instant::now();
-        let end = read(&self.core, session).await;
+        let end = self.read_while_nearest(session).await;
+        // A site whose sessions end at once must not be tried again and again.
         if begun.elapsed() > LASTING {
+            self.addresses.rewind(matches!(end, End::Lost(_)).then_some(address));
             self.backoff.reset();
             self.rejected_tokens = 0;
         }
@@ -176,7 +180,31 @@ impl Driver {
             }
             End::Unauthenticated(status) => self.unauthenticated(&status),
             End::Moved(reconnect) => self.moved(&reconnect),
+            End::Outdone => ControlFlow::Continue(Duration::ZERO),
         }
+    }
+
+    /// Reads a session to its end, or until a nearer site is found.
+    async fn read_while_nearest(&mut self, mut session: Session) -> End {
+        let (site, routers) = (std::mem::take(&mut session.welcome.site), std::mem::take(&mut session.welcome.routers));
+        // A load test puts its people where it wants them.
+        let stays = routers.is_empty() || session.welcome.for_load_tests;
+        let reading = read(&self.core, session);
+        tokio::pin!(reading);
+        if !stays {
+            let ranking = tokio::select! {
+                biased;
+                end = &mut reading => return end,
+                ranking = Box::pin(nearest::rank(&self.core, &self.config, &site, &routers)) => ranking,
+            };
+            let outdone = ranking.first() != Some(&site);
+            self.addresses.prefer(ranking);
+            if outdone {
+                tracing::debug!(from = site, "the session moves to a nearer site");
+                return End::Outdone;
+            }
+        }
+        reading.await
     }
 
     fn moved(&mut self, reconnect: &Reconnect) -> ControlFlow<(), Duration> {

@@ -12,7 +12,7 @@ use hansard_proto::{
     any, status,
     v1::{
         Ack, Call, ConnectRequest, ConnectResponse, Event, Followed, Gap, GetRoomRequest, GetRoomResponse, Hello, Pong,
-        Reconnect, Refusal, Reply, Room, Send, Unfollowed, Welcome, connect_request,
+        Reconnect, Refusal, Reply, Room, RouterAddress, Send, Unfollowed, Welcome, connect_request,
         connect_response::Frame,
         reply,
         session_service_server::{SessionService, SessionServiceServer},
@@ -43,6 +43,10 @@ pub(crate) struct Faults {
     pub(crate) mute: bool,
     /// Answer so many sessions as a proxy in front would, last first: with a bare code.
     pub(crate) proxy: Vec<Code>,
+    /// Be so far away: answers come this much later.
+    pub(crate) distance: Duration,
+    /// Tell of this router's site, and of all routers.
+    pub(crate) sites: (String, Vec<RouterAddress>),
 }
 
 #[derive(Default)]
@@ -199,6 +203,10 @@ impl Fake {
                     return;
                 }
             };
+            let distance = self.faults.lock().unwrap().distance;
+            if !distance.is_zero() {
+                tokio::time::sleep(distance).await;
+            }
             let mut all = answers;
             for (room, next) in &mut follows {
                 all.extend(self.pump(room, next));
@@ -218,8 +226,9 @@ impl Fake {
                 self.world().hellos.push(hello.clone());
                 let mute = self.faults.lock().unwrap().mute;
                 let ping_interval = mute.then_some(prost_types::Duration { seconds: 0, nanos: 100_000_000 });
-                let mut answers =
-                    vec![Frame::Welcome(Welcome { person: "p".into(), ping_interval, ..Welcome::default() })];
+                let (site, routers) = self.faults.lock().unwrap().sites.clone();
+                let welcome = Welcome { person: "p".into(), ping_interval, site, routers, ..Welcome::default() };
+                let mut answers = vec![Frame::Welcome(welcome)];
                 for cursor in hello.cursors {
                     answers.push(self.followed(&cursor.room, cursor.after_seq, follows));
                 }

@@ -3,6 +3,7 @@
 //! - [`Client::send`] and every mutating call keep one request id until the outcome is known or the deadline passes, so a
 //!   retry never doubles anything. An outcome is committed, refused, or unknown; see [`ClientError`].
 //! - [`Client::follow`] hands out a room's events and gaps in order, each once, across reconnects; a hole is reported.
+//! - Where routers stand at several sites, the session moves to the one that answers soonest.
 //! - Everything is bounded; a slow follower holds up neither other follows nor sends.
 //! - [`wire`] has bare sessions, for load generators that hold very many.
 
@@ -26,6 +27,7 @@ mod follows;
 mod id;
 mod look;
 mod messages;
+mod nearest;
 mod operators;
 mod outgoing;
 mod people;

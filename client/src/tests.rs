@@ -8,7 +8,10 @@ use std::{
     time::Duration,
 };
 
-use hansard_proto::{status, v1::Reconnect};
+use hansard_proto::{
+    status,
+    v1::{Reconnect, RouterAddress},
+};
 use tokio::time::{Instant, timeout};
 use tonic::Code;
 
@@ -321,4 +324,29 @@ async fn closing_fails_what_is_under_way() {
     assert!(matches!(sending.await.unwrap(), Err(ClientError::Unknown { .. })));
     assert!(matches!(next(&mut follow).await, Item::Ended(ClientError::Closed)));
     assert!(matches!(client.send(ROOM, "y").await, Err(ClientError::Closed)));
+}
+
+#[tokio::test]
+async fn a_session_moves_to_the_nearest_site_and_comes_back_to_it() {
+    let ((far, far_url), (near, near_url)) = (Fake::start().await, Fake::start().await);
+    let at = |site: &str, url: &str| RouterAddress { site: site.into(), url: url.into() };
+    let routers = vec![at("far", &far_url), at("near", &near_url)];
+    far.faults.lock().unwrap().distance = Duration::from_millis(200);
+    far.faults.lock().unwrap().sites = ("far".into(), routers.clone());
+    near.faults.lock().unwrap().sites = ("near".into(), routers);
+    let client = Client::connect(Config::new([far_url], "token")).await.unwrap();
+    let is_near = async |sessions| {
+        let deadline = Instant::now() + Duration::from_secs(60);
+        while client.stats().sessions < sessions {
+            assert!(Instant::now() < deadline, "the session stays where it is");
+            tokio::time::sleep(Duration::from_millis(20)).await;
+        }
+        let before = near.events(ROOM).len();
+        client.send(ROOM, "here").await.unwrap();
+        near.events(ROOM).len() > before
+    };
+    assert!(is_near(2).await);
+    near.cut(None);
+    assert!(is_near(4).await);
+    assert_eq!(far.hellos().len(), 2, "it was at the other site in between");
 }

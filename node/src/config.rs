@@ -31,6 +31,9 @@ const KEEP_MOVED: Duration = Duration::from_secs(60);
 /// The slowest rate of snapshots: a mebibyte a second.
 const LEAST_SNAPSHOT_RATE: u64 = 1 << 20;
 
+/// The longest wait for a turn to stop. With the drain itself it fits the 120 s that the manifests and units grant.
+const MOST_DRAIN_WAIT: Duration = Duration::from_secs(90);
+
 /// A node's configuration.
 #[derive(Clone, Debug)]
 pub struct NodeConfig {
@@ -65,6 +68,8 @@ pub struct NodeConfig {
     /// The shortest election timeout; the longest is 1.5 times this. It is the fallback for failures that the failure
     /// detector misses: a follower then waits out the leader's lease (the longest timeout) and its own timeout.
     pub election: Duration,
+    /// How long the node waits for its turn when it is told to stop; zero: it stops at once.
+    pub drain_wait: Duration,
     /// A shard's state becomes durable, and the log before it may go, every so many entries; a follower that is further
     /// behind gets a snapshot.
     pub snapshot_entries: u64,
@@ -143,6 +148,7 @@ impl NodeConfig {
             allow_plaintext: false,
             heartbeat: Duration::from_millis(250),
             election: Duration::from_millis(1_000),
+            drain_wait: Duration::ZERO,
             snapshot_entries: 10_000,
             log_bytes: Tuning::default().log_bytes,
             snapshot_bytes_per_second: Tuning::default().snapshot_bytes_per_second,
@@ -192,6 +198,12 @@ impl NodeConfig {
         }
         if self.election < self.heartbeat * 3 {
             return refuse("the election timeout must be at least three heartbeats".to_owned());
+        }
+        if self.drain_wait > MOST_DRAIN_WAIT {
+            return refuse(format!(
+                "drain-wait-s must be at most {}: a node that waits longer is killed before it has drained",
+                MOST_DRAIN_WAIT.as_secs()
+            ));
         }
         if self.snapshot_entries < 10 {
             return refuse("snapshot-entries must be at least 10: each snapshot is a flush of the state".to_owned());
@@ -248,6 +260,7 @@ mod tests {
         assert!(refusal(|config| config.listen = "0.0.0.0:1".into()).contains("allow-plaintext"));
         assert!(refusal(|config| config.bootstrap_expect = 3).contains("founding node"));
         assert!(refusal(|config| config.shards = 0).contains("shards"));
+        assert!(refusal(|config| config.drain_wait = Duration::from_secs(91)).contains("at most 90"));
         assert!(refusal(|config| config.site.clear()).contains("site"));
         assert!(refusal(|config| config.snapshot_bytes_per_second = 0).contains("never catches up"));
         assert!(refusal(|config| config.memory.block_cache = 0).contains("block-cache-bytes"));

@@ -12,6 +12,7 @@ mod clocks;
 mod config;
 mod counters;
 mod discovery;
+mod drain_turns;
 mod error;
 mod fanout;
 mod incarnations;

@@ -31,6 +31,7 @@ use crate::{
     checkpoints::{Checkpoints, Keys},
     clocks::Clocks,
     config::{NodeConfig, Seams},
+    drain_turns,
     error::RunError,
     fanout::Fanout,
     incarnations::{self, Ledger},
@@ -102,6 +103,12 @@ impl NodeHandle {
     /// The new key cannot be stored.
     pub fn renew_key(&self) -> Result<(), String> {
         self.node.checkpoints.keys.renew(&*self.node.member.seams.entropy).map_err(|error| error.to_string())
+    }
+
+    /// Returns when this node can stop without taking a second voter from a shard, or after
+    /// [`NodeConfig::drain_wait`]. It serves meanwhile. From the first call on others wait for it, so shut it down next.
+    pub async fn await_turn(&self) {
+        drain_turns::wait(&self.node.member, &self.node.drain_tickets).await;
     }
 
     /// Drains and stops: no longer ready, hands its leaderships over, flushes, closes.
@@ -371,6 +378,7 @@ fn assemble(
     };
     Ok(Arc::new(Node {
         member: Arc::new(member),
+        drain_tickets: drain_turns::Tickets::default(),
         incarnations,
         backup_barrier: Arc::default(),
         checkpoints,

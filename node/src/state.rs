@@ -3,13 +3,15 @@
 use std::sync::Arc;
 
 use crate::{
-    backup_barrier::BackupBarrier, checkpoints::Checkpoints, counters::Counters, incarnations::Ledger, links::Routers,
-    member::ClusterMember, placement::Placement, search_workers::SearchWorkers, throttles::Throttles,
+    backup_barrier::BackupBarrier, checkpoints::Checkpoints, counters::Counters, drain_turns::Tickets,
+    incarnations::Ledger, links::Routers, member::ClusterMember, placement::Placement, search_workers::SearchWorkers,
+    throttles::Throttles,
 };
 
 /// A running node. Modules below this one take the parts that they need, never the whole.
 pub(crate) struct Node {
     pub(crate) member: Arc<ClusterMember>,
+    pub(crate) drain_tickets: Tickets,
     pub(crate) incarnations: Ledger,
     pub(crate) backup_barrier: Arc<BackupBarrier>,
     pub(crate) checkpoints: Checkpoints,

@@ -15,6 +15,8 @@ mod accounts;
 mod addresses;
 #[path = "cluster/clocks.rs"]
 mod clocks;
+#[path = "cluster/drain_turns.rs"]
+mod drain_turns;
 #[path = "cluster/feeds.rs"]
 mod feeds;
 #[path = "cluster/founding.rs"]

@@ -30,6 +30,8 @@ use crate::presence::PresenceRelay;
 
 /// The router's parts, as connections and request handlers use them.
 pub(crate) struct Edge {
+    /// The site where this router stands.
+    pub(crate) site: String,
     /// The URL that clients reach this router by over gRPC.
     pub(crate) advertise: String,
     /// The same over WebSocket.

@@ -205,6 +205,7 @@ pub(crate) async fn build(
             clock.clone(),
         ),
         sign_in: Arc::new(SignIn::new(config, identity.clone(), ldap, transport)),
+        site: config.site.clone(),
         advertise,
         advertise_ws,
         directory,

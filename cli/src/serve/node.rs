@@ -114,6 +114,13 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
         why = handle.misplaced() => Err(why),
         never = requests::serve(&handle, &data) => match never {},
     };
+    if stopped.is_ok() {
+        tokio::select! {
+            () = handle.await_turn() => {}
+            _ = stop_signal() => {}
+            _ = handle.misplaced() => {}
+        }
+    }
     tracing::info!(node = %name, signal = stopped.as_ref().ok(), "node drains");
     workers.iter().for_each(JoinHandle::abort);
     handle.shutdown().await;

@@ -33,6 +33,7 @@ settings! {
         cluster_key: Option<PathBuf>, "FILE", "", "The cluster's keys, with which the node seals all texts that it stores, as `hansard key make` makes them; the same file on every node";
         heartbeat_ms: u64, "MS", "250", "Milliseconds between the signs of life of a node; one that is silent for three of them is held to be lost";
         election_ms: u64, "MS", "1000", "The shortest election timeout, in milliseconds, for leaders whose loss nothing else shows";
+        drain_wait_s: u64, "S", "0", "Seconds, at most 90, that a node which is told to stop goes on serving while another voter of its shards stops, is away or catches up; a second signal ends the wait. For sites that are updated independently";
         log_bytes: u64, "BYTES", "536870912", "Bytes of the log that the node keeps for others that are behind; older entries are only in the state";
         snapshot_bytes_per_second: u64, "BYTES", "25165824", "Bytes a second of snapshots, with which other nodes catch up, that the node sends, as many that it takes in, and as many of old log entries that it sends";
         forget_within_s: u64, "S", "3600", "Seconds within which what was erased leaves the disk, older files and the log included; see docs/security.md";
@@ -87,6 +88,7 @@ pub(crate) fn config(settings: &mut NodeSettings) -> Result<NodeConfig> {
         allow_plaintext: settings.allow_plaintext,
         heartbeat: Duration::from_millis(settings.heartbeat_ms),
         election: Duration::from_millis(settings.election_ms),
+        drain_wait: Duration::from_secs(settings.drain_wait_s),
         log_bytes: settings.log_bytes,
         snapshot_bytes_per_second: settings.snapshot_bytes_per_second,
         keys: settings.cluster_key.clone().map(keyring).transpose()?,

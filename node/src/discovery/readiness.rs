@@ -10,7 +10,7 @@ use crate::{member::ClusterMember, shard::name_of};
 /// How often readiness is looked at.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
 /// A replica counts as caught up when it is within this many entries of the end of its log.
-const BEHIND: u64 = 64;
+pub(crate) const BEHIND: u64 = 64;
 /// Keeps readiness up to date: part of the cluster, every hosted replica with a leader and caught up. Runs until it is
 /// aborted.
 pub(crate) async fn run(node: &ClusterMember) {

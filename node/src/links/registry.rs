@@ -8,7 +8,7 @@ use std::{
     },
 };
 
-use hansard_proto::cluster::v1::{Directory, LinkHello, Signal};
+use hansard_proto::cluster::v1::{Directory, LinkHello, LinkedRouter, Signal};
 use tokio::time::Instant;
 
 use super::presence::Presences;
@@ -23,6 +23,8 @@ pub(crate) struct Link {
     pub(crate) id: u64,
     /// The router's name.
     pub(crate) router: String,
+    /// The router's site.
+    pub(crate) site: String,
     /// Where clients reach the router over gRPC; empty if it did not say.
     pub(crate) client_address: String,
     /// The same over WebSocket.
@@ -53,6 +55,7 @@ impl Links {
         let link = Arc::new(Link {
             id,
             router: hello.router.clone(),
+            site: hello.site.clone(),
             client_address: hello.client_address.clone(),
             client_ws_address: hello.client_ws_address.clone(),
             outbox: outbox.clone(),
@@ -117,6 +120,16 @@ impl Links {
             said.into_iter().cloned().collect()
         };
         let (routers, ws_routers) = (said(|link| &link.client_address), said(|link| &link.client_ws_address));
-        Directory { routers, ws_routers, ..Directory::default() }
+        let linked = |link: &Arc<Link>| LinkedRouter {
+            site: link.site.clone(),
+            client_address: link.client_address.clone(),
+            client_ws_address: link.client_ws_address.clone(),
+        };
+        Directory {
+            routers,
+            ws_routers,
+            linked_routers: state.links.values().map(linked).collect(),
+            ..Directory::default()
+        }
     }
 }

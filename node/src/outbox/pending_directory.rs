@@ -58,6 +58,7 @@ impl PendingDirectory {
         if !news.routers.is_empty() {
             waiting.routers = news.routers;
             waiting.ws_routers = news.ws_routers;
+            waiting.linked_routers = news.linked_routers;
         }
     }
 

@@ -17,7 +17,7 @@ use super::{follower_reads, handshake, refusals, reply};
 use crate::{
     checkpoints,
     discovery::{greeting, key_check},
-    incarnations,
+    drain_turns, incarnations,
     meta::levels,
     placement::{membership, replica_reports},
     raft::service,
@@ -250,6 +250,16 @@ impl PeerService for Peer {
         let refusal = refusal.map_err(|()| Status::invalid_argument("this cannot be counted"))?;
         let refusal = refusal.map_or(0, |refusal| refusal.number().into());
         Ok(Response::new(wire::CountSendingResponse { done: true, leader: 0, refusal }))
+    }
+
+    async fn ask_turn(
+        &self,
+        request: Request<wire::AskTurnRequest>,
+    ) -> Result<Response<wire::AskTurnResponse>, Status> {
+        self.admit(&request)?;
+        let request = request.into_inner();
+        self.0.member.binding.admit(&request.cluster)?;
+        Ok(Response::new(drain_turns::answer(&self.0.member, &self.0.drain_tickets, request.ticket)))
     }
 
     async fn note_life(

@@ -62,6 +62,11 @@ pub(crate) fn config(at: usize, dir: &TempDir, listen: &str, seeds: &[String], e
 impl Cluster {
     /// Starts so many nodes, which found a cluster.
     pub(crate) async fn start(count: usize) -> Self {
+        Self::start_with(count, |_| {}).await
+    }
+
+    /// The same, with a change of each node's configuration.
+    pub(crate) async fn start_with(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
         let addresses: Vec<String> = (0..count).map(|_| free_address()).collect();
         let mut cluster = Self { configs: Vec::new(), nodes: Vec::new(), dirs: Vec::new() };
         for (at, address) in addresses.iter().enumerate() {
@@ -70,6 +75,7 @@ impl Cluster {
             cluster.dirs.push(dir);
             cluster.nodes.push(None);
         }
+        cluster.configs.iter_mut().for_each(change);
         for at in 0..count {
             cluster.restart(at).await;
         }

@@ -790,6 +790,49 @@ impl ::prost::Name for CountSendingResponse {
         "/hansard.cluster.v1.CountSendingResponse".into()
     }
 }
+/// See AskTurn.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskTurnRequest {
+    /// The asker's cluster, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// The asker's place in line. A ticket that the answerer draws later is higher.
+    #[prost(uint64, tag = "2")]
+    pub ticket: u64,
+}
+impl ::prost::Name for AskTurnRequest {
+    const NAME: &'static str = "AskTurnRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.AskTurnRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.AskTurnRequest".into()
+    }
+}
+/// See AskTurn.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct AskTurnResponse {
+    /// Who answers.
+    #[prost(uint64, tag = "1")]
+    pub node: u64,
+    /// Its place in line, if it was told to stop as well.
+    #[prost(uint64, optional, tag = "2")]
+    pub ticket: ::core::option::Option<u64>,
+    /// The shards in which it knows a leader and has caught up, 16 bytes each.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub caught_up: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for AskTurnResponse {
+    const NAME: &'static str = "AskTurnResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.AskTurnResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.AskTurnResponse".into()
+    }
+}
 /// See ProposeMeta.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ProposeMetaRequest {
@@ -1726,6 +1769,31 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Asks a fellow voter how it stands. Asked by a node that was told to stop, until it is its turn.
+        pub async fn ask_turn(
+            &mut self,
+            request: impl tonic::IntoRequest<super::AskTurnRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::AskTurnResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/AskTurn",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "AskTurn"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Asks a voter to sign how records stand, as it has computed it from its own rows. Asked by the shards' leaders, which make checkpoints of it.
         pub async fn sign_records(
             &mut self,
@@ -1877,6 +1945,11 @@ pub mod peer_service_server {
             tonic::Response<super::CountSendingResponse>,
             tonic::Status,
         >;
+        /// Asks a fellow voter how it stands. Asked by a node that was told to stop, until it is its turn.
+        async fn ask_turn(
+            &self,
+            request: tonic::Request<super::AskTurnRequest>,
+        ) -> std::result::Result<tonic::Response<super::AskTurnResponse>, tonic::Status>;
         /// Asks a voter to sign how records stand, as it has computed it from its own rows. Asked by the shards' leaders, which make checkpoints of it.
         async fn sign_records(
             &self,
@@ -2552,6 +2625,51 @@ pub mod peer_service_server {
                     };
                     Box::pin(fut)
                 }
+                "/hansard.cluster.v1.PeerService/AskTurn" => {
+                    #[allow(non_camel_case_types)]
+                    struct AskTurnSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::AskTurnRequest>
+                    for AskTurnSvc<T> {
+                        type Response = super::AskTurnResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::AskTurnRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::ask_turn(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = AskTurnSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
                 "/hansard.cluster.v1.PeerService/SignRecords" => {
                     #[allow(non_camel_case_types)]
                     struct SignRecordsSvc<T: PeerService>(pub Arc<T>);
@@ -2748,6 +2866,29 @@ impl ::prost::Name for LinkHello {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.LinkHello".into()
+    }
+}
+/// A router, as its LinkHello says.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LinkedRouter {
+    /// Its site.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// Where clients reach it over gRPC.
+    #[prost(string, tag = "2")]
+    pub client_address: ::prost::alloc::string::String,
+    /// Where clients reach it over WebSocket.
+    #[prost(string, tag = "3")]
+    pub client_ws_address: ::prost::alloc::string::String,
+}
+impl ::prost::Name for LinkedRouter {
+    const NAME: &'static str = "LinkedRouter";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LinkedRouter".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LinkedRouter".into()
     }
 }
 /// Who answers.
@@ -5907,6 +6048,9 @@ pub struct Directory {
     /// The same, for alternates over WebSocket.
     #[prost(string, repeated, tag = "21")]
     pub ws_routers: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// The same routers with their sites, one for each link; said with `routers`.
+    #[prost(message, repeated, tag = "22")]
+    pub linked_routers: ::prost::alloc::vec::Vec<LinkedRouter>,
     /// The notice that is in force, if one was published.
     #[prost(message, optional, tag = "50")]
     pub notice: ::core::option::Option<NoticeHead>,

@@ -499,7 +499,7 @@ impl ::prost::Name for Cursor {
     }
 }
 /// The session stands.
-#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+#[derive(Clone, PartialEq, ::prost::Message)]
 pub struct Welcome {
     /// The person's id.
     #[prost(string, tag = "1")]
@@ -508,7 +508,7 @@ pub struct Welcome {
     #[prost(string, tag = "2")]
     pub session: ::prost::alloc::string::String,
     /// Addresses of other routers, to reconnect to when this one is gone: such as the client itself dials, `http(s)://` over gRPC, and
-    /// `ws(s)://` over WebSocket.
+    /// `ws(s)://` over WebSocket. Those of this router's site come first.
     #[prost(string, repeated, tag = "3")]
     pub alternates: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
     /// How often a client should ping, unless its WebSocket library answers the router's Pings; silence for three times as long means
@@ -521,6 +521,13 @@ pub struct Welcome {
     /// The cluster was founded for load tests: it serves trunks, and is no place for a company's record.
     #[prost(bool, tag = "6")]
     pub for_load_tests: bool,
+    /// The routers by site, this one included and its site's first, for a client that looks for the nearest. Empty where there is one
+    /// site, and without addresses that lead to several.
+    #[prost(message, repeated, tag = "7")]
+    pub routers: ::prost::alloc::vec::Vec<RouterAddress>,
+    /// This router's site; said with `routers`.
+    #[prost(string, tag = "8")]
+    pub site: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Welcome {
     const NAME: &'static str = "Welcome";
@@ -530,6 +537,26 @@ impl ::prost::Name for Welcome {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.Welcome".into()
+    }
+}
+/// Where routers of a site are reached.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RouterAddress {
+    /// The site, such as "boston".
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// As in `alternates`.
+    #[prost(string, tag = "2")]
+    pub url: ::prost::alloc::string::String,
+}
+impl ::prost::Name for RouterAddress {
+    const NAME: &'static str = "RouterAddress";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RouterAddress".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RouterAddress".into()
     }
 }
 /// Says something in a room. Answered by `ack` or `refusal`.

@@ -311,8 +311,8 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
         rate: edge.sessions.rate(principal.person),
         session: session_name(edge, session),
         alternates: match carrier.is_websocket() {
-            true => edge.directory.ws_alternates(&edge.advertise_ws),
-            false => edge.directory.alternates(&edge.advertise),
+            true => edge.directory.ws_alternates(&edge.site, &edge.advertise_ws),
+            false => edge.directory.alternates(&edge.site, &edge.advertise),
         },
         for_load_tests: edge.directory.is_for_load_tests(),
         principal,

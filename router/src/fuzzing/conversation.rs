@@ -103,7 +103,7 @@ impl Conversation {
             principal: principal.into(),
             rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), self.now))),
             session: "session".to_owned(),
-            alternates: vec![],
+            alternates: Default::default(),
             for_load_tests: false,
         }
     }

@@ -27,7 +27,9 @@ export interface LinkEvents {
 
 export class Link {
   private socket: WebSocket | undefined;
+  /** The page's own router, then the others, those of its site first. */
   private addresses: string[];
+  private current = 0;
   private standing = false;
   private ended = true;
   private failures = 0;
@@ -99,7 +101,7 @@ export class Link {
     if (got === 'signed-out') return this.leave();
     if ('fault' in got) return this.leave(got.fault);
 
-    const address = this.addresses[0] as string;
+    const address = this.addresses[this.current] as string;
     const socket = new WebSocket(address, 'hansard.v1.json');
     this.socket = socket;
     this.listenFor(DIAL_MS);
@@ -167,10 +169,11 @@ export class Link {
     this.silence = setTimeout(look, Math.min(this.pingMs * 0.9, most));
   }
 
-  /** Goes on at the next address, or at the same one. */
+  /** Goes on at the same address, or elsewhere: at the next one, or, after a session away from home, at home again. */
   private lost(wait: number, elsewhere = true): void {
+    const goesHome = this.standing && this.current > 0;
     this.drop();
-    if (elsewhere) this.addresses.push(this.addresses.shift() as string);
+    if (elsewhere) this.current = goesHome ? 0 : (this.current + 1) % this.addresses.length;
     if (!this.ended) this.again(wait);
   }
 

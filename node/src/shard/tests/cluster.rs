@@ -418,6 +418,10 @@ impl PeerService for Serves {
         Err(Status::unavailable("tests send nothing to many"))
     }
 
+    async fn ask_turn(&self, _: Request<wire::AskTurnRequest>) -> Result<Response<wire::AskTurnResponse>, Status> {
+        Err(Status::unavailable("tests stop nodes by hand"))
+    }
+
     async fn note_life(&self, _: Request<wire::NoteLifeRequest>) -> Result<Response<wire::NoteLifeResponse>, Status> {
         Err(Status::unavailable("tests restart by hand"))
     }

@@ -3,6 +3,7 @@
 
 mod reports;
 mod revoked;
+mod routers;
 mod state;
 #[cfg(test)]
 mod tests;
@@ -14,6 +15,7 @@ use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
 
+pub use routers::Alternates;
 pub use state::{Changes, NoticeStanding, Route, State, Target};
 
 use crate::conn_id::ConnId;
@@ -106,14 +108,14 @@ impl Directory {
         self.read().nodes().iter().map(|node| node.address.clone()).collect()
     }
 
-    /// The gRPC addresses of all routers except `own`.
-    pub fn alternates(&self, own: &str) -> Vec<String> {
-        self.read().routers().iter().filter(|router| *router != own).cloned().collect()
+    /// What the router at this site and gRPC address tells its clients of the routers.
+    pub fn alternates(&self, site: &str, own: &str) -> Alternates {
+        self.read().routers.alternates(site, own)
     }
 
-    /// The WebSocket addresses of all routers except `own`.
-    pub fn ws_alternates(&self, own: &str) -> Vec<String> {
-        self.read().ws_routers().iter().filter(|router| *router != own).cloned().collect()
+    /// The same for WebSocket.
+    pub fn ws_alternates(&self, site: &str, own: &str) -> Alternates {
+        self.read().ws_routers.alternates(site, own)
     }
 
     /// Whether people may be admitted.

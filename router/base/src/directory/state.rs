@@ -10,6 +10,7 @@ use hansard_runtime::{Clock, Moment};
 
 use super::reports::NodeReports;
 use super::revoked::Revoked;
+use super::routers::RouterList;
 use crate::conn_id::ConnId;
 use crate::limits::{DIRECTORY_DEAD, DIRECTORY_DOUBT, DIRECTORY_STALE};
 use crate::principal::Principal;
@@ -106,8 +107,8 @@ pub struct State {
     words: NodeReports,
     /// Since when meta's quorum has confirmed an earlier revision, while no linked node knows the current one.
     doubted: Option<Moment>,
-    routers: Vec<String>,
-    ws_routers: Vec<String>,
+    pub(super) routers: RouterList,
+    pub(super) ws_routers: RouterList,
     /// The notice that is in force, if one was published.
     notice: Option<edge::NoticeHead>,
     /// The notice version that each person has accepted since they were looked up.
@@ -164,7 +165,9 @@ impl State {
             (self.notice, changes.notice) = (Some(notice), true);
         }
         if !message.routers.is_empty() {
-            (self.routers, self.ws_routers) = (message.routers, message.ws_routers);
+            let linked = &message.linked_routers;
+            self.routers = RouterList::new(message.routers, linked, |router| &router.client_address);
+            self.ws_routers = RouterList::new(message.ws_routers, linked, |router| &router.client_ws_address);
         }
         self.for_load_tests |= message.for_load_tests;
         self.revision = self.revision.max(message.revision);
@@ -232,16 +235,6 @@ impl State {
     /// The nodes of the placement.
     pub fn nodes(&self) -> &[edge::NodeInfo] {
         self.placement.as_ref().map_or(&[], |placement| &placement.nodes)
-    }
-
-    /// Where the routers that are linked to the cluster serve gRPC.
-    pub fn routers(&self) -> &[String] {
-        &self.routers
-    }
-
-    /// Where they serve WebSocket.
-    pub(crate) fn ws_routers(&self) -> &[String] {
-        &self.ws_routers
     }
 
     /// The time since revocations were last confirmed as current, including time the machine was suspended; `None` if

@@ -10,6 +10,7 @@ use hansard_proto::rpc::Status;
 use hansard_proto::status::code_of;
 use hansard_proto::v1::connect_response::Frame;
 use hansard_proto::v1::{Call, Reconnect};
+use hansard_router_base::directory::Alternates;
 use hansard_router_base::pace::Pace;
 use hansard_router_base::principal::Principal;
 use hansard_router_base::requests::proposal::{Committed, Proposal};
@@ -120,7 +121,7 @@ pub struct Admission {
     /// The session's id, for logs and support.
     pub session: String,
     /// Other routers.
-    pub alternates: Vec<String>,
+    pub alternates: Alternates,
     /// Whether the cluster was founded for load tests.
     pub for_load_tests: bool,
 }

@@ -182,7 +182,9 @@ impl Session {
         let welcome = Welcome {
             person: principal.person.to_string(),
             session,
-            alternates,
+            alternates: alternates.urls,
+            routers: alternates.by_site,
+            site: alternates.site,
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
             for_load_tests,

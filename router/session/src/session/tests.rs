@@ -50,7 +50,10 @@ pub(super) fn admission(now: Instant) -> Admission {
         principal: principal.into(),
         rate: Arc::new(Mutex::new(Pace::new(&Rates::default(), &MessageRates::default(), now))),
         session: "s".into(),
-        alternates: vec!["http://other".into()],
+        alternates: hansard_router_base::directory::Alternates {
+            urls: vec!["http://other".into()],
+            ..Default::default()
+        },
         for_load_tests: false,
     }
 }

@@ -1,0 +1,137 @@
+//! Finds the site that answers soonest, beside a session that stands.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use futures_util::{future::join_all, stream};
+use hansard_proto::{
+    hot::BytesCodec,
+    v1::{ConnectRequest, ConnectResponse, Hello, Ping, RouterAddress, connect_request, connect_response},
+};
+use prost::{Message, bytes::Bytes};
+use tokio::{
+    sync::mpsc,
+    time::{Instant, sleep, timeout},
+};
+use tonic::{IntoStreamingRequest, client::Grpc};
+
+use crate::{
+    Config,
+    addresses::normal,
+    core::Core,
+    dial::{CONNECT, connect},
+    dice,
+};
+
+/// The least gain for which a session moves. A router that answers within it is near, and no other is tried.
+const GAIN: Duration = Duration::from_millis(20);
+/// How many pings time a router. The quickest counts, since queues only ever add.
+const PINGS: usize = 4;
+/// Between two pings of the standing session: a burst of events passes meanwhile, and a short program has ended.
+const PING_PAUSE: Duration = Duration::from_millis(500);
+/// How long connection, hello and pings may take at another site, or one ping at the own.
+const PATIENCE: Duration = Duration::from_secs(10);
+/// The most sites that are tried.
+const SITES: usize = 16;
+/// While a site does not answer, all are timed again after about this long, and twice as long each time.
+const AGAIN: Duration = Duration::from_secs(15);
+/// The longest such wait.
+const AGAIN_MOST: Duration = Duration::from_secs(600);
+
+/// Returns the sites that answered, the one to be at first. That is `own`, the standing session's, unless another is
+/// much quicker; and while a site that might be does not answer, this goes on trying.
+pub(crate) async fn rank(core: &Core, config: &Config, own: &str, routers: &[RouterAddress]) -> Vec<String> {
+    let mut again = AGAIN;
+    loop {
+        let own_time = time_session(core).await;
+        if own_time < GAIN {
+            return vec![own.to_owned()];
+        }
+        let others = one_of_each_site(routers, own);
+        let timed = join_all(others.iter().map(|other| timeout(PATIENCE, time_router(config, &other.url)))).await;
+        let answered =
+            timed.into_iter().zip(&others).filter_map(|(time, other)| Some((time.ok()??, other.site.clone())));
+        let mut times: Vec<_> = answered.collect();
+        times.sort();
+        let moves = times.first().is_some_and(|(best, _)| is_worth_a_move(own_time, *best));
+        if moves || times.len() == others.len() {
+            times.insert(usize::from(moves), (own_time, own.to_owned()));
+            return times.into_iter().map(|(_, site)| site).collect();
+        }
+        sleep(again.mul_f64(0.5 + dice::random::<f64>())).await;
+        again = (again * 2).min(AGAIN_MOST);
+    }
+}
+
+/// The margin keeps a client between two sites from going to and fro.
+fn is_worth_a_move(own: Duration, other: Duration) -> bool {
+    other + GAIN.max(own / 4) <= own
+}
+
+/// A random address of each other site, so that many clients spread over its routers.
+fn one_of_each_site(routers: &[RouterAddress], own: &str) -> Vec<RouterAddress> {
+    let mut sites = BTreeMap::<&str, Vec<String>>::new();
+    for router in routers.iter().filter(|router| router.site != own) {
+        if let Some(url) = normal(&router.url) {
+            sites.entry(&router.site).or_default().push(url);
+        }
+    }
+    let one = |(site, urls): (&str, Vec<String>)| RouterAddress {
+        site: site.to_owned(),
+        url: urls[dice::index(urls.len())].clone(),
+    };
+    sites.into_iter().take(SITES).map(one).collect()
+}
+
+/// The round trip of the standing session.
+async fn time_session(core: &Core) -> Duration {
+    let (mut pongs, mut least) = (core.pongs.subscribe(), PATIENCE);
+    for _ in 0..PINGS {
+        let (nonce, sent) = (dice::random(), Instant::now());
+        core.send_soft(connect_request::Frame::Ping(Ping { nonce }));
+        // Without a pong the time that was waited counts.
+        let _ = timeout(PATIENCE, pongs.wait_for(|answered| *answered == nonce)).await;
+        least = least.min(sent.elapsed());
+        if least < GAIN {
+            break;
+        }
+        sleep(PING_PAUSE).await;
+    }
+    least
+}
+
+/// The round trip to a router that admits this person. The hello itself is no measure: it may wait for the cluster.
+async fn time_router(config: &Config, address: &str) -> Option<Duration> {
+    let encode = |frame| Bytes::from(ConnectRequest { frame: Some(frame) }.encode_to_vec());
+    let hello = Hello { token: config.token.get().await.ok()?, cursors: Vec::new(), agent: config.agent.clone() };
+    let (out, mut queued) = mpsc::channel(1);
+    out.send(encode(connect_request::Frame::Hello(hello))).await.ok()?;
+    let mut client = Grpc::new(connect(config, address).await.ok()?);
+    client.ready().await.ok()?;
+    let outgoing = stream::poll_fn(move |cx| queued.poll_recv(cx)).into_streaming_request();
+    let mut frames = client.streaming(outgoing, CONNECT, BytesCodec).await.ok()?.into_inner();
+    let (mut times, mut sent) = (Vec::new(), Instant::now());
+    while times.len() < PINGS {
+        let frame: Bytes = frames.message().await.ok()??;
+        match ConnectResponse::decode(frame).ok()?.frame {
+            Some(connect_response::Frame::Welcome(_)) => {}
+            Some(connect_response::Frame::Pong(_)) => times.push(sent.elapsed()),
+            Some(connect_response::Frame::Refusal(_) | connect_response::Frame::Reconnect(_)) => return None,
+            _ => continue,
+        }
+        sent = Instant::now();
+        out.send(encode(connect_request::Frame::Ping(Ping { nonce: dice::random() }))).await.ok()?;
+    }
+    times.into_iter().min()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_session_moves_for_a_gain_that_is_no_noise() {
+        let moves = |own, other| is_worth_a_move(Duration::from_millis(own), Duration::from_millis(other));
+        assert!(moves(40, 1) && moves(240, 40));
+        assert!(!moves(25, 10) && !moves(240, 220) && !moves(40, 240));
+    }
+}

@@ -1,0 +1,98 @@
+//! Where clients reach the cluster's routers, and at which sites these stand.
+
+use hansard_proto::cluster::v1 as edge;
+use hansard_proto::v1::RouterAddress;
+
+/// What a client is told of the routers.
+#[derive(Debug, Clone, Default, PartialEq)]
+pub struct Alternates {
+    /// The addresses of other routers, those of the own site first.
+    pub urls: Vec<String>,
+    /// The addresses that lead to one site, the own site's first; none unless there are several sites.
+    pub by_site: Vec<RouterAddress>,
+    /// The site of the router that tells; empty without `by_site`.
+    pub site: String,
+}
+
+/// The routers' addresses for one carrier.
+#[derive(Debug, Default)]
+pub(super) struct RouterList {
+    urls: Vec<String>,
+    /// Each with whether several routers share it, as behind a load balancer.
+    by_site: Vec<(RouterAddress, bool)>,
+}
+
+impl RouterList {
+    /// `routers` is empty from a node of an earlier release; `url_of` picks the carrier's address.
+    pub(super) fn new(
+        urls: Vec<String>,
+        routers: &[edge::LinkedRouter],
+        url_of: fn(&edge::LinkedRouter) -> &String,
+    ) -> Self {
+        let with_site = |url: &String| {
+            let mut sites = routers.iter().filter(|router| url_of(router) == url).map(|router| &router.site);
+            let (site, shared) = (sites.next()?, sites.clone().next().is_some());
+            // A balancer over several sites may lead to any of them.
+            sites.all(|other| other == site).then(|| (RouterAddress { site: site.clone(), url: url.clone() }, shared))
+        };
+        let mut by_site: Vec<_> = urls.iter().filter_map(with_site).collect();
+        if by_site.windows(2).all(|pair| pair[0].0.site == pair[1].0.site) {
+            by_site.clear();
+        }
+        Self { urls, by_site }
+    }
+
+    /// What the router at this site and address tells its clients. Where there are several sites, its own address is
+    /// among the alternates if other routers share it: else a client would leave the site when one router stops.
+    pub(super) fn alternates(&self, site: &str, own: &str) -> Alternates {
+        let find = |url: &str| self.by_site.iter().find(|(router, _)| router.url == url);
+        let is_other = |url: &&String| *url != own || find(own).is_some_and(|(_, shared)| *shared);
+        let mut urls: Vec<String> = self.urls.iter().filter(is_other).cloned().collect();
+        if self.by_site.is_empty() {
+            return Alternates { urls, ..Alternates::default() };
+        }
+        let mut by_site: Vec<_> = self.by_site.iter().map(|(router, _)| router.clone()).collect();
+        by_site.sort_by_key(|router| router.site != site);
+        let here = &by_site[..by_site.partition_point(|router| router.site == site)];
+        urls.sort_by_key(|url| here.iter().all(|router| router.url != *url));
+        Alternates { urls, by_site, site: site.to_owned() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    fn list(routers: &[(&str, &str)]) -> RouterList {
+        let urls: BTreeSet<String> = routers.iter().map(|(_, url)| (*url).to_owned()).collect();
+        let linked = |(site, url): &(&str, &str)| edge::LinkedRouter {
+            site: (*site).to_owned(),
+            client_address: (*url).to_owned(),
+            ..Default::default()
+        };
+        let routers: Vec<_> = routers.iter().map(linked).collect();
+        RouterList::new(urls.into_iter().collect(), &routers, |router| &router.client_address)
+    }
+
+    #[test]
+    fn the_own_site_comes_first() {
+        let routers = list(&[("denver", "a"), ("boston", "b"), ("boston", "c"), ("denver", "a")]);
+        let told = routers.alternates("boston", "b");
+        let by_site: Vec<_> = told.by_site.iter().map(|router| format!("{} {}", router.site, router.url)).collect();
+        assert_eq!(by_site, ["boston b", "boston c", "denver a"]);
+        assert_eq!((told.urls, told.site.as_str()), (vec!["c".to_owned(), "a".to_owned()], "boston"));
+        assert_eq!(routers.alternates("denver", "a").urls, ["a", "b", "c"], "its neighbour has the same address");
+    }
+
+    #[test]
+    fn sites_are_told_only_where_a_client_can_choose_between_them() {
+        let plain =
+            |urls: &[&str]| Alternates { urls: urls.iter().map(|url| (*url).into()).collect(), ..Default::default() };
+        assert_eq!(list(&[("main", "a"), ("main", "a"), ("main", "b")]).alternates("main", "a"), plain(&["b"]));
+        assert_eq!(list(&[("x", "a"), ("y", "a"), ("z", "a")]).alternates("x", "a"), plain(&[]));
+        let of_earlier_node = RouterList::new(vec!["a".into(), "b".into()], &[], |router| &router.client_address);
+        assert_eq!(of_earlier_node.alternates("x", "a"), plain(&["b"]));
+    }
+}
