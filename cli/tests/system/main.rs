@@ -47,6 +47,7 @@ mod people;
 mod policy;
 mod production;
 mod program_of_60b0943;
+mod public_name;
 mod purpose;
 mod record;
 mod releases;

@@ -21,38 +21,64 @@ fn data(flags: u8) -> Vec<u8> {
     [digest(&SHA256, b"localhost").as_ref(), &[flags, 0, 0, 0, 0]].concat()
 }
 
+fn encoded(bytes: impl AsRef<[u8]>) -> String {
+    BASE64URL_NOPAD.encode(bytes.as_ref())
+}
+
+fn client_data(kind: &str, site: &str, asked: &Value) -> String {
+    json!({"type": kind, "challenge": asked["challenge"], "origin": site}).to_string()
+}
+
+/// A device with one passkey for `localhost`.
+pub struct Authenticator {
+    id: String,
+    key: EcdsaKeyPair,
+}
+
+impl Authenticator {
+    pub fn new() -> Self {
+        Self { id: request_id(), key: EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).unwrap() }
+    }
+
+    /// What a page at `site` sends when the passkey is made.
+    pub fn make(&self, site: &str, asked: &Value) -> Value {
+        json!({"id": encoded(&self.id), "response": {
+            "clientDataJSON": encoded(client_data("webauthn.create", site, asked)),
+            "authenticatorData": encoded([&data(MADE)[..], &[0; 16], &[0, 32], self.id.as_bytes(), b"key"].concat()),
+            "publicKey": encoded(self.key.public_key().as_der().unwrap().as_ref()),
+            "publicKeyAlgorithm": ES256,
+        }})
+    }
+
+    /// What it sends when the passkey is used.
+    pub fn answer(&self, site: &str, asked: &Value) -> Value {
+        let said = client_data("webauthn.get", site, asked);
+        let signed = [&data(USED)[..], digest(&SHA256, said.as_bytes()).as_ref()].concat();
+        json!({"id": encoded(&self.id), "response": {
+            "clientDataJSON": encoded(said),
+            "authenticatorData": encoded(data(USED)),
+            "signature": encoded(self.key.sign(&SystemRandom::new(), &signed).unwrap()),
+        }})
+    }
+}
+
 // Promise sign-in-is-safe.
 #[test]
 fn an_answer_of_a_passkey_is_good_once_and_its_device_is_told_that_it_has_one() {
-    let (name, id) = (format!("zoe-{}", request_id()), request_id());
+    let (name, device) = (format!("zoe-{}", request_id()), Authenticator::new());
     let extra = ExtraRouter::start(shared(), &["--passwords", "true", "--demo-people", &name]);
     let site = extra.router.url.replace("127.0.0.1", "localhost");
-    let key = EcdsaKeyPair::generate(&ECDSA_P256_SHA256_ASN1_SIGNING).unwrap();
-    let encoded = |bytes: &[u8]| BASE64URL_NOPAD.encode(bytes);
-    let client_data =
-        |kind: &str, asked: &Value| json!({"type": kind, "challenge": asked["challenge"], "origin": site}).to_string();
 
     let owner = Browser::new();
     assert_eq!(owner.post(&site, "/v1/sign-in/demo", &json!({"name": name}).to_string()).code, 204);
     let begin_adding = || owner.post(&site, "/v1/account/passkey/begin", "{}").json();
-    let made = json!({"id": encoded(id.as_bytes()), "response": {
-        "clientDataJSON": encoded(client_data("webauthn.create", &begin_adding()).as_bytes()),
-        "authenticatorData": encoded(&[&data(MADE)[..], &[0; 16], &[0, 32], id.as_bytes(), b"key"].concat()),
-        "publicKey": encoded(key.public_key().as_der().unwrap().as_ref()),
-        "publicKeyAlgorithm": ES256,
-    }});
+    let made = device.make(&site, &begin_adding());
     let added = owner.post(&site, "/v1/account/passkey/finish", &made.to_string());
     assert_eq!(added.code, 204, "{added:?}");
     assert_eq!(begin_adding()["excludeCredentials"][0]["id"], made["id"]);
 
     let asked = Browser::new().post(&site, "/v1/sign-in/passkey/begin", "{}");
-    let said = client_data("webauthn.get", &asked.json());
-    let signed = [&data(USED)[..], digest(&SHA256, said.as_bytes()).as_ref()].concat();
-    let answer = json!({"id": made["id"], "response": {
-        "clientDataJSON": encoded(said.as_bytes()),
-        "authenticatorData": encoded(&data(USED)),
-        "signature": encoded(key.sign(&SystemRandom::new(), &signed).unwrap().as_ref()),
-    }});
+    let answer = device.answer(&site, &asked.json());
     let cookie = format!("cookie: {}", asked.header("set-cookie")[0].split(';').next().unwrap());
     let (origin, place) = (format!("origin: {site}"), format!("{site}/v1/sign-in/passkey/finish"));
     let finish = || Browser::new().ask(&["-H", &origin, "-H", &cookie, "-d", &answer.to_string(), &place]);

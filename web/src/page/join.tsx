@@ -9,7 +9,7 @@ import { go } from './route.ts';
 import { beginSignedIn } from './session.ts';
 import { Card } from './sign-in.tsx';
 import { Loading } from './ui/states.tsx';
-import { readWays } from './ways.ts';
+import { readWaysAtPublicName } from './ways.ts';
 import { t } from './words.ts';
 
 const SHORTEST = 10;
@@ -35,12 +35,10 @@ export function Join(): VNode {
       },
       () => setFault(t('no-network')),
     );
-    if (hasPasskeys) {
-      readWays().then(
-        ({ passkey = false }) => setMayPasskey(passkey),
-        () => undefined,
-      );
-    }
+    readWaysAtPublicName().then(
+      ({ passkey = false }) => setMayPasskey(hasPasskeys && passkey),
+      () => undefined,
+    );
   }, [secret]);
 
   const submit = async (event: SubmitEvent): Promise<void> => {

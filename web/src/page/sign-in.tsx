@@ -7,7 +7,7 @@ import { messageOf, textOf } from './room/open-room.ts';
 import { beginSignedIn, signInFault } from './session.ts';
 import { Logo } from './ui/logo.tsx';
 import { Loading } from './ui/states.tsx';
-import { post, readWays, type Ways } from './ways.ts';
+import { post, readWaysAtPublicName, type Ways } from './ways.ts';
 import { t } from './words.ts';
 
 /** Signs somebody in and begins the session; else says why not. */
@@ -38,7 +38,7 @@ export function SignIn(): VNode {
   const [asked, ask] = useState(0);
   const [fault, setFault] = useState('');
   useEffect(() => {
-    readWays().then(setWays, () => setWays('unreachable'));
+    readWaysAtPublicName().then(setWays, () => setWays('unreachable'));
   }, [asked]);
   if (!ways) return <Loading />;
   if (ways === 'unreachable') {

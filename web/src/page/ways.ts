@@ -9,11 +9,22 @@ export interface Ways {
   password?: boolean;
   passkey?: boolean;
   ldap?: boolean;
+  /** The routers' public name, if they have one: cookies and passkeys work there alone. */
+  origin?: string | null;
 }
 
 export async function readWays(): Promise<Ways> {
   const answer = await fetch('/v1/sign-in');
   return answer.ok ? ((await answer.json()) as Ways) : {};
+}
+
+/** The same for who is about to sign in. At another name than the public one, such as an office's, the browser goes there. */
+export async function readWaysAtPublicName(): Promise<Ways> {
+  const ways = await readWays();
+  if (ways.origin && new URL(ways.origin).origin !== location.origin) {
+    location.replace(ways.origin + location.pathname + location.search + location.hash);
+  }
+  return ways;
 }
 
 /** A call without a session, for who is not let into one yet. */

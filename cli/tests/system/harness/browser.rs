@@ -1,14 +1,21 @@
 //! A browser, as far as signing in goes: curl, with a jar of cookies.
 
-use std::process::{Command, Stdio};
+use std::{
+    process::{Command, Stdio},
+    sync::Mutex,
+};
 
 use serde_json::Value;
+
+use super::Router;
 
 /// One browser.
 pub struct Browser {
     jar: tempfile::NamedTempFile,
     /// Believes every certificate: what that is about has tests of its own.
     credulous: bool,
+    /// Where a name leads, as curl's `--connect-to` takes it.
+    route: Mutex<Option<String>>,
 }
 
 /// What came back.
@@ -43,12 +50,18 @@ impl Page {
 impl Browser {
     /// One that nobody has used.
     pub fn new() -> Browser {
-        Browser { jar: tempfile::NamedTempFile::new().unwrap(), credulous: false }
+        Browser { jar: tempfile::NamedTempFile::new().unwrap(), credulous: false, route: Mutex::default() }
     }
 
     /// One that believes every certificate.
     pub fn credulous() -> Browser {
         Browser { credulous: true, ..Browser::new() }
+    }
+
+    /// From now on the name of `site` leads to this router, as by another answer of DNS.
+    pub fn resolve(&self, site: &str, router: &Router) -> &Browser {
+        *self.route.lock().unwrap() = Some(format!("{site}:{}", router.url).replace("http://", ""));
+        self
     }
 
     /// Goes to a place, and wherever that leads.
@@ -77,6 +90,9 @@ impl Browser {
         let mut curl = Command::new("curl");
         curl.args(["-sS", "--max-time", "60", "-D", "-", "-w", "\n%{http_code} %{url_effective}", "-b"]);
         curl.arg(self.jar.path()).arg("-c").arg(self.jar.path());
+        if let Some(route) = &*self.route.lock().unwrap() {
+            curl.args(["--connect-to", route]);
+        }
         if self.credulous {
             curl.arg("--insecure");
         }

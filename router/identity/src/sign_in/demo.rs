@@ -30,6 +30,8 @@ pub(super) async fn options(State(sign_in): State<Arc<SignIn>>, request: Request
         // Browsers do not support passkeys for IP addresses.
         "passkey": config.has_passwords() && site.has_name(),
         "ldap": sign_in.ldap.is_some(),
+        // Only the page knows for sure where the browser is: a proxy may have changed `Host`.
+        "origin": config.public_url.as_ref().map(|_| site.origin()),
     });
     Ok(response::json(StatusCode::OK, offered.to_string()))
 }
