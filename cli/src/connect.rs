@@ -11,6 +11,7 @@ use hansard_runtime::text;
 
 use crate::exit::Failure;
 use crate::output::Output;
+use crate::output::waiting::waiting_for;
 
 /// How long a command retries a router that refuses connections: a restarted one is back by then.
 const ABSENT: Duration = Duration::from_secs(1);
@@ -91,7 +92,9 @@ impl ConnectArgs {
         let mut config = self.config()?;
         config.connect_deadline = Duration::from_secs(30);
         config.absent_deadline = Some(ABSENT);
-        Ok(Client::connect(config).await?)
+        let what =
+            format!("a session at {}: no router answers, or none reaches its cluster", config.routers.join(", "));
+        Ok(waiting_for(&what, Client::connect(config)).await?)
     }
 }
 

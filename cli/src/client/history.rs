@@ -13,6 +13,7 @@ use super::tail::Printer;
 use crate::lookup::people::NameCache;
 use crate::lookup::rooms::room_id;
 use crate::output::print::{self, shell_word};
+use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
 /// The most that a page may hold.
@@ -93,10 +94,13 @@ impl Reader<'_> {
     /// A page of at most so many events.
     async fn page(&mut self, most: usize, after: u64, before: u64) -> anyhow::Result<ListHistoryResponse> {
         let size = most.min(PAGE) as i32;
-        let mut page = match self.args.max_staleness {
-            Some(age) => self.client.history_within(age, &self.room, after, before, size).await?,
-            None => self.client.history(&self.room, after, before, size).await?,
+        let reading = async {
+            match self.args.max_staleness {
+                Some(age) => self.client.history_within(age, &self.room, after, before, size).await,
+                None => self.client.history(&self.room, after, before, size).await,
+            }
         };
+        let mut page = waiting_for("the room's shard to give a page of its history", reading).await?;
         self.reactions.extend(page.reactions.drain(..).map(|of| (of.seq, of.counts)));
         self.replies.extend(page.threads.drain(..).map(|thread| (thread.seq, thread.replies)));
         let age = page

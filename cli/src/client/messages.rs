@@ -14,6 +14,7 @@ use crate::connect::ConnectArgs;
 use crate::exit::Failure;
 use crate::lookup::rooms::{room_id, rooms, titles};
 use crate::output::print::{self, ReaderGone};
+use crate::output::waiting::waiting_for;
 use crate::output::{Output, render};
 
 /// Says something, or each line of standard input, one after the other so that their order is kept.
@@ -48,7 +49,8 @@ pub(crate) async fn send(args: &SendArgs) -> anyhow::Result<()> {
 
 /// Says something, and prints where it stands.
 pub(super) async fn say(client: &Client, options: &ConnectArgs, room: &str, draft: &Draft) -> anyhow::Result<()> {
-    let receipt = client.send_draft(room, draft).await?;
+    let what = "the room's shard to commit the message; it is repeated meanwhile, and will be said at most once";
+    let receipt = waiting_for(what, client.send_draft(room, draft)).await?;
     show_commit(options, &Commit { room: receipt.room, seq: receipt.seq, time: receipt.time })
 }
 

@@ -12,6 +12,7 @@ use hansard_client::{
 use super::people::{NameCache, is_id, normalized};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
+use crate::output::waiting::waiting_for;
 
 /// How many rooms a page asks for.
 const PAGE: i32 = 1_000;
@@ -51,7 +52,8 @@ async fn find(client: &Client, room: &str, filter: RoomFilter) -> Result<String>
     if is_id(room) {
         return Ok(room.to_owned());
     }
-    let titles = titles(client, &rooms(client, filter).await?).await;
+    let what = "all shards to list their rooms; a room that is given by its id needs only its own";
+    let titles = titles(client, &waiting_for(what, rooms(client, filter)).await?).await;
     let (whose, list) = match filter {
         RoomFilter::Public => ("public room", "hansard room list --public"),
         _ => ("room of yours", "hansard room list"),

@@ -4,6 +4,7 @@ pub(crate) mod csv;
 pub(crate) mod print;
 pub(crate) mod progress;
 pub(crate) mod render;
+pub(crate) mod waiting;
 
 use clap::ValueEnum;
 
