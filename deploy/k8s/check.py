@@ -156,6 +156,29 @@ def check_nodes_named(documents):
             yield f"ConfigMap {name}: {lost} are neither pods of these StatefulSets nor Services"
 
 
+def check_office(documents):
+    """Where there are other offices: they reach each node, its own office goes there directly, and drains take turns."""
+    addresses = {address.split(".")[0]: address for address in nodes(documents)}
+    if all(".hansard-node:" in address for address in addresses.values()):
+        return
+    configs = [config["data"] for config in named(documents, "ConfigMap").values()]
+    led = {service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name") for service in named(documents, "Service").values()}
+    for pod, address in addresses.items():
+        if pod not in led:
+            yield f"{pod}: no Service leads other offices to it"
+        for config in configs:
+            is_server = "HANSARD_SEEDS" in config or "HANSARD_AUDIENCE" in config
+            if is_server and f"{address}={pod}.hansard-node:7400" not in config.get("HANSARD_REACH", "").split(","):
+                yield f"{pod}: HANSARD_REACH of nodes and routers needs a line that leads to it"
+    waits = next(int(config.get("HANSARD_DRAIN_WAIT_S", 0)) for config in configs if "HANSARD_SEEDS" in config)
+    for owner, spec in pods(documents):
+        name = owner["metadata"]["name"]
+        if owner["kind"] == "StatefulSet" and not 0 < waits <= spec["terminationGracePeriodSeconds"] - 30:
+            yield f"{name}: HANSARD_DRAIN_WAIT_S must be set, and leave 30 s of the grace period for the drain"
+        if not any(variable["name"] == "HANSARD_SITE" for variable in spec["containers"][0]["env"]):
+            yield f"{name}: without HANSARD_SITE it can't use a certificate of its office"
+
+
 def selects(selector, labels):
     """Whether a selector of Kubernetes takes something with these labels."""
     expressions = selector.get("matchExpressions", [])
@@ -314,6 +337,7 @@ def check(documents):
         yield from check_pod(owner, spec, configs, accounts)
     yield from check_founding(documents)
     yield from check_nodes_named(documents)
+    yield from check_office(documents)
     yield from check_restore(documents)
     rolling = [s for s in named(documents, "StatefulSet").values() if s["spec"]["updateStrategy"]["type"] != "OnDelete"]
     if len(named(documents, "StatefulSet")) > 1 and rolling:

@@ -36,6 +36,12 @@ resources: [$(realpath --relative-to="$scratch/workers" "$here/overlays/three-zo
 components: [$(realpath --relative-to="$scratch/workers" "$here/components/backup"), $(realpath --relative-to="$scratch/workers" "$here/components/antivirus")]
 YAML
     echo "workers $scratch/workers"
+    # An office is a copy of its overlay, with components listed in it.
+    mkdir -p "$scratch/copy"
+    cp -r "$here/base" "$here/components" "$here/overlays" "$scratch/copy"
+    echo 'components: [../../components/backup, ../../components/antivirus, ../../components/search, ../../components/digest]' \
+        >>"$scratch/copy/overlays/office/kustomization.yaml"
+    echo "office-workers $scratch/copy/overlays/office"
 }
 
 check_schemas() { # files
@@ -136,6 +142,10 @@ refuses restore-on 's/value: hansard-node-0/value: hansard-node-3/'
 refuses restore-on 's/except: .169.254.169.254/except: [169.254.169.253/'
 refuses recover-off 's/name: hansard-left/name: left/'
 refuses workers 's/hansard-node-ready:7400/hansard-node-0.hansard-node:7400/'
+refuses overlay-office 's/HANSARD_DRAIN_WAIT_S: .*/HANSARD_DRAIN_WAIT_S: "0"/'
+refuses overlay-office 's/=hansard-node-boston-1/=hansard-node-boston-0/'
+refuses overlay-office 's/pod-name: hansard-node-boston-1/pod-name: hansard-node-boston-2/'
+refuses office-workers '/name: HANSARD_SITE/,+1d'
 refuses component-gateway 's/port: 8080$/port: 8443/'
 refuses component-sign-in 's,HANSARD_AUDIENCE: .*,HANSARD_JWKS: /etc/hansard/jwks/jwks.json,'
 refuses overlay-dev 's,HANSARD_AUDIENCE: .*,HANSARD_LDAP_URLS: ldaps://a,'

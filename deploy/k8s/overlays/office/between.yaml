@@ -1,4 +1,4 @@
-# The address at which the other offices reach this node: one Service for each pod, under the name that HANSARD_ADVERTISE gives it.
+# The address at which the other offices reach this office's nodes: one Service for each pod, under the name that HANSARD_ADVERTISE gives it.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,6 +17,26 @@ spec:
   publishNotReadyAddresses: true
   selector:
     statefulset.kubernetes.io/pod-name: hansard-node-boston-0
+  ports:
+    - name: rpc
+      port: 7400
+      targetPort: rpc
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: hansard-node-boston-1
+  labels:
+    app.kubernetes.io/name: hansard
+    app.kubernetes.io/component: node
+  annotations:
+    external-dns.alpha.kubernetes.io/hostname: hansard-node-boston-1.chat.example.com
+spec:
+  type: LoadBalancer
+  externalTrafficPolicy: Local
+  publishNotReadyAddresses: true
+  selector:
+    statefulset.kubernetes.io/pod-name: hansard-node-boston-1
   ports:
     - name: rpc
       port: 7400

@@ -13,7 +13,8 @@ patches:
       metadata:
         name: hansard-node
       spec:
-        replicas: 1
+        # Each needs its Service in between.yaml, and its line in HANSARD_REACH.
+        replicas: 2
         template:
           spec:
             containers:
