@@ -7,16 +7,31 @@
 #   deploy/k8s/make-secrets.sh FOLDER JWKS_FILE PUBLIC_NAME   also the Secret with the keys that sign tokens, where routers read them from a file
 #   kubectl apply -f FOLDER/secrets.yaml
 #
+# With `--offices boston,denver` before FOLDER, each office gets certificates that name it, and its own secrets.yaml and
+# internal.yaml, in FOLDER/OFFICE. A process with one of those starts only if its `site` is that office.
+#
 # Run again on the same folder, it renews all certificates and keeps the authority. FOLDER/internal.yaml has those of nodes, routers and
 # workers alone: apply that one where clients see another certificate than the self-signed one, or where `jwks.json` has changed.
 set -eu
 umask 077
 
+offices=
+if [ "${1:-}" = --offices ] && [ $# -ge 2 ]; then
+    set -f
+    offices=$(echo "$2" | tr , ' ')
+    for office in ${offices:-,}; do
+        case $office in
+        *[!a-z0-9-]* | -* | *-) echo "$0: \"$office\" is no office: name each by small letters, digits and hyphens" >&2 && exit 2 ;;
+        esac
+    done
+    shift 2
+fi
+
 jwks=
 case $# in
 2) public=$2 ;;
 3) jwks=$2 && public=$3 ;;
-*) echo "usage: $0 FOLDER [JWKS_FILE] PUBLIC_NAME" >&2 && exit 2 ;;
+*) echo "usage: $0 [--offices NAME,...] FOLDER [JWKS_FILE] PUBLIC_NAME" >&2 && exit 2 ;;
 esac
 folder=$1
 [ -z "$jwks" ] || [ -f "$jwks" ] || { echo "$0: there is no $jwks" >&2 && exit 1; }
@@ -36,12 +51,12 @@ fi
 issue() {
     role=$1
     openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/CN=$role.hansard.internal" \
-        -keyout "$folder/$role.key" -out "$folder/$role.csr" 2>/dev/null
-    printf '%s\n' "subjectAltName=DNS:$role.hansard.internal" "basicConstraints=critical,CA:FALSE" \
-        "keyUsage=critical,digitalSignature" "extendedKeyUsage=serverAuth,clientAuth" >"$folder/$role.ext"
-    openssl x509 -req -in "$folder/$role.csr" -CA "$folder/ca.crt" -CAkey "$folder/ca.key" -CAcreateserial \
-        -days $days -extfile "$folder/$role.ext" -out "$folder/$role.crt" 2>/dev/null
-    rm "$folder/$role.csr" "$folder/$role.ext"
+        -keyout "$into/$role.key" -out "$into/$role.csr" 2>/dev/null
+    printf '%s\n' "subjectAltName=DNS:$role.hansard.internal${office:+,DNS:$office.office.hansard.internal}" "basicConstraints=critical,CA:FALSE" \
+        "keyUsage=critical,digitalSignature" "extendedKeyUsage=serverAuth,clientAuth" >"$into/$role.ext"
+    openssl x509 -req -in "$into/$role.csr" -CA "$folder/ca.crt" -CAkey "$folder/ca.key" -CAcreateserial \
+        -days $days -extfile "$into/$role.ext" -out "$into/$role.crt" 2>/dev/null
+    rm "$into/$role.csr" "$into/$role.ext"
 }
 
 encoded() {
@@ -56,30 +71,32 @@ kind: Secret
 metadata: {name: hansard-$role-tls, namespace: hansard, labels: {app.kubernetes.io/name: hansard}}
 type: kubernetes.io/tls
 data:
-  tls.crt: $(encoded "$folder/$role.crt")
-  tls.key: $(encoded "$folder/$role.key")
+  tls.crt: $(encoded "$into/$role.crt")
+  tls.key: $(encoded "$into/$role.key")
   ca.crt: $(encoded "$folder/ca.crt")
 ---
 YAML
 }
 
-issue node
-issue router
-issue worker
 trusted=
 [ ! -f "$folder/public.crt" ] || trusted="; it is a new one: whoever trusted the one before needs it"
 # Said to be no authority: OpenSSL's own settings say that it is one, and clients then refuse it as a server's.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days $days -subj "/CN=$public" \
     -addext "basicConstraints=critical,CA:FALSE" -addext "subjectAltName=DNS:$public" \
     -addext "keyUsage=critical,digitalSignature" -addext "extendedKeyUsage=serverAuth" -keyout "$folder/public.key" -out "$folder/public.crt" 2>/dev/null
-{
-    secret node
-    secret router
-    secret worker
-} >"$folder/internal.yaml"
-{
-    cat "$folder/internal.yaml"
-    cat <<YAML
+
+# Makes the certificates and Secrets of an office, or of the whole cluster if none is named.
+secrets() {
+    office=$1
+    into=$folder${office:+/$office}
+    mkdir -p "$into"
+    for role in node router worker; do
+        issue $role
+        secret $role
+    done >"$into/internal.yaml"
+    {
+        cat "$into/internal.yaml"
+        cat <<YAML
 apiVersion: v1
 kind: Secret
 metadata: {name: hansard-router-public, namespace: hansard, labels: {app.kubernetes.io/name: hansard}}
@@ -88,7 +105,7 @@ data:
   tls.crt: $(encoded "$folder/public.crt")
   tls.key: $(encoded "$folder/public.key")
 YAML
-    [ -z "$jwks" ] || cat <<YAML
+        [ -z "$jwks" ] || cat <<YAML
 ---
 apiVersion: v1
 kind: Secret
@@ -96,6 +113,12 @@ metadata: {name: hansard-jwks, namespace: hansard, labels: {app.kubernetes.io/na
 data:
   jwks.json: $(encoded "$jwks")
 YAML
-} >"$folder/secrets.yaml"
-echo "$folder/secrets.yaml is ready; keep $folder/ca.key off the cluster"
+    } >"$into/secrets.yaml"
+    echo "$into/secrets.yaml is ready; keep $folder/ca.key off the cluster"
+}
+
+[ -n "$offices" ] || secrets ""
+for each in $offices; do
+    secrets "$each"
+done
 echo "clients trust $folder/public.crt (hansard --ca)$trusted"

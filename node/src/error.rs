@@ -148,6 +148,9 @@ pub(crate) enum HandshakeError {
         /// The role that is needed.
         wanted: hansard_runtime::net::Role,
     },
+    /// Its certificate is of another office than the site that it names.
+    #[error("{0}")]
+    WrongSite(String),
     /// The binding could not be written.
     #[error("cannot write the cluster's id: {0}")]
     Storage(String),
@@ -162,6 +165,7 @@ impl From<HandshakeError> for tonic::Status {
             HandshakeError::WrongNode { .. } => (Code::FailedPrecondition, "WRONG_NODE"),
             HandshakeError::Retired { .. } => (Code::FailedPrecondition, Refusal::NodeRetired.reason()),
             HandshakeError::WrongRole { .. } => (Code::PermissionDenied, "WRONG_ROLE"),
+            HandshakeError::WrongSite(_) => (Code::PermissionDenied, "WRONG_SITE"),
             HandshakeError::Storage(_) => (Code::Internal, reason::INTERNAL),
         };
         status::to_tonic(&status::new(code, reason, error.to_string()))

@@ -193,6 +193,7 @@ impl NodeHandle {
 pub async fn run(config: NodeConfig, seams: Seams) -> Result<NodeHandle, RunError> {
     config.check()?;
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
+    config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
     rebuild::refuse_a_half(&config.data)?;
     put_aside(&config)?;
     let calls = PeerClients::new(seams.transport.clone(), tls.clone());

@@ -80,6 +80,7 @@ pub async fn run(config: RouterConfig, seams: Seams) -> Result<RouterHandle, Rou
     let metrics = Arc::new(Metrics::new(&registry));
     registry.introduce("router", &config.name, &config.site);
     let tls = config.tls.as_ref().map(Tls::load).transpose()?;
+    config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
     if let Some(tls) = &tls {
         registry.watch_certificates("internal", tls);
     }

@@ -80,8 +80,8 @@ mod tests {
         let (near, far) = tokio::io::duplex(16 << 10);
         let (node, router) = (tls("node1"), tls("router1"));
         let (near, far): (BoxIo, BoxIo) = (Box::new(near), Box::new(far));
-        let (accepted, connected) = tokio::join!(node.accept(far), router.connect(near, Role::Node));
-        assert_eq!(accepted.unwrap().1, Some(Role::Router));
+        let (accepted, connected) = tokio::join!(node.accept(far), router.connect(near, "node1:7400", Role::Node));
+        assert_eq!(accepted.unwrap().1.unwrap().role, Role::Router);
         connected.unwrap();
     }
 }

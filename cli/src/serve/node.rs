@@ -10,7 +10,7 @@ use hansard_digest::Counters;
 use hansard_domain::file::NO_SCANNER;
 use hansard_node::{NodeConfig, Seams};
 use hansard_record::{Record, RecordConfig};
-use hansard_runtime::net::{Role, TcpTransport, TlsPaths};
+use hansard_runtime::net::{Role, TlsPaths};
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 use tokio::task::JoinHandle;
@@ -52,6 +52,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
     let config = config(&mut settings)?;
     config.check()?;
+    let transport = settings::transport(&settings.reach)?;
     let (record, counters) = (hosted_record(&settings, &config)?, Counters::default());
     let digest = match (&settings.digest_config, &record) {
         (Some(file), Some(record)) => Some(digest::for_node(file, &config.name, record.clone(), counters.clone())?),
@@ -69,7 +70,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let (export, search) = (settings.export_folder.clone(), settings.search_folder.clone());
     if args.check_config {
         if let Some(tls) = &config.tls {
-            tls.check(Role::Node).context("bad configuration")?;
+            tls.check(Role::Node).and_then(|()| tls.check_site(&config.site)).context("bad configuration")?;
         }
         settings.advertise.get_or_insert(settings.listen.clone());
         settings::show(&settings)?;
@@ -85,12 +86,7 @@ pub(crate) async fn run(args: NodeArgs) -> Result<Exit> {
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;
     tracing::info!(node = %name, version, descriptors, settings, "node starts");
-    let seams = Seams {
-        transport: Arc::new(TcpTransport),
-        clock: Arc::new(SystemClock),
-        entropy: Arc::new(OsEntropy),
-        open: None,
-    };
+    let seams = Seams { transport, clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy), open: None };
     #[cfg(feature = "failpoints")]
     let (config, seams) = super::failpoints::prepare(config, seams);
     let handle = hansard_node::run(config, seams).await.with_context(|| format!("{name} does not start"))?;
@@ -154,5 +150,5 @@ fn hosted_record(settings: &NodeSettings, config: &NodeConfig) -> Result<Option<
     let own = config.advertise.clone().unwrap_or_else(|| config.listen.clone());
     let nodes = std::iter::once(own).chain(config.seeds.iter().cloned()).collect();
     let record = RecordConfig { nodes, site: config.site.clone(), tls, patience: PATIENCE };
-    Ok(Some(Record::new(record, Arc::new(TcpTransport))?))
+    Ok(Some(Record::new(record, settings::transport(&settings.reach)?)?))
 }

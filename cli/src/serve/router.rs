@@ -6,7 +6,7 @@ use std::sync::Arc;
 use anyhow::{Context, Result};
 use clap::Args;
 use hansard_router::Seams;
-use hansard_runtime::net::{Role, TcpTransport};
+use hansard_runtime::net::Role;
 use hansard_runtime::telemetry::{self, TelemetryConfig};
 use hansard_runtime::{OsEntropy, SystemClock, panics, stop_signal};
 
@@ -38,10 +38,12 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     let telemetry = TelemetryConfig { log: settings.log.clone(), otlp_endpoint: settings.otlp_endpoint.clone() };
     let config = config(&mut settings)?;
     config.check().context("bad configuration")?;
+    let transport = settings::transport(&settings.reach)?;
     if args.check_config {
         for tls in config.tls.iter().chain(&config.client_tls) {
             tls.check(Role::Router).context("bad configuration")?;
         }
+        config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose().context("bad configuration")?;
         hansard_router::check_keys(&config).context("bad configuration")?;
         hansard_router::check_files(&config).context("bad configuration: files")?;
         settings::show(&settings)?;
@@ -57,7 +59,7 @@ pub(crate) async fn run(args: RouterArgs) -> Result<Exit> {
     let (version, descriptors) = (env!("CARGO_PKG_VERSION"), descriptors::raise());
     let settings = settings::log_line(&settings)?;
     tracing::info!(router = %name, version, descriptors, settings, "router starts");
-    let seams = Seams { transport: Arc::new(TcpTransport), clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy) };
+    let seams = Seams { transport, clock: Arc::new(SystemClock), entropy: Arc::new(OsEntropy) };
     #[cfg(feature = "failpoints")]
     hansard_failpoint::listen();
     let handle = hansard_router::run(config, seams).await.with_context(|| format!("{name} does not start"))?;

@@ -22,6 +22,7 @@ settings! {
         look_seconds: u64, "SECONDS", "300", "How often it is looked who is away";
         name: String, "NAME", "digest", "The name under which the cluster keeps how far it is; those that run at the same time need different ones";
         nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Some of the cluster's nodes, where they listen for nodes and routers, separated by commas";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
         site: String, "SITE", "default", "The site where it stands; replicas there are read first";
         tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
         tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";

@@ -12,10 +12,11 @@ pub(crate) mod table;
 pub(crate) mod worker;
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use anyhow::{Context, Result, bail};
 use hansard_runtime::config::{self, Key, Kind};
-use hansard_runtime::net::TlsPaths;
+use hansard_runtime::net::{Reach, TcpTransport, TlsPaths, Transport};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -92,6 +93,11 @@ pub(crate) fn mutual_tls(
             "bad configuration: tls_cert, tls_key and tls_ca (--tls-cert, --tls-key, --tls-ca) go together; give all three or none"
         ),
     }
+}
+
+/// TCP, by the lines of the setting `reach`.
+pub(crate) fn transport(reach: &[String]) -> Result<Arc<dyn Transport>> {
+    Ok(Arc::new(Reach::new(Arc::new(TcpTransport), reach).context("bad configuration")?))
 }
 
 /// The name of this process: the machine's, which in Kubernetes is the pod's, when none was given.

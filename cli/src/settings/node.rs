@@ -22,6 +22,7 @@ settings! {
         metrics_listen: String, "HOST:PORT", "127.0.0.1:7401", "Where to listen for probes and scrapes, in plaintext: /metrics, /livez, /readyz, /startupz, gRPC health";
         data: PathBuf, "DIR", "data/node", "The data directory; a node has its own, on a disk that keeps what it says it kept";
         seeds: Vec<String>, "HOST:PORT,...", "", "Where the nodes that found the cluster are reached, separated by commas; the same list on every node";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
         bootstrap_expect: u32, "N", "0", "How many nodes found the cluster, once all of them say that their disks are empty; 0 never founds one";
         rejoin: Option<String>, "NODE_ID", "", "Begin anew, as a new node, if the data directory is that of the node with this id: its files are put aside in the same directory. With any other node's directory it does nothing, so it may stay set";
         shards: usize, "N", "12", "How many shards to found the cluster with";

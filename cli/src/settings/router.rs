@@ -22,6 +22,7 @@ settings! {
         public_url: Option<String>, "URL", "", "Where browsers find this router, such as https://chat.example.com; needed where something before it encrypts [default: whatever they ask for]";
         grpc_reflection: bool, "BOOL", "false", "Answer gRPC reflection, by which tools such as grpcurl learn services and messages; asks for no token";
         nodes: Vec<String>, "HOST:PORT,...", "", "Nodes of the cluster, separated by commas; some suffice, they know the others";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
         jwks: String, "FILE|URL", "", "The keys that tokens may be signed by: a JWKS file, or an https URL of one; http on loopback only [default: with oidc-client-id, what the issuer names]";
         jwks_ca: Option<PathBuf>, "FILE", "", "The authorities that the certificates of an https JWKS and of the issuer must come from, PEM [default: the machine's]";
         issuer: String, "URL", "", "Who must have issued a token: its iss claim";

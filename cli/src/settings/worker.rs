@@ -1,7 +1,6 @@
 //! The settings of every command that reads the record from the nodes with a worker's certificate.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
@@ -9,7 +8,7 @@ use clap::Args;
 use hansard_files::Files;
 use hansard_objects::Location;
 use hansard_record::{Record, RecordConfig};
-use hansard_runtime::net::{Role, TcpTransport};
+use hansard_runtime::net::Role;
 use hansard_runtime::telemetry::TelemetryConfig;
 
 use super::table::{Flags, settings};
@@ -30,6 +29,7 @@ settings! {
     /// What a worker can be told.
     pub(crate) WorkerSettings {
         nodes: Vec<String>, "HOST:PORT,...", "127.0.0.1:7400", "Some of the cluster's nodes, where they listen for nodes and routers, separated by commas";
+        reach: Vec<String>, "ADVERTISED=HOST:PORT,...", "", "How this process gets to nodes that it does not reach at the address that they advertise, separated by commas, such as node3.example.com:7400=10.1.0.7:7400";
         site: String, "SITE", "default", "The site where the worker stands; replicas there are read first";
         tls_cert: Option<PathBuf>, "FILE", "", "The worker's certificate, a PEM chain with the DNS name worker.hansard.internal";
         tls_key: Option<PathBuf>, "FILE", "", "The certificate's private key, PEM";
@@ -42,14 +42,14 @@ settings! {
 impl WorkerArgs {
     pub(crate) fn connect(&self) -> Result<(Record, TelemetryConfig)> {
         let settings = settings::load(self.config.as_deref(), &self.flags)?;
-        let WorkerSettings { nodes, site, tls_cert, tls_key, tls_ca, patience_seconds, log } = settings;
+        let WorkerSettings { nodes, reach, site, tls_cert, tls_key, tls_ca, patience_seconds, log } = settings;
         let tls = settings::mutual_tls(&tls_cert, &tls_key, &tls_ca)?;
         if let Some(tls) = &tls {
             tls.check(Role::Worker).context("bad configuration")?;
         }
         let config = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience_seconds) };
         let telemetry = TelemetryConfig { log: Some(log), otlp_endpoint: None };
-        Ok((Record::new(config, Arc::new(TcpTransport))?, telemetry))
+        Ok((Record::new(config, settings::transport(&reach)?)?, telemetry))
     }
 }
 

@@ -38,7 +38,7 @@ pub(crate) async fn run(args: DigestArgs) -> Result<Exit> {
     }
     let (nodes, site, patience) = (settings.nodes.clone(), settings.site.clone(), settings.patience_seconds);
     let record = RecordConfig { nodes, site, tls, patience: Duration::from_secs(patience) };
-    let record = Record::new(record, Arc::new(TcpTransport))?;
+    let record = Record::new(record, settings::transport(&settings.reach)?)?;
     let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
     let (metrics, health) = (Metrics::new(), Health::new());

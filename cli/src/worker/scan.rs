@@ -41,7 +41,7 @@ pub(crate) async fn run(args: ScanArgs) -> Result<Exit> {
     }
     let patience = Duration::from_secs(settings.patience_seconds);
     let record = RecordConfig { nodes: settings.nodes.clone(), site: settings.site.clone(), tls, patience };
-    let record = Record::new(record, Arc::new(TcpTransport))?;
+    let record = Record::new(record, settings::transport(&settings.reach)?)?;
     let telemetry = TelemetryConfig { log: Some(settings.log.clone()), otlp_endpoint: None };
     let _telemetry = telemetry::init(&telemetry, "hansard-worker", &settings.name)?;
     let (metrics, health, counters) = (Metrics::new(), Health::new(), Counters::default());

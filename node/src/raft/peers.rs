@@ -11,7 +11,7 @@ use std::time::Duration;
 use hansard_domain::ShardId;
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::peer_service_client::PeerServiceClient;
-use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel};
+use hansard_runtime::net::{Coalesced, Role, Tls, Transport, channel, is_wrong_reach};
 use tokio::sync::Notify;
 use tokio::sync::oneshot::error::RecvError;
 use tokio::time::error::Elapsed;
@@ -294,11 +294,14 @@ impl Pending {
 
 /// Keeps a stream to the peer open until it is closed.
 async fn keep_connected(peer: Arc<Peer>, detector: Arc<Detector>, beat: Duration) {
-    let mut pause = MIN_PAUSE;
+    let (mut pause, mut logged) = (MIN_PAUSE, false);
     while !peer.is_closed() {
         match run_link(&peer, &detector, beat).await {
-            Ok(()) => pause = MIN_PAUSE,
+            Ok(()) => (pause, logged) = (MIN_PAUSE, false),
             Err(error) => {
+                if is_wrong_reach(&error) && !std::mem::replace(&mut logged, true) {
+                    tracing::error!(node = peer.id, error = error.message(), "a node is not reached");
+                }
                 tracing::debug!(node = peer.id, %error, "no consensus link");
                 detector.not_connected(peer.id, &error);
                 let woken = tokio::time::timeout(pause, peer.changed.notified()).await.is_ok();

@@ -75,13 +75,17 @@ fn link(node: &Arc<Node>, request: Request<Streaming<Bytes>>) -> Result<Response
     if node.member.binding.cluster().is_none() {
         return Err(HandshakeError::Homeless.into());
     }
+    let peer = request.extensions().get().cloned();
     let mut requests = request.into_inner();
     let outbox = Arc::new(Outbox::default());
     let (node, sending) = (node.clone(), outbox.clone());
     // Await the hello in a task, because a router may wait for the response headers before it sends one.
     tokio::spawn(async move {
         if let Some(hello) = hello(&mut requests).await {
-            link::serve(&node, hello, requests, &outbox).await;
+            match handshake::site(peer.as_ref(), &hello.site) {
+                Ok(()) => link::serve(&node, hello, requests, &outbox).await,
+                Err(error) => tracing::warn!(%error, "a router is not linked"),
+            }
         }
         outbox.close();
     });

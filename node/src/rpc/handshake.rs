@@ -1,4 +1,4 @@
-//! Admits callers: checks the role in the certificate, the cluster's id, and that this node is the one meant.
+//! Admits callers: checks the role and the office in the certificate, the cluster's id, and that this node is the one meant.
 
 use hansard_domain::ClusterId;
 use hansard_domain::bug::{self, Bug};
@@ -13,6 +13,11 @@ pub(super) fn role(extensions: &Extensions, wanted: Role) -> Result<(), Handshak
         Some(peer) if peer.may_act_as(wanted) => Ok(()),
         _ => Err(HandshakeError::WrongRole { wanted }),
     }
+}
+
+/// Refuses a peer that says that it stands at another site than the office of its certificate.
+pub(super) fn site(peer: Option<&PeerInfo>, site: &str) -> Result<(), HandshakeError> {
+    peer.map_or(Ok(()), |peer| peer.check_site(site)).map_err(HandshakeError::WrongSite)
 }
 
 /// Returns the calling node. Refuses a consensus stream of another cluster, of a node that was decommissioned, or for

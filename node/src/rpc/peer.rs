@@ -50,6 +50,9 @@ impl PeerService for Peer {
 
     async fn greet(&self, request: Request<wire::GreetRequest>) -> Result<Response<wire::GreetResponse>, Status> {
         self.admit(&request)?;
+        if let Some(asker) = &request.get_ref().node {
+            handshake::site(request.extensions().get(), &asker.site)?;
+        }
         let node = &self.0;
         let asked = request.into_inner();
         if let Some(asker) = asked.node.filter(|_| !node.member.is_foreign(&asked.cluster)) {

@@ -200,7 +200,8 @@ impl RecordService for Record {
         request: Request<Streaming<wire::AnswerSearchesRequest>>,
     ) -> Result<Response<Searches>, Status> {
         self.admit(&request)?;
-        Ok(Response::new(ReceiverStream::new(search::offered(&self.0, request.into_inner()))))
+        let peer = request.extensions().get().cloned();
+        Ok(Response::new(ReceiverStream::new(search::offered(&self.0, peer, request.into_inner()))))
     }
 
     async fn list_addressees(

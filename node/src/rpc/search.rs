@@ -144,12 +144,17 @@ pub(super) async fn messages(
 #[expect(clippy::disallowed_methods, reason = "ends with the worker's stream")]
 pub(super) fn offered(
     node: &Arc<Node>,
+    peer: Option<hansard_runtime::net::PeerInfo>,
     mut told: Streaming<wire::AnswerSearchesRequest>,
 ) -> mpsc::Receiver<Result<wire::AnswerSearchesResponse, Status>> {
     let (sender, questions) = mpsc::channel(1);
     let node = node.clone();
     tokio::spawn(async move {
         let Ok(Ok(Some(hello))) = tokio::time::timeout(SILENCE, told.message()).await else { return };
+        if let Err(error) = super::handshake::site(peer.as_ref(), &hello.site) {
+            tracing::warn!(worker = hello.worker, %error, "a search index is turned away");
+            return;
+        }
         let Some((searcher, mut asked)) = node.search_workers.open(&hello) else {
             tracing::warn!(worker = hello.worker, "too many workers offer to search; one was turned away");
             return;

@@ -8,10 +8,10 @@ use hansard_proto::cluster::v1::{
 };
 use hansard_runtime::{
     Drain,
-    net::{LINK_FRAME, Listener, Tls, incoming},
+    net::{LINK_FRAME, Listener, Tls, check_reach, incoming},
 };
 use tokio::task::JoinHandle;
-use tonic::transport::Server;
+use tonic::{Request, service::InterceptorLayer, transport::Server};
 
 use super::{Backup, Edge, Peer, Record, drain_io::break_on_drain};
 use crate::state::Node;
@@ -59,6 +59,8 @@ pub(crate) fn serve(
     let record = RecordServiceServer::new(Record(node.clone())).max_encoding_message_size(MESSAGE);
     let backup = BackupServiceServer::new(Backup::new(node.clone())).max_encoding_message_size(MESSAGE);
     let edge = Edge { node: node.clone(), largest_in: MESSAGE, largest_out: LINK_MESSAGE };
+    let local = Arc::new(node.member.local.clone());
+    let meant = move |call: Request<()>| check_reach(call.metadata(), &local.name, &local.address).map(|()| call);
     let server = Server::builder()
         .http2_keepalive_interval(Some(KEEPALIVE))
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
@@ -68,6 +70,7 @@ pub(crate) fn serve(
         .max_frame_size(LINK_FRAME)
         .http2_max_header_list_size(Some(HEADERS))
         .http2_max_pending_accept_reset_streams(Some(RESETS))
+        .layer(InterceptorLayer::new(meant))
         .add_service(peer)
         .add_service(record)
         .add_service(backup)

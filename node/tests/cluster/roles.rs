@@ -3,14 +3,14 @@
 use std::{path::Path, sync::Arc};
 
 use hansard_domain::ShardId;
-use hansard_node::{NodeConfig, run};
+use hansard_node::{NodeConfig, Seams, run};
 use hansard_proto::{
     cluster::v1::{self as wire, node_call, peer_service_client::PeerServiceClient},
     status,
 };
 use hansard_runtime::{
     Clock, SystemClock,
-    net::{Role, TcpTransport, Tls, TlsPaths, channel},
+    net::{Reach, Role, TcpTransport, Tls, TlsPaths, channel, is_wrong_reach, office_name},
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -30,10 +30,13 @@ impl Ca {
     }
 
     fn identity(&self, dir: &Path, name: &str, role: Role) -> TlsPaths {
+        self.named(dir, name, vec![role.dns_name().to_owned()])
+    }
+
+    fn named(&self, dir: &Path, name: &str, names: Vec<String>) -> TlsPaths {
         let path = |end: &str| dir.join(format!("{name}.{end}"));
         let key = KeyPair::generate().unwrap();
-        let certificate =
-            CertificateParams::new(vec![role.dns_name().to_owned()]).unwrap().signed_by(&key, &self.0).unwrap();
+        let certificate = CertificateParams::new(names).unwrap().signed_by(&key, &self.0).unwrap();
         std::fs::write(path("pem"), certificate.pem()).unwrap();
         std::fs::write(path("key"), key.serialize_pem()).unwrap();
         std::fs::write(path("ca"), self.0.pem()).unwrap();
@@ -70,6 +73,57 @@ async fn roles_are_told_by_certificates() {
     let strangers = Ca::new();
     let stranger = Tls::load(&strangers.identity(dir.path(), "stranger", Role::Node)).unwrap();
     assert!(greet(stranger).await.is_err());
+    for node in nodes {
+        node.shutdown().await;
+    }
+}
+
+// Promise links-are-encrypted.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn nobody_stands_at_another_site_than_the_office_of_their_certificate() {
+    let (ca, dir, data) = (Ca::new(), tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let of = |role: Role, office: &str| {
+        ca.named(dir.path(), &format!("{role}-{office}"), vec![role.dns_name().to_owned(), office_name(office)])
+    };
+    let address = [free_address()];
+    let in_boston = |tls| NodeConfig { tls: Some(tls), ..config(0, &data, &address[0], &address, 1) };
+    let refusal = run(in_boston(of(Role::Node, "denver")), seams()).await.err().unwrap().to_string();
+    assert!(refusal.contains("set site to denver"), "{refusal}");
+    let node = run(in_boston(of(Role::Node, "boston")), seams()).await.unwrap();
+    eventually("the node founds a cluster", || node.ready()).await;
+
+    // The tests' router says that it stands in Boston.
+    let link =
+        async |office| Link::open_with(&address[0], "r", Some(Tls::load(&of(Role::Router, office)).unwrap())).await;
+    assert!(link("boston").await.is_ok());
+    assert!(link("denver").await.is_err());
+    let tls = Some(Tls::load(&of(Role::Node, "denver")).unwrap());
+    let mut client = PeerServiceClient::new(channel(Arc::new(TcpTransport), &address[0], tls, Role::Node).unwrap());
+    let caller = wire::NodeInfo { id: 7, site: "boston".into(), ..Default::default() };
+    let refusal = client.greet(wire::GreetRequest { node: Some(caller), ..Default::default() }).await.unwrap_err();
+    assert!(refusal.message().contains("set site to denver"), "{refusal}");
+    node.shutdown().await;
+}
+
+// Promise faults-are-visible.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn nodes_meet_by_reach_and_a_line_that_leads_to_another_node_is_named() {
+    // Nobody listens at the advertised addresses.
+    let (advertised, real) = ([free_address(), free_address()], [free_address(), free_address()]);
+    let line = |meant: usize, way: usize| format!("{}={}", advertised[meant], real[way]);
+    let reach = |lines: &[String]| Arc::new(Reach::new(Arc::new(TcpTransport), lines).unwrap());
+    let dirs = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+    let mut nodes = Vec::new();
+    for at in 0..2 {
+        let advertise = Some(advertised[at].clone());
+        let config = NodeConfig { advertise, ..config(at, &dirs[at], &real[at], &advertised, 2) };
+        nodes.push(run(config, Seams { transport: reach(&[line(0, 0), line(1, 1)]), ..seams() }).await.unwrap());
+    }
+    eventually("two nodes found a cluster by reach", || nodes.iter().all(|node| node.ready())).await;
+    let astray = channel(reach(&[line(0, 1)]), &advertised[0], None, Role::Node).unwrap();
+    let refusal = PeerServiceClient::new(astray).greet(wire::GreetRequest::default()).await.unwrap_err();
+    assert!(is_wrong_reach(&refusal), "{refusal}");
+    assert!(refusal.message().contains(&line(0, 1)) && refusal.message().contains("leads to n1"), "{refusal}");
     for node in nodes {
         node.shutdown().await;
     }

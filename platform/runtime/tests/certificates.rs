@@ -21,8 +21,8 @@ async fn meet(router: &TlsPaths, node: &TlsPaths) -> bool {
     let (router, node) = (Tls::load(router).unwrap(), Tls::load(node).unwrap());
     let (here, there) = tokio::io::duplex(64 << 10);
     let (here, there): (BoxIo, BoxIo) = (Box::new(here), Box::new(there));
-    let (asks, answers) = tokio::join!(router.connect(here, Role::Node), node.accept(there));
-    asks.is_ok() && answers.is_ok_and(|(_, role)| role == Some(Role::Router))
+    let (asks, answers) = tokio::join!(router.connect(here, "node1:7400", Role::Node), node.accept(there));
+    asks.is_ok() && answers.is_ok_and(|(_, holder)| holder.is_some_and(|holder| holder.role == Role::Router))
 }
 
 /// Who was issued a certificate before the authority was renewed, and who after, each believing the authority of that time.
@@ -42,6 +42,34 @@ async fn an_authority_that_keeps_its_key_can_be_renewed_while_all_are_linked() {
     let before = ca_of(KeyPair::from_pem(&key.serialize_pem()).unwrap());
     assert_eq!(meet_over_a_renewal(&before, &ca_of(key)).await, [true, true]);
     assert_eq!(meet_over_a_renewal(&before, &ca()).await, [false, false], "with another key they part");
+}
+
+// Promise links-are-encrypted.
+#[tokio::test]
+async fn make_secrets_gives_each_office_certificates_that_count_there_alone() {
+    let dir = tempfile::tempdir().unwrap();
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/k8s/make-secrets.sh");
+    let make = |offices| Command::new(&script).args(["--offices", offices]).arg(dir.path()).arg("chat").output();
+    assert!(String::from_utf8_lossy(&make("boston,../x").unwrap().stderr).contains("../x"));
+    assert!(make("boston,bangalore").unwrap().status.success());
+    let of = |name: &str| {
+        let file = |end| dir.path().join(format!("{name}.{end}"));
+        TlsPaths::mutual(file("crt"), file("key"), dir.path().join("ca.crt"))
+    };
+    assert!(meet(&of("boston/router"), &of("bangalore/node")).await);
+    assert!(dir.path().join("boston/secrets.yaml").is_file());
+    of("bangalore/node").check_site("bangalore").unwrap();
+    let refusal = of("bangalore/node").check_site("boston").unwrap_err().to_string();
+    assert!(refusal.contains("bangalore/node.crt") && refusal.contains("set site to bangalore"), "{refusal}");
+}
+
+#[test]
+fn a_certificate_names_one_office_or_none() {
+    let (dir, ca) = (tempfile::tempdir().unwrap(), ca());
+    identity(dir.path(), "anywhere", &ca, &ca, NODE).check_site("boston").unwrap();
+    let names = ["node.hansard.internal", "boston.office.hansard.internal", "denver.office.hansard.internal"];
+    let refusal = identity(dir.path(), "both", &ca, &ca, &names).check_site("boston").unwrap_err().to_string();
+    assert!(refusal.contains("several offices"), "{refusal}");
 }
 
 // Promise links-are-encrypted: Nodes, routers and clients accept the certificates of `make-secrets.sh`; an authority

@@ -60,7 +60,7 @@ impl Stage {
 
     /// A whole handshake.
     async fn greet(&mut self, tls: &Tls, address: &str) {
-        let _client = tls.connect(Box::new(self.dial(address)), Role::Node).await.unwrap();
+        let _client = tls.connect(Box::new(self.dial(address)), "node1:7400", Role::Node).await.unwrap();
         assert_eq!(self.incoming.next().await.unwrap().unwrap().info().address, address);
     }
 }

@@ -62,6 +62,27 @@ async fn both_sides_know_the_others_role() {
     assert_eq!(wrong.code(), tonic::Code::Unavailable, "{wrong}");
 }
 
+// Promise links-are-encrypted.
+#[tokio::test]
+async fn a_gateway_sees_the_address_that_is_meant_and_a_certificate_for_that_name_alone_is_refused() {
+    const SENT: &str = "node3.blr.acme.7400.node.hansard.internal";
+    let (directory, ca) = (tempfile::tempdir().unwrap(), ca());
+    let router = Tls::load(&identity(directory.path(), "router", &ca, &ca, ROUTER)).unwrap();
+    let (here, there) = tokio::io::duplex(64 << 10);
+    let gateway = async {
+        let start = tokio_rustls::LazyConfigAcceptor::new(rustls::server::Acceptor::default(), there).await.unwrap();
+        start.client_hello().server_name().map(str::to_owned)
+    };
+    let (_, seen) = tokio::join!(router.connect(Box::new(here), "node3.blr.acme:7400", Role::Node), gateway);
+    assert_eq!(seen.as_deref(), Some(SENT));
+
+    let other = Tls::load(&identity(directory.path(), "other", &ca, &ca, &[SENT, ROUTER[0]])).unwrap();
+    let (here, there) = tokio::io::duplex(64 << 10);
+    let connecting = router.connect(Box::new(here), "node3.blr.acme:7400", Role::Node);
+    let refusal = tokio::join!(connecting, other.accept(Box::new(there))).0.err().unwrap().to_string();
+    assert!(refusal.contains("not valid for name \"node.hansard.internal\""), "{refusal}");
+}
+
 #[tokio::test]
 async fn processes_speak_tls_1_3_alone_whatever_certificate_they_have() {
     let (directory, ca) = (tempfile::tempdir().unwrap(), ca());

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use hansard_proto::cluster::v1::LinkResponse;
 use hansard_router_base::limits::LINK_PAUSE;
 use hansard_router_base::upstream::{Conn, LinkError, OpenLink};
+use hansard_runtime::net::is_wrong_reach;
 use prost::Message;
 use tokio::time::Instant;
 use tonic::Streaming;
@@ -36,6 +37,10 @@ pub(super) async fn keep(edge: Arc<Edge>, address: String) {
             LinkError::Alias => ALIAS_PAUSE,
             LinkError::OtherCluster => {
                 tracing::error!(%address, %error, "a node is not linked");
+                ALIAS_PAUSE
+            }
+            LinkError::Status(status) if is_wrong_reach(&status) => {
+                tracing::error!(%address, error = status.message(), "a node is not linked");
                 ALIAS_PAUSE
             }
             error => {

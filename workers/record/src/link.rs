@@ -82,6 +82,7 @@ impl Record {
     /// The certificate can't be used.
     pub fn new(config: RecordConfig, transport: Arc<dyn Transport>) -> Result<Self, RecordError> {
         let tls = config.tls.as_ref().map(Tls::load).transpose()?;
+        config.tls.as_ref().map(|tls| tls.check_site(&config.site)).transpose()?;
         Ok(Self { shared: Arc::new(Shared { config, transport, tls, state: Mutex::default() }) })
     }
 

@@ -8,7 +8,7 @@ use hyper_util::rt::TokioIo;
 use tonic::transport::{Channel, Endpoint, Uri};
 use tower::service_fn;
 
-use super::{Role, Tls, Transport};
+use super::{Role, Tls, Transport, reach};
 
 /// The longest that connecting may take, handshake included.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,7 +34,7 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
     let uri: Uri = format!("http://{address}").parse().map_err(|error| {
         io::Error::new(io::ErrorKind::InvalidInput, format!("{address:?} is not an address like host:port: {error}"))
     })?;
-    let endpoint = Endpoint::from(uri)
+    let mut endpoint = Endpoint::from(uri)
         .connect_timeout(CONNECT_TIMEOUT)
         .http2_keep_alive_interval(KEEPALIVE_INTERVAL)
         .keep_alive_timeout(KEEPALIVE_TIMEOUT)
@@ -42,6 +42,9 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
         .initial_stream_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW)
         .max_frame_size(LINK_FRAME);
+    if let Some(way) = transport.way_to(address) {
+        endpoint = endpoint.user_agent(reach::user_agent(address, way)).map_err(io::Error::other)?;
+    }
     let address = address.to_owned();
     Ok(endpoint.connect_with_connector_lazy(service_fn(move |_: Uri| {
         let (transport, tls, address) = (transport.clone(), tls.clone(), address.clone());
@@ -49,11 +52,14 @@ pub fn channel(transport: Arc<dyn Transport>, address: &str, tls: Option<Arc<Tls
             let connect = async {
                 let io = transport.connect(&address).await?;
                 match tls {
-                    Some(tls) => tls.connect(io, role).await,
+                    Some(tls) => tls.connect(io, &address, role).await,
                     None => Ok(io),
                 }
             };
-            let late = |_| io::Error::new(io::ErrorKind::TimedOut, format!("no connection to {address} in time"));
+            let late = |_| {
+                let by = transport.way_to(&address).map(|way| format!(" by {way} (reach)")).unwrap_or_default();
+                io::Error::new(io::ErrorKind::TimedOut, format!("no connection to {address}{by} in time"))
+            };
             tokio::time::timeout(CONNECT_TIMEOUT, connect).await.map_err(late)?.map(TokioIo::new)
         }
     })))

@@ -13,6 +13,7 @@ use tokio_stream::Stream;
 use tonic::transport::server::Connected;
 
 use super::handshakes::{Handshakes, MAX_HANDSHAKES, host_of};
+use super::tls_names::check_site;
 use super::unadmitted::{AdmissionDeadline, UnadmittedConnections};
 use super::{Admittance, BoxIo, Listener, Role, Tls};
 use crate::turnstile::{PER_ROUND, Turnstile};
@@ -29,6 +30,8 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 pub struct PeerInfo {
     /// The role its certificate names; `None` on plaintext and on public listeners.
     pub role: Option<Role>,
+    /// The office that its certificate names, if any.
+    pub office: Option<String>,
     /// Whether the connection is encrypted.
     pub encrypted: bool,
     /// Where it came from.
@@ -42,6 +45,14 @@ impl PeerInfo {
     /// nothing can be known of anybody.
     pub fn may_act_as(&self, role: Role) -> bool {
         self.role == Some(role) || !self.encrypted
+    }
+
+    /// Checks the site at which the peer says that it stands against its certificate.
+    ///
+    /// # Errors
+    /// What is wrong, for the peer's operator.
+    pub fn check_site(&self, site: &str) -> Result<(), String> {
+        check_site(self.office.as_deref(), site).map_err(|why| format!("the caller's certificate is refused: {why}"))
     }
 
     /// Whose connections count together with this one.
@@ -158,13 +169,13 @@ async fn accept_all(
         let patience = strangers.as_ref().map(|_| admittance.patience());
         let Some(tls) = tls.clone() else {
             // Without a handshake nobody can be slow: what is not taken yet waits here, and behind it in the backlog.
-            let info = PeerInfo { role: None, encrypted: false, address, admittance };
+            let info = PeerInfo { role: None, office: None, encrypted: false, address, admittance };
             if ready.send(PeerIo { io, info, patience }).await.is_err() {
                 return;
             }
             continue;
         };
-        let info = PeerInfo { role: None, encrypted: true, address, admittance };
+        let info = PeerInfo { role: None, office: None, encrypted: true, address, admittance };
         let greeting = PendingHandshake { tls, io, info, patience, ready: ready.clone(), refused: refused.clone() };
         let turnstile = turnstile.clone();
         if let Some(share) = handshakes.share_of(&greeting.info.address) {
@@ -212,8 +223,10 @@ impl PendingHandshake {
         turnstile.pass().await;
         let Self { tls, io, mut info, patience, ready, refused } = self;
         match tokio::time::timeout(HANDSHAKE_TIMEOUT, tls.accept(io)).await {
-            Ok(Ok((io, role))) => {
-                info.role = role;
+            Ok(Ok((io, holder))) => {
+                if let Some(holder) = holder {
+                    (info.role, info.office) = (Some(holder.role), holder.office);
+                }
                 // Nobody listens any more: the connection closes with the stream.
                 let _ = ready.send(PeerIo { io, info, patience }).await;
             }

@@ -7,10 +7,12 @@ mod channel;
 mod coalesce;
 mod handshakes;
 mod incoming;
+mod reach;
 mod tcp;
 mod tls;
 mod tls_check;
 mod tls_files;
+mod tls_names;
 mod unadmitted;
 
 use std::fmt;
@@ -21,9 +23,11 @@ pub use coalesce::Coalesced;
 pub use futures_util::future::BoxFuture;
 pub use handshakes::{MAX_HANDSHAKES, MAX_HANDSHAKES_PER_ADDRESS};
 pub use incoming::{HANDSHAKE_TIMEOUT, Incoming, PeerInfo, PeerIo, incoming, public_incoming};
+pub use reach::{Reach, ReachError, check_reach, is_wrong_reach};
 pub use tcp::TcpTransport;
-pub use tls::{Expiry, Http, Tls, TlsError};
+pub use tls::{Expiry, Holder, Http, Tls, TlsError};
 pub use tls_files::TlsPaths;
+pub use tls_names::office_name;
 use tokio::io::{AsyncRead, AsyncWrite};
 pub use unadmitted::{Admittance, MAX_STRANGERS_PER_ADDRESS, STRANGER_TIMEOUT};
 
@@ -42,6 +46,11 @@ pub trait Transport: Send + Sync + 'static {
 
     /// Listens on `address`; port 0 picks a free one.
     fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>>;
+
+    /// Where connections to `address` really go, if that is another address.
+    fn way_to(&self, _address: &str) -> Option<&str> {
+        None
+    }
 }
 
 /// Accepts connections.

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use rustls::client::verify_server_name;
+use rustls::client::{WebPkiServerVerifier, verify_server_name};
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
@@ -15,6 +15,7 @@ use tokio::io::BufReader;
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 
 use super::tls_files::TlsFiles;
+use super::tls_names::{RoleVerifier, office_of, server_name};
 use super::{BoxIo, Role, TlsPaths};
 
 /// Seconds of a day.
@@ -83,6 +84,15 @@ impl Http {
     }
 }
 
+/// What a certificate says of its holder.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Holder {
+    /// What it may be.
+    pub role: Role,
+    /// Where it stands, if the certificate says.
+    pub office: Option<String>,
+}
+
 /// A TLS identity: what this process shows, and whom it believes. Share it in an [`Arc`].
 #[derive(Debug)]
 pub struct Tls {
@@ -145,27 +155,28 @@ impl Tls {
     }
 
     /// Takes the server's side of a handshake on `io`. Under a mutual identity the client must show a certificate of
-    /// one role; its role is returned.
+    /// one role; what that says is returned.
     ///
     /// # Errors
-    /// When the handshake fails, or the certificate names no role, or several.
-    pub async fn accept(&self, io: BoxIo) -> io::Result<(BoxIo, Option<Role>)> {
+    /// When the handshake fails, or the certificate names no role, or several roles or offices.
+    pub async fn accept(&self, io: BoxIo) -> io::Result<(BoxIo, Option<Holder>)> {
         let server = self.current().server;
         let io = if self.paths.ca.is_some() { buffered(io) } else { io };
         let stream = TlsAcceptor::from(server).accept(io).await?;
-        let role = if self.paths.ca.is_some() { Some(role_of(stream.get_ref().1.peer_certificates())?) } else { None };
-        Ok((Box::new(stream), role))
+        let holder = self.paths.ca.as_ref().map(|_| holder_of(stream.get_ref().1.peer_certificates())).transpose()?;
+        Ok((Box::new(stream), holder))
     }
 
-    /// Takes the client's side of a handshake on `io`; the server must show a certificate of `role`.
+    /// Takes the client's side of a handshake on `io` with the server that advertises `address`, which must show a
+    /// certificate of `role`.
     ///
     /// # Errors
     /// When the handshake fails, or the server has another role.
-    pub async fn connect(&self, io: BoxIo, role: Role) -> io::Result<BoxIo> {
+    pub async fn connect(&self, io: BoxIo, address: &str, role: Role) -> io::Result<BoxIo> {
         let Some(client) = self.current().client else {
             return Err(io::Error::other("a public TLS identity cannot connect; give it a CA file"));
         };
-        let name = ServerName::try_from(role.dns_name()).map_err(io::Error::other)?;
+        let name = server_name(address, role)?;
         Ok(Box::new(TlsConnector::from(client).connect(name, buffered(io)).await?))
     }
 
@@ -252,10 +263,13 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
 
     let client = match roots {
         Some(roots) => {
+            let verifier = WebPkiServerVerifier::builder_with_provider(roots, provider.clone()).build();
+            let verifier = RoleVerifier(verifier.map_err(|error| unusable(error.to_string()))?);
             let mut client = ClientConfig::builder_with_provider(provider)
                 .with_protocol_versions(BETWEEN_PROCESSES)
                 .map_err(|error| unusable(error.to_string()))?
-                .with_root_certificates(roots)
+                .dangerous()
+                .with_custom_certificate_verifier(Arc::new(verifier))
                 .with_client_auth_cert(files.chain()?, files.key()?)
                 .map_err(|error| unusable(error.to_string()))?;
             client.alpn_protocols = vec![Http::Two.alpn().to_vec()];
@@ -266,15 +280,16 @@ fn load(paths: &TlsPaths, files: &TlsFiles, http: Http) -> Result<Loaded, TlsErr
     Ok(Loaded { server: Arc::new(server), client })
 }
 
-pub(super) fn role_of(chain: Option<&[CertificateDer<'_>]>) -> io::Result<Role> {
+pub(super) fn holder_of(chain: Option<&[CertificateDer<'_>]>) -> io::Result<Holder> {
     let refused = |why: &str| io::Error::new(io::ErrorKind::PermissionDenied, why.to_owned());
     let leaf = chain.and_then(<[_]>::first).ok_or_else(|| refused("the client showed no certificate"))?;
-    let leaf = ParsedCertificate::try_from(leaf).map_err(io::Error::other)?;
-    let holds =
-        |role: &Role| ServerName::try_from(role.dns_name()).is_ok_and(|name| verify_server_name(&leaf, &name).is_ok());
+    let parsed = ParsedCertificate::try_from(leaf).map_err(io::Error::other)?;
+    let holds = |role: &Role| {
+        ServerName::try_from(role.dns_name()).is_ok_and(|name| verify_server_name(&parsed, &name).is_ok())
+    };
     let mut roles = Role::ALL.into_iter().filter(holds);
     match (roles.next(), roles.next()) {
-        (Some(role), None) => Ok(role),
+        (Some(role), None) => Ok(Holder { role, office: office_of(leaf)? }),
         (None, _) => Err(refused(
             "the client's certificate names no role; it needs node.hansard.internal, router.hansard.internal or worker.hansard.internal as a DNS name",
         )),

@@ -11,7 +11,8 @@ use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::{CertificateError, Error, RootCertStore};
 
-use super::tls::role_of;
+use super::tls::holder_of;
+use super::tls_names::{check_site, office_of};
 use super::{Role, Tls, TlsError, TlsPaths};
 
 /// Seconds of a day.
@@ -33,6 +34,16 @@ impl TlsPaths {
             None => dates(&chain, &self.cert, now)?.map_err(refused),
         }
     }
+
+    /// Checks that the certificate names no other office than `site`.
+    ///
+    /// # Errors
+    /// [`TlsError`] says what to set.
+    pub fn check_site(&self, site: &str) -> Result<(), TlsError> {
+        let refused = |reason| TlsError::Refused { cert: self.cert.clone(), reason };
+        let office = office_of(&self.read()?.chain()?[0]).map_err(|error| refused(error.to_string()))?;
+        check_site(office.as_deref(), site).map_err(refused)
+    }
 }
 
 /// As both ends of a connection between processes do it.
@@ -45,7 +56,7 @@ fn mutual(chain: &[CertificateDer<'_>], roots: Arc<RootCertStore>, role: Role, n
     server.verify_server_cert(&chain[0], &chain[1..], &name, &[], now)?;
     let client = WebPkiClientVerifier::builder_with_provider(roots, provider).build().map_err(unusable)?;
     client.verify_client_cert(&chain[0], &chain[1..], now)?;
-    role_of(Some(chain)).map(|_| ()).map_err(|error| Error::General(error.to_string()))
+    holder_of(Some(chain)).map(|_| ()).map_err(|error| Error::General(error.to_string()))
 }
 
 /// Which authorities people's clients trust is not known here, but a certificate's dates are looked at before its issuer.

@@ -138,7 +138,13 @@ mod tests {
     use super::*;
 
     fn peer(encrypted: bool) -> PeerInfo {
-        PeerInfo { role: None, encrypted, address: "10.0.0.1:5".to_owned(), admittance: Admittance::default() }
+        PeerInfo {
+            role: None,
+            office: None,
+            encrypted,
+            address: "10.0.0.1:5".to_owned(),
+            admittance: Admittance::default(),
+        }
     }
 
     fn headers(pairs: &[(&'static str, &str)]) -> HeaderMap {

@@ -1,0 +1,128 @@
+//! The setting `reach`: how this process gets to addresses that nodes advertise.
+//!
+//! A caller tells the line that it went by in its `user-agent`, and the node compares it with the address that it
+//! advertises. So a line that leads to another node is refused by name, whoever calls and whatever for.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::Arc;
+
+use tonic::Status;
+use tonic::metadata::{MetadataMap, MetadataValue};
+
+use super::{BoxFuture, BoxIo, Listener, Transport};
+
+/// What stands before the line in a `user-agent`.
+const AGENT: &str = "hansard (reach ";
+/// The header that marks the refusal of a line.
+const WRONG_REACH: &str = "hansard-wrong-reach";
+
+/// Why lines of `reach` cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ReachError {
+    /// A line is not two addresses.
+    #[error("reach has {0:?}; write ADVERTISED=HOST:PORT, such as node3.example.com:7400=10.1.0.7:7400")]
+    Malformed(String),
+    /// Two lines are for one address.
+    #[error("reach has two lines for {0}; keep one")]
+    Twice(String),
+}
+
+/// A transport that connects to other addresses than the advertised ones, where a line says so.
+pub struct Reach {
+    inner: Arc<dyn Transport>,
+    ways: BTreeMap<String, String>,
+}
+
+impl Reach {
+    /// Wraps `inner`; each line is `ADVERTISED=HOST:PORT`.
+    ///
+    /// # Errors
+    /// [`ReachError`] names the line.
+    pub fn new(inner: Arc<dyn Transport>, lines: &[String]) -> Result<Self, ReachError> {
+        let mut ways = BTreeMap::new();
+        for line in lines {
+            let sides = line.split_once('=').map(|(advertised, way)| (advertised.trim(), way.trim()));
+            let Some((advertised, way)) = sides.filter(|(advertised, way)| is_address(advertised) && is_address(way))
+            else {
+                return Err(ReachError::Malformed(line.clone()));
+            };
+            if ways.insert(advertised.to_owned(), way.to_owned()).is_some() {
+                return Err(ReachError::Twice(advertised.to_owned()));
+            }
+        }
+        Ok(Self { inner, ways })
+    }
+}
+
+impl Transport for Reach {
+    fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
+        self.inner.connect(self.way_to(address).unwrap_or(address))
+    }
+
+    fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
+        self.inner.listen(address)
+    }
+
+    fn way_to(&self, address: &str) -> Option<&str> {
+        self.ways.get(address).map(String::as_str)
+    }
+}
+
+fn is_address(text: &str) -> bool {
+    let is_host = |host: &str| {
+        let inside_brackets = host.strip_prefix('[').and_then(|rest| rest.strip_suffix(']'));
+        let is_name = !host.is_empty() && host.bytes().all(|b| b.is_ascii_alphanumeric() || b"-._".contains(&b));
+        inside_brackets.map_or(is_name, |ip| ip.parse::<std::net::Ipv6Addr>().is_ok())
+    };
+    text.rsplit_once(':').is_some_and(|(host, port)| is_host(host) && port.parse::<u16>().is_ok_and(|port| port != 0))
+}
+
+/// The `user-agent` of calls that go to `advertised` by `way`.
+pub(super) fn user_agent(advertised: &str, way: &str) -> String {
+    format!("{AGENT}{advertised}={way})")
+}
+
+/// Refuses a call that came by a line of `reach` which is for another address than the one that the node `name`
+/// advertises.
+///
+/// # Errors
+/// The refusal, which names the line.
+pub fn check_reach(headers: &MetadataMap, name: &str, advertised: &str) -> Result<(), Status> {
+    let line = || headers.get("user-agent")?.to_str().ok()?.strip_prefix(AGENT)?.split_once(')')?.0.split_once('=');
+    let Some((meant, way)) = line().filter(|(meant, _)| *meant != advertised) else { return Ok(()) };
+    let mut refusal = Status::failed_precondition(format!(
+        "the line \"{meant}={way}\" of the setting reach leads to {name}, which advertises {advertised}: correct the \
+         line, or the gateway at {way}"
+    ));
+    refusal.metadata_mut().insert(WRONG_REACH, MetadataValue::from_static("1"));
+    Err(refusal)
+}
+
+/// Whether this is the refusal of [`check_reach`], which lasts until somebody corrects a setting.
+pub fn is_wrong_reach(status: &Status) -> bool {
+    status.metadata().contains_key(WRONG_REACH)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::net::TcpTransport;
+
+    fn reach(lines: &[&str]) -> Result<Reach, String> {
+        let lines: Vec<String> = lines.iter().map(ToString::to_string).collect();
+        Reach::new(Arc::new(TcpTransport), &lines).map_err(|error| error.to_string())
+    }
+
+    // Promise bad-input-is-refused.
+    #[test]
+    fn a_line_is_two_addresses_and_the_only_one_for_the_first() {
+        let good = reach(&["n3.acme:7400 = 10.1.0.7:7400", "[fd00::1]:7400=[::1]:1"]).unwrap();
+        assert_eq!(good.way_to("n3.acme:7400"), Some("10.1.0.7:7400"));
+        assert_eq!(good.way_to("10.1.0.7:7400"), None);
+        for bad in ["n3:7400", "n3=m:1", "n3:1=m", "n3:1=:1", "n3:1=m:0", "n3:1=http://m:1", "a:1=b:1=c:1", ""] {
+            assert!(reach(&[bad]).err().unwrap().contains(&format!("{bad:?}")), "{bad}");
+        }
+        assert!(reach(&["a:1=b:1", "a:1=c:1"]).err().unwrap().contains("two lines for a:1"));
+    }
+}
