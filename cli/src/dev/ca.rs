@@ -1,7 +1,7 @@
 //! The authority of a development cluster, and the certificates by which its processes know each other's roles.
 
 use anyhow::{Context, Result};
-use hansard_runtime::net::Role;
+use hansard_runtime::net::{Role, office_name};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair, KeyUsagePurpose,
 };
@@ -31,12 +31,13 @@ impl Ca {
     }
 
     /// Makes the certificate and the key of the process `name`, unless they are there.
-    pub(crate) fn ensure(&self, layout: &Layout, name: &str, role: Role) -> Result<()> {
+    pub(crate) fn ensure(&self, layout: &Layout, name: &str, role: Role, office: Option<&str>) -> Result<()> {
         let (cert, key) = (layout.cert(name), layout.key(name));
         if cert.exists() && key.exists() {
             return Ok(());
         }
-        let mut params = CertificateParams::new([role.dns_name().to_owned()])?;
+        let names = std::iter::once(role.dns_name().to_owned()).chain(office.map(office_name));
+        let mut params = CertificateParams::new(names.collect::<Vec<_>>())?;
         params.distinguished_name.push(DnType::CommonName, format!("Hansard development {name}"));
         params.key_usages = vec![KeyUsagePurpose::DigitalSignature];
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
@@ -61,7 +62,7 @@ fn params() -> Result<CertificateParams> {
 mod tests {
     use std::os::unix::fs::PermissionsExt;
 
-    use hansard_runtime::net::{BoxIo, Tls, TlsPaths};
+    use hansard_runtime::net::{BoxIo, Holder, Tls, TlsPaths};
 
     use super::*;
 
@@ -70,8 +71,8 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
-        Ca::load_or_create(&layout).unwrap().ensure(&layout, "node1", Role::Node).unwrap();
-        Ca::load_or_create(&layout).unwrap().ensure(&layout, "router1", Role::Router).unwrap();
+        Ca::load_or_create(&layout).unwrap().ensure(&layout, "node1", Role::Node, None).unwrap();
+        Ca::load_or_create(&layout).unwrap().ensure(&layout, "router1", Role::Router, Some("boston")).unwrap();
         let mode = std::fs::metadata(layout.key("node1")).unwrap().permissions().mode();
         assert_eq!(mode & 0o777, 0o600);
 
@@ -81,7 +82,7 @@ mod tests {
         let (node, router) = (tls("node1"), tls("router1"));
         let (near, far): (BoxIo, BoxIo) = (Box::new(near), Box::new(far));
         let (accepted, connected) = tokio::join!(node.accept(far), router.connect(near, "node1:7400", Role::Node));
-        assert_eq!(accepted.unwrap().1.unwrap().role, Role::Router);
+        assert_eq!(accepted.unwrap().1, Some(Holder { role: Role::Router, office: Some("boston".to_owned()) }));
         connected.unwrap();
     }
 }

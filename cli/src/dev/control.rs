@@ -1,5 +1,5 @@
-//! The socket through which `hansard dev restart`, `kill` and `status` reach a running `hansard dev`. Request and
-//! response are a line of JSON each.
+//! The socket through which `hansard dev restart`, `kill`, `cut` and the others reach a running `hansard dev`.
+//! Request and response are a line of JSON each.
 
 use std::fs::File;
 use std::io;
@@ -29,7 +29,17 @@ enum Request {
     /// A node, with the id that it is to give up.
     Rejoin(String, u64),
     Kill(String),
+    Office(String, OfficeCommand),
     Status,
+}
+
+/// What can be done to an office.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum OfficeCommand {
+    Cut { quiet: bool },
+    Join,
+    Burn,
 }
 
 /// What is answered.
@@ -46,6 +56,7 @@ pub(super) enum ControlCommand {
     /// The process, and the id that the node is to give up, if any.
     Restart(String, Option<u64>, ReplySender),
     Kill(String, ReplySender),
+    Office(String, OfficeCommand, ReplySender),
     Status(oneshot::Sender<Vec<ChildStatus>>),
 }
 
@@ -95,6 +106,7 @@ async fn respond(request: Request, commands: &mpsc::Sender<ControlCommand>) -> O
         Request::Restart(name) => ControlCommand::Restart(name, None, sender),
         Request::Rejoin(name, id) => ControlCommand::Restart(name, Some(id), sender),
         Request::Kill(name) => ControlCommand::Kill(name, sender),
+        Request::Office(name, command) => ControlCommand::Office(name, command, sender),
         Request::Status => {
             let (sender, answer) = oneshot::channel();
             commands.send(ControlCommand::Status(sender)).await.ok()?;
@@ -118,6 +130,11 @@ pub(super) async fn restart(layout: &Layout, name: &str, rejoin: Option<u64>) ->
 /// Ends a process of the cluster that runs on `layout` as a crash does; returns what to tell the person.
 pub(super) async fn kill(layout: &Layout, name: &str) -> Result<String> {
     perform(layout, &Request::Kill(name.to_owned())).await
+}
+
+/// Cuts, joins or burns an office of the cluster that runs on `layout`; returns what to tell the person.
+pub(super) async fn office(layout: &Layout, name: String, command: OfficeCommand) -> Result<String> {
+    perform(layout, &Request::Office(name, command)).await
 }
 
 async fn perform(layout: &Layout, request: &Request) -> Result<String> {
@@ -174,6 +191,7 @@ mod tests {
                     ControlCommand::Restart(_, Some(7), answer) => answer.send(Ok("it begins anew".into())).unwrap(),
                     ControlCommand::Restart(_, _, answer) => answer.send(Err("there is none".into())).unwrap(),
                     ControlCommand::Kill(name, answer) => answer.send(Ok(format!("{name} is dead"))).unwrap(),
+                    ControlCommand::Office(name, _, answer) => answer.send(Ok(format!("{name} is back"))).unwrap(),
                     ControlCommand::Status(answer) => answer.send(Vec::new()).unwrap(),
                 }
             }
@@ -182,6 +200,7 @@ mod tests {
         assert_eq!(restart(&layout, "node2", Some(7)).await.unwrap(), "it begins anew");
         assert!(restart(&layout, "node9", None).await.unwrap_err().to_string().contains("there is none"));
         assert_eq!(kill(&layout, "node2").await.unwrap(), "node2 is dead");
+        assert_eq!(office(&layout, "denver".into(), OfficeCommand::Join).await.unwrap(), "denver is back");
         assert!(status(&layout).await.unwrap().is_empty());
     }
 }

@@ -49,6 +49,16 @@ impl Layout {
         self.data.join("search")
     }
 
+    /// An office's own index.
+    pub(crate) fn search_of(&self, office: &str) -> PathBuf {
+        self.data.join(format!("search-{office}"))
+    }
+
+    /// There if the cluster has offices; it holds the name of the one that has burnt, or nothing.
+    pub(crate) fn offices(&self) -> PathBuf {
+        self.dev().join("offices")
+    }
+
     /// The store of files that people send.
     pub(crate) fn files(&self) -> PathBuf {
         self.data.join("files")

@@ -3,6 +3,7 @@
 mod ca;
 mod control;
 mod layout;
+mod offices;
 mod people;
 mod plan;
 mod ports;
@@ -18,6 +19,7 @@ use anyhow::Result;
 use clap::{Args, Subcommand};
 pub(crate) use layout::Layout;
 
+use self::control::OfficeCommand;
 use crate::exit::Exit;
 use crate::output::{Output, print};
 
@@ -41,8 +43,13 @@ pub(crate) struct RunArgs {
     /// How many of the routers, the last ones, stand in the DMZ, where people from outside the company sign in as well.
     #[arg(long, default_value_t = 0, value_name = "N")]
     dmz_routers: u16,
-    /// How many shards to found the cluster with; an existing cluster keeps its own.
-    #[arg(long, default_value_t = 12, value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
+    /// Run two nodes and a router in each of boston, denver and bangalore, 40, 220 and 240 ms apart, with rooms that are
+    /// at home there. `hansard dev cut`, `join` and `burn` then show what an office survives.
+    #[arg(long, conflicts_with_all = ["nodes", "routers", "dmz_routers"])]
+    offices: bool,
+    /// How many shards to found the cluster with, with --offices 4; an existing cluster keeps its own.
+    #[arg(long, default_value_t = 12, default_value_if("offices", "true", "4"))]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=256), value_name = "N")]
     shards: u16,
     /// Found the cluster for load tests, for good, and raise the routers' limits for a million people. The ready file
     /// then has a token for trunks. Data that was founded otherwise is refused.
@@ -97,6 +104,30 @@ enum DevCommand {
         #[command(flatten)]
         place: DataDirArgs,
     },
+    /// Cut an office's line, as a digger would: nothing gets through, and nobody is told. People talk on both sides.
+    Cut {
+        /// boston, denver or bangalore.
+        office: String,
+        /// Let nobody talk.
+        #[arg(long)]
+        quiet: bool,
+        #[command(flatten)]
+        place: DataDirArgs,
+    },
+    /// Mend an office's line, and check that all that people were told during the cut holds.
+    Join {
+        /// The office that is cut off.
+        office: String,
+        #[command(flatten)]
+        place: DataDirArgs,
+    },
+    /// Kill an office's processes and delete their data, for good.
+    Burn {
+        /// boston, denver or bangalore.
+        office: String,
+        #[command(flatten)]
+        place: DataDirArgs,
+    },
     /// Show the processes of the running cluster.
     Status {
         #[command(flatten)]
@@ -109,6 +140,9 @@ enum DevCommand {
     Env {
         /// alice (boston first, an operator), bob (denver first), or anybody else, who is new then.
         person: String,
+        /// With `hansard dev --offices`: where they sit [default: in their own office; somebody new in boston].
+        #[arg(long, value_name = "OFFICE")]
+        office: Option<String>,
         #[command(flatten)]
         place: DataDirArgs,
     },
@@ -124,11 +158,20 @@ pub(crate) async fn run(args: DevArgs) -> Result<Exit> {
         Some(DevCommand::Kill { name, place }) => {
             print::line(&control::kill(&Layout::new(&place.data), &name).await?)?;
         }
+        Some(DevCommand::Cut { office, quiet, place }) => {
+            print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Cut { quiet }).await?)?;
+        }
+        Some(DevCommand::Join { office, place }) => {
+            print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Join).await?)?;
+        }
+        Some(DevCommand::Burn { office, place }) => {
+            print::line(&control::office(&Layout::new(&place.data), office, OfficeCommand::Burn).await?)?;
+        }
         Some(DevCommand::Status { place, output }) => {
             screen::status(&control::status(&Layout::new(&place.data)).await?, output)?;
         }
-        Some(DevCommand::Env { person, place }) => {
-            print::line(&people::environment(&place.data, &person).await?)?;
+        Some(DevCommand::Env { person, office, place }) => {
+            print::line(&people::environment(&place.data, &person, office.as_deref()).await?)?;
         }
     }
     Ok(Exit::Ok)

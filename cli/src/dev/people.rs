@@ -10,6 +10,7 @@ use hansard_client::{Client, Config};
 use hansard_runtime::text;
 
 use super::layout::Layout;
+use super::offices::company::{self, OFFICES, OPERATORS};
 use super::ports::Ports;
 use crate::exit::Failure;
 use crate::lookup::people::normalized;
@@ -33,7 +34,13 @@ pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> 
     let key = SigningKey::load_or_create(&layout.signing_key())?;
     files::write(&layout.jwks(), &serde_json::to_vec_pretty(&key.jwks())?)?;
     let mut tokens = BTreeMap::new();
-    for (subject, operator) in PEOPLE {
+    let mut people = BTreeMap::new();
+    if layout.offices().exists() {
+        people.extend(company::PEOPLE.concat().into_iter().map(|person| (person, false)));
+        people.extend(OPERATORS.map(|person| (person, true)));
+    }
+    people.extend(PEOPLE);
+    for (subject, operator) in people {
         let grant = Grant { issuer: DEV_ISSUER, audience: AUDIENCE, subject, operator, trunk: false, ttl: TTL };
         let token = issue(&key, &grant, now_s())?.text;
         files::write_private(&layout.token(subject), token.as_bytes())?;
@@ -55,14 +62,18 @@ fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Shell lines that set a person's routers and token, and the way to this program where the shell does not know it.
-/// Everybody has all routers, but not the same one first. Who has no token yet gets one now.
-pub(super) async fn environment(data: &Path, person: &str) -> Result<String> {
+/// Everybody has all routers, but not the same one first; in an office only its own. Who has no token yet gets one now.
+pub(super) async fn environment(data: &Path, person: &str, office: Option<&str>) -> Result<String> {
     let layout = Layout::new(data);
     let ports = std::fs::read(layout.ports()).map_err(|_| {
         let place = layout.data().display();
         Failure::not_found(format!("no `hansard dev` has run on {place}; start it, or name its directory with --data"))
     })?;
-    let routers = routers(&serde_json::from_slice(&ports)?, names().position(|name| name == person).unwrap_or(0));
+    let ports = serde_json::from_slice(&ports)?;
+    let routers = match office_of(&layout, person, office)? {
+        Some(office) => routers(&ports, office).into_iter().take(1).collect(),
+        None => routers(&ports, names().position(|name| name == person).unwrap_or(0)),
+    };
     // A name with a slash is no file's.
     let kept = if person.contains('/') { None } else { text::read(&layout.token(person)).ok() };
     let token = match kept {
@@ -77,13 +88,27 @@ pub(super) async fn environment(data: &Path, person: &str) -> Result<String> {
     Ok(lines)
 }
 
+/// The number of the office in which somebody sits: the one that is asked for, or their own, or the first. Operators
+/// sit anywhere, so that they are heard after a fire.
+fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Option<usize>> {
+    match (layout.offices().exists(), asked) {
+        (false, Some(_)) => Err(Failure::usage("this cluster was made without --offices").into()),
+        (false, None) => Ok(None),
+        (true, Some(asked)) => company::office(asked).map(|asked| OFFICES.iter().position(|office| *office == asked)),
+        (true, None) if OPERATORS.contains(&person) => Ok(None),
+        (true, None) => Ok(Some(company::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
+    }
+}
+
 /// A token for somebody else, who is known to the others from now on if the cluster runs, and else once they come.
 async fn admit(layout: &Layout, routers: &[String], person: &str) -> Result<String> {
     check_subject(person)?;
     let key = SigningKey::load(&layout.signing_key())?;
     let mut config = Config::new(routers, text::read(&layout.token(OPERATOR))?.trim());
     (config.connect_deadline, config.deadline, config.absent_deadline) = (PATIENCE, PATIENCE, Some(Duration::ZERO));
-    if let Ok(client) = Client::connect(config).await
+    // In an office people become known by coming themselves, which makes it theirs.
+    if !layout.offices().exists()
+        && let Ok(client) = Client::connect(config).await
         && client.find_person(person).await.is_err()
         && client.resolve_person(person).await.is_ok()
     {
@@ -123,12 +148,12 @@ mod tests {
     async fn each_person_gets_all_routers_their_own_first() {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
-        assert!(environment(directory.path(), "alice").await.unwrap_err().to_string().contains("--data"));
+        assert!(environment(directory.path(), "alice", None).await.unwrap_err().to_string().contains("--data"));
         files::private_directory(&layout.dev()).unwrap();
         let tokens = issue_tokens(&layout).unwrap();
         let ports = r#"{"node1":{"rpc":1},"router1":{"grpc":11},"router10":{"grpc":13},"router2":{"grpc":12}}"#;
         std::fs::write(layout.ports(), ports).unwrap();
-        let lines = environment(directory.path(), "bob").await.unwrap();
+        let lines = environment(directory.path(), "bob", None).await.unwrap();
         let set = |lines: &str, name: &str| {
             let words = shlex::split(lines).unwrap();
             words.into_iter().find_map(|shell_word| shell_word.strip_prefix(name).map(str::to_owned)).unwrap()
@@ -137,8 +162,8 @@ mod tests {
         assert_eq!(set(&lines, "HANSARD_TOKEN="), tokens["bob"]);
         // With a router, somebody new would be told to it.
         std::fs::write(layout.ports(), "{}").unwrap();
-        let carol = environment(directory.path(), "carol").await.unwrap();
+        let carol = environment(directory.path(), "carol", None).await.unwrap();
         assert_eq!(set(&carol, "HANSARD_TOKEN=").split('.').count(), 3);
-        assert!(environment(directory.path(), "carol ").await.is_err());
+        assert!(environment(directory.path(), "carol ", None).await.is_err());
     }
 }

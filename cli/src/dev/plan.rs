@@ -9,13 +9,13 @@ use hansard_runtime::net::Role;
 
 use super::ca::Ca;
 use super::layout::Layout;
+use super::offices::Lines;
+use super::offices::company::{OFFICES, PEOPLE};
 use super::{people, ports};
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};
 
-/// Where nodes stand, in turn.
-const NODE_SITES: [&str; 3] = ["boston", "denver", "bangalore"];
-/// Where routers stand, in turn.
+/// Where routers stand without `--offices`, in turn. Nodes always stand in all three.
 const ROUTER_SITES: [&str; 2] = ["boston", "denver"];
 /// What each kind of process listens on.
 const NODE_PORTS: &[&str] = &["rpc", "metrics"];
@@ -85,6 +85,15 @@ pub(crate) struct Plan {
 impl Plan {
     /// Names, places and free ports.
     pub(crate) fn make(layout: &Layout, nodes: usize, routers: usize) -> Result<Self> {
+        Self::place(layout, nodes, routers, &ROUTER_SITES)
+    }
+
+    /// Two nodes and a router in each office.
+    pub(crate) fn of_offices(layout: &Layout) -> Result<Self> {
+        Self::place(layout, 2 * OFFICES.len(), OFFICES.len(), &OFFICES)
+    }
+
+    fn place(layout: &Layout, nodes: usize, routers: usize, router_sites: &[&'static str]) -> Result<Self> {
         let mut wanted: Vec<(String, &'static [&'static str])> = Vec::new();
         wanted.extend((1..=nodes).map(|n| (format!("node{n}"), NODE_PORTS)));
         wanted.extend((1..=routers).map(|n| (format!("router{n}"), ROUTER_PORTS)));
@@ -98,10 +107,7 @@ impl Plan {
                 })
                 .collect()
         };
-        Ok(Self {
-            nodes: servers(Role::Node, nodes, &NODE_SITES),
-            routers: servers(Role::Router, routers, &ROUTER_SITES),
-        })
+        Ok(Self { nodes: servers(Role::Node, nodes, &OFFICES), routers: servers(Role::Router, routers, router_sites) })
     }
 
     /// Nodes, then routers.
@@ -109,35 +115,48 @@ impl Plan {
         self.nodes.iter().chain(&self.routers)
     }
 
-    /// Makes certificates, and the settings file of every process. The workers run beside the first node.
-    pub(crate) fn write(&self, layout: &Layout, ca: &Ca, options: &Options) -> Result<()> {
+    /// Makes certificates, and the settings file of every process. The workers run beside the first node, or beside
+    /// that of each office, where `lines` are between offices.
+    pub(super) fn write(&self, layout: &Layout, ca: &Ca, options: &Options, lines: Option<&Lines>) -> Result<()> {
         let nodes: Vec<String> = self.nodes.iter().map(|node| node.address("rpc")).collect();
-        ca.ensure(layout, WORKER, Role::Worker)?;
+        ca.ensure(layout, WORKER, Role::Worker, None)?;
         files::write(&layout.config(WORKER), worker_settings(layout, &nodes).as_bytes())?;
         for server in self.servers() {
-            ca.ensure(layout, &server.name, server.role)?;
-            let text = match server.role {
-                Role::Node => {
-                    let mut text = node_settings(layout, server, &nodes, options);
-                    if server.name == self.nodes[0].name {
-                        if options.search {
-                            put(&mut text, "search_folder", &path(&layout.search()));
-                        }
-                        if let Some(scan) = &options.scan {
-                            put(&mut text, "files", &path(&layout.files()));
-                            put(&mut text, "scan", scan);
-                        }
-                        put(&mut text, "worker_tls_cert", &path(&layout.cert(WORKER)));
-                        put(&mut text, "worker_tls_key", &path(&layout.key(WORKER)));
-                    }
-                    text
-                }
-                Role::Router | Role::Worker => router_settings(layout, server, &nodes, options),
+            let office = lines.map(|_| server.site);
+            ca.ensure(layout, &server.name, server.role, office)?;
+            let mut text = match server.role {
+                Role::Node => node_settings(layout, server, &nodes, options),
+                Role::Router | Role::Worker => router_settings(layout, server, &nodes, options, office),
             };
+            let host = self.nodes.iter().find(|node| office.is_none_or(|office| office == node.site));
+            if host.is_some_and(|host| host.name == server.name) {
+                host_workers(&mut text, layout, options, office);
+            }
+            if let Some(lines) = lines {
+                put(&mut text, "reach", lines.reach(server.site));
+            }
             files::write(&layout.config(&server.name), text.as_bytes())?;
         }
-        Ok(())
+        let Some(lines) = lines else { return Ok(()) };
+        OFFICES.into_iter().try_for_each(|office| {
+            let mut text = worker_settings(layout, &nodes);
+            put(&mut text, "site", office);
+            put(&mut text, "reach", lines.reach(office));
+            files::write(&layout.config(&format!("{WORKER}-{office}")), text.as_bytes())
+        })
     }
+}
+
+fn host_workers(text: &mut String, layout: &Layout, options: &Options, office: Option<&str>) {
+    if options.search {
+        put(text, "search_folder", &path(&office.map_or_else(|| layout.search(), |office| layout.search_of(office))));
+    }
+    if let Some(scan) = &options.scan {
+        put(text, "files", &path(&layout.files()));
+        put(text, "scan", scan);
+    }
+    put(text, "worker_tls_cert", &path(&layout.cert(WORKER)));
+    put(text, "worker_tls_key", &path(&layout.key(WORKER)));
 }
 
 /// The name of the workers' certificate and settings file.
@@ -168,7 +187,13 @@ fn node_settings(layout: &Layout, node: &Server, nodes: &[String], options: &Opt
     text
 }
 
-fn router_settings(layout: &Layout, router: &Server, nodes: &[String], options: &Options) -> String {
+fn router_settings(
+    layout: &Layout,
+    router: &Server,
+    nodes: &[String],
+    options: &Options,
+    office: Option<&str>,
+) -> String {
     let mut text = common_settings(layout, router);
     put(&mut text, "grpc_listen", &router.address("grpc"));
     put(&mut text, "ws_listen", &router.address("ws"));
@@ -176,7 +201,7 @@ fn router_settings(layout: &Layout, router: &Server, nodes: &[String], options: 
     put(&mut text, "jwks", &path(&layout.jwks()));
     put(&mut text, "issuer", DEV_ISSUER);
     put(&mut text, "audience", AUDIENCE);
-    put(&mut text, "demo_people", &people::DEMO);
+    put(&mut text, "demo_people", &office.map_or_else(|| people::DEMO.to_vec(), |_| PEOPLE.concat()));
     if options.scan.is_some() {
         put(&mut text, "files", &path(&layout.files()));
     }
@@ -226,7 +251,7 @@ mod tests {
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);
         assert_eq!(plan.servers().map(|server| server.name.as_str()).next_back(), Some("router2"));
         let options = Options { shards: 12, for_load_tests: false, search: true, scan: Some("none".to_owned()) };
-        plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options).unwrap();
+        plan.write(&layout, &Ca::load_or_create(&layout).unwrap(), &options, None).unwrap();
         let text = std::fs::read_to_string(layout.config("node4")).unwrap();
         let hosts = |name| std::fs::read_to_string(layout.config(name)).unwrap().contains("search_folder");
         assert!(hosts("node1") && !hosts("node2"));

@@ -76,6 +76,11 @@ fn signal(pid: u32, signal: Signal) {
     let _ = pid.map(|pid| kill_process(pid, signal));
 }
 
+/// Whether a process is still there.
+pub(super) fn exists(pid: u32) -> bool {
+    std::path::Path::new(&format!("/proc/{pid}")).exists()
+}
+
 /// How a process ended, for people.
 pub(super) fn describe(status: ExitStatus) -> String {
     match (status.signal(), status.code()) {

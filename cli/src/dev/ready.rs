@@ -49,6 +49,8 @@ pub(super) struct ClusterInfo {
     pub(super) has_room: bool,
     /// Whether it was founded for load tests.
     pub(super) for_load_tests: bool,
+    /// With offices: the ids of the demonstration's rooms, by name.
+    pub(super) rooms: Option<BTreeMap<&'static str, String>>,
 }
 
 /// Returns once every router answers `token`'s person with their rooms and every shard has a leader.
@@ -91,7 +93,7 @@ async fn probe(url: &str, token: &str, nodes: usize) -> Result<Option<ClusterInf
     for person in people::DEMO {
         client.resolve_person(person).await?;
     }
-    Ok(Some(ClusterInfo { ids, has_room, for_load_tests: status.for_load_tests }))
+    Ok(Some(ClusterInfo { ids, has_room, for_load_tests: status.for_load_tests, rooms: None }))
 }
 
 #[derive(Serialize)]
@@ -103,6 +105,9 @@ struct ReadyFile<'a> {
     for_load_tests: bool,
     #[serde(flatten)]
     load_tests: Option<&'a LoadTestEntry>,
+    /// With offices: the ids of the demonstration's rooms, by name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    rooms: Option<&'a BTreeMap<&'static str, String>>,
 }
 
 /// What a load test needs to open trunks, and to sign the tokens of its people.
@@ -150,7 +155,7 @@ pub(super) fn write(
     path: &Path,
     layout: &Layout,
     plan: &Plan,
-    ids: &BTreeMap<String, u64>,
+    found: &ClusterInfo,
     tokens: &BTreeMap<String, String>,
     load_tests: Option<&LoadTestEntry>,
     pid: impl Fn(&str) -> u32,
@@ -166,7 +171,7 @@ pub(super) fn write(
         pid: pid(&router.name),
     });
     let nodes = plan.nodes.iter().map(|node| NodeEntry {
-        id: ids.get(&node.name).copied().unwrap_or(0).to_string(),
+        id: found.ids.get(&node.name).copied().unwrap_or(0).to_string(),
         name: node.name.clone(),
         site: node.site,
         rpc: node.address("rpc"),
@@ -181,6 +186,7 @@ pub(super) fn write(
         ca: layout.ca_cert(),
         for_load_tests: load_tests.is_some(),
         load_tests,
+        rooms: found.rooms.as_ref(),
     };
     if let Some(parent) = path.parent().filter(|parent| !parent.as_os_str().is_empty()) {
         std::fs::create_dir_all(parent).with_context(|| format!("cannot make the directory {}", parent.display()))?;

@@ -3,18 +3,22 @@
 use std::collections::BTreeMap;
 use std::fs::{File, OpenOptions, TryLockError};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use futures_util::FutureExt;
 use hansard_runtime::stop_signal;
 
 use super::ca::Ca;
-use super::control::{self, ControlCommand};
+use super::control::{self, ControlCommand, OfficeCommand};
 use super::layout::Layout;
+use super::offices::{self, Offices};
 use super::plan::{Options, Plan};
-use super::ready::LoadTestEntry;
-use super::supervisor::{Event, Supervisor};
+use super::ready::{ClusterInfo, LoadTestEntry};
+use super::supervisor::{Event, ReplySender, Supervisor};
 use super::{RunArgs, people, process, ready, screen};
+use crate::exit::Failure;
 use crate::os::{files, parent};
 use crate::tools::key;
 
@@ -25,10 +29,15 @@ const LEFTOVER_BOUND: Duration = Duration::from_secs(20);
 
 /// Runs until a signal, or until the cluster turns out not to start.
 pub(super) async fn run(args: RunArgs) -> Result<()> {
+    if args.offices && usize::from(args.shards) <= offices::company::OFFICES.len() {
+        return Err(Failure::usage("--offices needs at least 4 shards: one for each office, and one for all").into());
+    }
     let layout = Layout::new(&args.place.data);
     files::private_directory(&layout.dev())?;
     files::private_directory(&layout.logs())?;
     let _lock = lock(&layout)?;
+    offices::settle(&layout, args.offices)?;
+    let burnt = if args.offices { offices::burnt(&layout)? } else { None };
     wait_for_leftovers(&layout).await?;
     if let Some(path) = &args.ready_file {
         // What an earlier run wrote is not true any more.
@@ -36,8 +45,12 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
     }
     let ca = Ca::load_or_create(&layout)?;
     let tokens = people::issue_tokens(&layout)?;
-    let mut plan = Plan::make(&layout, args.nodes.into(), args.routers.into())?;
+    let mut plan = match args.offices {
+        true => Plan::of_offices(&layout)?,
+        false => Plan::make(&layout, args.nodes.into(), args.routers.into())?,
+    };
     plan.routers.iter_mut().rev().take(args.dmz_routers.into()).for_each(|router| router.in_dmz = true);
+    let offices = if args.offices { Some(Offices::start(&layout, &plan, &tokens).await?) } else { None };
     if args.sealed && !layout.cluster_key().exists() {
         key::make(&layout.cluster_key())?;
     }
@@ -48,7 +61,7 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         search: !args.no_search,
         scan: (!args.no_files).then_some(scan),
     };
-    plan.write(&layout, &ca, &options)?;
+    plan.write(&layout, &ca, &options, offices.as_ref().map(|offices| &offices.lines))?;
     let commands = control::listen(&layout)?;
 
     let mut cluster = Cluster {
@@ -57,12 +70,13 @@ pub(super) async fn run(args: RunArgs) -> Result<()> {
         plan,
         tokens,
         ready_file: args.ready_file,
-        ids: None,
+        offices,
+        found: None,
         load_tests: None,
     };
     screen::starting(&cluster.plan, &cluster.layout);
-    let served = match cluster.supervisor.start_all() {
-        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests).await,
+    let served = match cluster.supervisor.start_all(burnt) {
+        Ok(()) => cluster.serve(commands, args.exit_with_parent, args.for_load_tests, burnt).await,
         Err(error) => Err(error),
     };
     screen::stopping();
@@ -76,8 +90,9 @@ struct Cluster {
     plan: Plan,
     tokens: BTreeMap<String, String>,
     ready_file: Option<PathBuf>,
-    /// The nodes' ids by name, once the cluster serves.
-    ids: Option<BTreeMap<String, u64>>,
+    offices: Option<Arc<Offices>>,
+    /// Once the cluster serves.
+    found: Option<ClusterInfo>,
     /// Once the cluster serves, if it was founded for load tests.
     load_tests: Option<LoadTestEntry>,
 }
@@ -88,21 +103,31 @@ impl Cluster {
         mut commands: tokio::sync::mpsc::Receiver<ControlCommand>,
         with_parent: bool,
         for_load_tests: bool,
+        burnt: Option<&str>,
     ) -> Result<()> {
         let began = Instant::now();
         let token = self.tokens.get("alice").cloned().unwrap_or_default();
-        let mut serving = Box::pin(tokio::time::timeout(START_BOUND, ready::serving(self.plan.clone(), token)));
+        let (plan, offices) = (self.plan.clone(), self.offices.clone());
+        let mut serving = Box::pin(tokio::time::timeout(START_BOUND, async move {
+            match offices {
+                Some(offices) => offices.company.set_up(burnt).await,
+                None => Ok(ready::serving(plan, token).await),
+            }
+        }));
         let mut stop = Box::pin(stop_signal());
         let mut parent = with_parent.then(parent::exited);
         loop {
             tokio::select! {
-                found = &mut serving, if self.ids.is_none() => {
+                found = &mut serving, if self.found.is_none() => {
                     let late = || format!("the cluster does not serve after {} s; see {}", START_BOUND.as_secs(), self.layout.logs().display());
-                    let found = found.with_context(late)?;
+                    let found = found.with_context(late)??;
                     self.learn_purpose(for_load_tests, found.for_load_tests)?;
-                    self.ids = Some(found.ids);
+                    let has_room = self.found.insert(found).has_room;
                     self.write_ready()?;
-                    screen::ready(&self.plan, &self.layout, found.has_room, began.elapsed());
+                    match self.offices {
+                        Some(_) => screen::offices_ready(&self.plan, &self.layout, burnt, began.elapsed()),
+                        None => screen::ready(&self.plan, &self.layout, has_room, began.elapsed()),
+                    }
                 }
                 event = self.supervisor.event() => self.notice(event)?,
                 Some(question) = commands.recv() => self.answer(question),
@@ -135,14 +160,14 @@ impl Cluster {
         };
         if let Some(news) = self.supervisor.handle(event) {
             screen::news(&news);
-            if self.ids.is_none() {
+            if self.found.is_none() {
                 let name = ended.unwrap_or_default();
                 screen::quote(&process::last_lines(&self.layout, &name, 6));
                 self.check_start(&name)?;
             }
         }
         // A restarted process has another id.
-        if self.ids.is_some() { self.write_ready() } else { Ok(()) }
+        if self.found.is_some() { self.write_ready() } else { Ok(()) }
     }
 
     /// A cluster that lost a router or its quorum before it served will not serve.
@@ -158,25 +183,52 @@ impl Cluster {
         match question {
             ControlCommand::Restart(name, rejoin, answer) => {
                 self.supervisor.restart(&name, rejoin, answer);
-                if self.ids.is_some()
+                if self.found.is_some()
                     && let Err(error) = self.write_ready()
                 {
                     screen::news(&format!("{error:#}"));
                 }
             }
             ControlCommand::Kill(name, answer) => self.supervisor.kill(&name, answer),
+            ControlCommand::Office(name, command, answer) => self.change_office(name, command, answer),
             ControlCommand::Status(answer) => {
+                let mut children = self.supervisor.status();
+                for child in &mut children {
+                    let is_cut = self.offices.as_ref().map(|offices| offices.lines.is_cut(&child.site));
+                    child.line = is_cut.map(|is_cut| if is_cut { "cut" } else { "up" }.to_owned());
+                }
                 // The requesting command may have ended.
-                let _ = answer.send(self.supervisor.status());
+                let _ = answer.send(children);
             }
         }
     }
 
+    /// Does it beside the supervisor's loop, and tells both the terminal and the command that asked.
+    fn change_office(&mut self, name: String, command: OfficeCommand, answer: ReplySender) {
+        let change = match (self.offices.clone(), command) {
+            (None, _) => async { bail!("this cluster has no offices; start one with: hansard dev --offices") }.boxed(),
+            _ if self.found.is_none() => async { bail!("the cluster does not serve yet") }.boxed(),
+            (Some(offices), OfficeCommand::Cut { quiet }) => async move { offices.cut(&name, quiet).await }.boxed(),
+            (Some(offices), OfficeCommand::Join) => async move { offices.join(&name).await }.boxed(),
+            (Some(offices), OfficeCommand::Burn) => {
+                let burning = offices.burn(&name).map(|office| self.supervisor.burn(office));
+                let (written, told) = (self.write_ready(), screen::burnt(&name, &self.layout));
+                async move { burning?.await.and(written).map(|()| told) }.boxed()
+            }
+        };
+        tokio::spawn(async move {
+            let done = change.await.map_err(|error| format!("{error:#}"));
+            done.iter().for_each(|told| screen::news(told));
+            // The requesting command may have ended.
+            let _ = answer.send(done);
+        });
+    }
+
     fn write_ready(&self) -> Result<()> {
-        let (Some(path), Some(ids)) = (&self.ready_file, &self.ids) else {
+        let (Some(path), Some(found)) = (&self.ready_file, &self.found) else {
             return Ok(());
         };
-        ready::write(path, &self.layout, &self.plan, ids, &self.tokens, self.load_tests.as_ref(), |name| {
+        ready::write(path, &self.layout, &self.plan, found, &self.tokens, self.load_tests.as_ref(), |name| {
             self.supervisor.pid(name)
         })
     }

@@ -9,6 +9,7 @@ use comfy_table::Table;
 use comfy_table::presets::NOTHING;
 
 use super::layout::Layout;
+use super::offices::company::{OPERATORS, ROUND_TRIPS_MS, people_of};
 use super::people;
 use super::plan::Plan;
 use super::ready::ROOM;
@@ -105,8 +106,7 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
         false => format!("    hansard room create {ROOM}\n    hansard room invite {ROOM} bob\n"),
     };
     let flag = layout.flag();
-    let program = people::unknown_directory().map(|directory| format!("{directory}/hansard"));
-    let program = program.as_deref().map_or("hansard".into(), shell_word);
+    let program = program();
     let kill = match survives {
         true => format!(
             "    hansard dev kill node2{flag}    {}\n    hansard dev restart node2{flag}\n",
@@ -133,6 +133,53 @@ fn how_to_talk(styler: &Styler, layout: &Layout, has_room: bool, survives: bool)
     )
 }
 
+/// This program, as a shell finds it.
+fn program() -> String {
+    let path = people::unknown_directory().map(|directory| format!("{directory}/hansard"));
+    path.map_or_else(|| "hansard".to_owned(), |path| shell_word(&path).to_string())
+}
+
+/// The offices serve: where their people are, and what to try.
+pub(super) fn offices_ready(plan: &Plan, layout: &Layout, burnt: Option<&str>, took: Duration) {
+    let (styler, flag) = (Styler::new(), layout.flag());
+    let mut text = format!("\n{} in {:.1} s. Ctrl-C stops it.\n\n", styler.green("Hansard serves"), took.as_secs_f64());
+    for router in plan.routers.iter().filter(|router| Some(router.site) != burnt) {
+        let what = format!("{}: sign in as {}", router.site, people_of(router.site).join(" or "));
+        text.push_str(&format!("  {}  {}\n", styler.bold(&router.page_url()), styler.dim(&what)));
+    }
+    let round_trips = ROUND_TRIPS_MS.map(|(a, b, ms)| format!("{a}-{b} {ms} ms")).join(", ");
+    text.push_str(&format!("\n  {}\n\n", styler.dim(&round_trips)));
+    match burnt {
+        Some(office) => text.push_str(&self::burnt(office, layout)),
+        None => text.push_str(&format!(
+            "  {}\n\
+             \x20   eval \"$({} dev env carol{flag})\"\n\
+             \x20   hansard dev cut bangalore{flag}     {}\n\
+             \x20   hansard dev join bangalore{flag}    {}\n\
+             \x20   hansard dev burn bangalore{flag}    {}",
+            styler.bold("In another terminal"),
+            program(),
+            styler.dim("# both sides talk on"),
+            styler.dim("# checks what they said"),
+            styler.dim("# for good"),
+        )),
+    }
+    say(&format!("{text}\n\n  {}\n", styler.dim(&format!("Logs are in {}.", near(&layout.logs())))));
+}
+
+/// What to say of an office that has burnt.
+pub(super) fn burnt(office: &str, layout: &Layout) -> String {
+    let [first, second] =
+        OPERATORS.map(|person| format!("eval \"$({} dev env {person}{})\"", program(), layout.flag()));
+    format!(
+        "{office} has burnt, with all its data. Its rooms stand still until two operators rescue them:\n\
+         \x20 {first}\n\
+         \x20 hansard cluster rescue {office} --gone\n\
+         \x20 {second}\n\
+         \x20 hansard operator confirm NUMBER"
+    )
+}
+
 /// A path as a person in the current directory would write it.
 fn near(path: &Path) -> String {
     let here = std::env::current_dir().unwrap_or_default();
@@ -151,10 +198,13 @@ pub(super) fn status(children: &[ChildStatus], output: Output) -> Result<()> {
         }),
         Output::Table => {
             let mut table = Table::new();
-            table.load_preset(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"]);
+            let line = children.iter().any(|child| child.line.is_some()).then_some("LINE");
+            table.load_preset(NOTHING).set_header(["NAME", "SITE", "PID", "ADDRESS", "STATE"].into_iter().chain(line));
             for child in children {
                 let pid = if child.pid == 0 { "-".to_owned() } else { child.pid.to_string() };
-                table.add_row([&child.name, &child.site, &pid, &child.address, &child.state]);
+                table.add_row(
+                    [&child.name, &child.site, &pid, &child.address, &child.state].into_iter().chain(&child.line),
+                );
             }
             say(&table.to_string());
             Ok(())

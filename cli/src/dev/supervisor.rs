@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use hansard_runtime::net::Role;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -37,6 +37,8 @@ pub(super) enum Event {
 enum State {
     Up(Running),
     Down(String),
+    /// Its office has burnt: it never starts again.
+    Burnt,
 }
 
 /// A child's line of `hansard dev status`.
@@ -50,6 +52,9 @@ pub(crate) struct ChildStatus {
     pub(crate) pid: u32,
     pub(crate) address: String,
     pub(crate) metrics: String,
+    /// With offices: whether its office's line is `up` or `cut`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) line: Option<String>,
 }
 
 pub(super) struct Supervisor {
@@ -68,10 +73,15 @@ impl Supervisor {
         Self { layout, plan, states: BTreeMap::new(), restarts: BTreeMap::new(), events, sender }
     }
 
-    /// Starts every child.
-    pub(super) fn start_all(&mut self) -> Result<()> {
-        let names: Vec<String> = self.plan.servers().map(|server| server.name.clone()).collect();
-        names.iter().try_for_each(|name| self.start(name, None))
+    /// Starts every child but those of an office that has burnt.
+    pub(super) fn start_all(&mut self, burnt: Option<&str>) -> Result<()> {
+        for server in self.plan.clone().servers() {
+            match Some(server.site) == burnt {
+                true => drop(self.states.insert(server.name.clone(), State::Burnt)),
+                false => self.start(&server.name, None)?,
+            }
+        }
+        Ok(())
     }
 
     fn start(&mut self, name: &str, rejoin: Option<u64>) -> Result<()> {
@@ -153,6 +163,7 @@ impl Supervisor {
             }
             Some(State::Down(_)) => self.start_and_answer(name, rejoin, answer),
             // The requesting command may have ended.
+            Some(State::Burnt) => drop(answer.send(Err(format!("{name} has burnt with its office, for good")))),
             None => drop(answer.send(Err(self.no_such(name)))),
         }
     }
@@ -165,10 +176,36 @@ impl Supervisor {
                 Ok(format!("{name} was killed; restart it with: hansard dev restart {name}{}", self.layout.flag()))
             }
             Some(State::Down(how)) => Err(format!("{name} is down: it {how}")),
+            Some(State::Burnt) => Err(format!("{name} has burnt with its office")),
             None => Err(self.no_such(name)),
         };
         // The requesting command may have ended.
         let _ = answer.send(done);
+    }
+
+    /// Kills the children of an office for good. What it returns deletes their data once they have ended.
+    pub(super) fn burn(&mut self, office: &str) -> impl Future<Output = Result<()>> + use<> {
+        let (mut pids, mut folders) = (Vec::new(), vec![self.layout.search_of(office)]);
+        for server in self.plan.servers().filter(|server| server.site == office) {
+            if let Some(State::Up(running)) = self.states.insert(server.name.clone(), State::Burnt) {
+                running.kill();
+                pids.push(running.pid);
+            }
+            if let Some((_, answer)) = self.restarts.remove(&server.name) {
+                // The requesting command may have ended.
+                let _ = answer.send(Err(format!("{} has burnt with its office", server.name)));
+            }
+            folders.push(self.layout.node_data(&server.name));
+        }
+        async move {
+            while pids.iter().any(|pid| process::exists(*pid)) {
+                tokio::time::sleep(ready::POLL).await;
+            }
+            for folder in folders.iter().filter(|folder| folder.exists()) {
+                std::fs::remove_dir_all(folder).with_context(|| format!("cannot delete {}", folder.display()))?;
+            }
+            Ok(())
+        }
     }
 
     fn no_such(&self, name: &str) -> String {
@@ -193,7 +230,7 @@ impl Supervisor {
                     let _ = answer.send(Ok(format!("{name} runs (pid {pid})")));
                     return;
                 }
-                if !std::path::Path::new(&format!("/proc/{pid}")).exists() {
+                if !process::exists(pid) {
                     let said = process::last_lines(&layout, &name, 8);
                     let _ = answer.send(Err(format!("{name} ended again; it said:\n{said}")));
                     return;
@@ -222,11 +259,13 @@ impl Supervisor {
             state: match self.states.get(&server.name) {
                 Some(State::Up(_)) => "up".to_owned(),
                 Some(State::Down(how)) => format!("down: {how}"),
+                Some(State::Burnt) => "down: burnt".to_owned(),
                 None => "down: never started".to_owned(),
             },
             pid: self.pid(&server.name),
             address: server.address(if server.role == Role::Node { "rpc" } else { "grpc" }),
             metrics: server.metrics_url(),
+            line: None,
         };
         self.plan.servers().map(of).collect()
     }

@@ -39,6 +39,7 @@ mod looks;
 mod manager;
 mod manual;
 mod metrics;
+mod offices;
 mod operations;
 mod own_wish;
 mod passkeys;

@@ -20,6 +20,9 @@ pub struct Ready {
     pub nodes: Vec<Node>,
     pub tokens: std::collections::BTreeMap<String, String>,
     pub ca: PathBuf,
+    /// With offices: the ids of the demonstration's rooms, by name.
+    #[serde(default)]
+    pub rooms: std::collections::BTreeMap<String, String>,
     #[serde(flatten)]
     pub load_tests: Option<LoadTests>,
 }

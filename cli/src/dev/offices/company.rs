@@ -1,0 +1,156 @@
+//! The company of the demonstration: its offices, people and rooms, set up by the public API as any company would.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use futures_util::future::try_join_all;
+use hansard_client::v1::{GetClusterStatusResponse, Role, Visibility};
+use hansard_client::{Client, Config, Connector, Io, RequestId};
+use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
+use tokio::net::TcpStream;
+use tokio::time::sleep;
+
+use crate::dev::plan::Plan;
+use crate::dev::ready::{self, ClusterInfo, POLL};
+use crate::exit::Failure;
+
+pub(in crate::dev) const OFFICES: [&str; 3] = ["boston", "denver", "bangalore"];
+pub(in crate::dev) const ROUND_TRIPS_MS: [(&str, &str, u64); 3] =
+    [("boston", "denver", 40), ("boston", "bangalore", 220), ("denver", "bangalore", 240)];
+/// Who works in each of the offices.
+pub(in crate::dev) const PEOPLE: [[&str; 2]; 3] = [["alice", "erin"], ["bob", "frank"], ["carol", "dave"]];
+/// Who sets the offices up. They are not among the people, since somebody belongs to an office only if it is there
+/// when they first sign in.
+pub(in crate::dev) const OPERATORS: [&str; 2] = ["operator1", "operator2"];
+/// Everybody's room, which is spread over the offices.
+pub(super) const COMPANY_ROOM: &str = "general";
+/// A room of Boston's that has members in Bangalore.
+const SHARED_ROOM: &str = "launch";
+/// How long a call may take while nine processes start on one machine.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// The pause between two looks at the cluster, each of which asks all nodes.
+const LOOK_PAUSE: Duration = Duration::from_millis(300);
+
+/// The office of this name.
+pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
+    let unknown = || Failure::not_found(format!("there is no office {name:?}; there are {}", OFFICES.join(", ")));
+    Ok(OFFICES.into_iter().find(|office| *office == name).ok_or_else(unknown)?)
+}
+
+/// Who works in an office.
+pub(in crate::dev) fn people_of(office: &str) -> [&'static str; 2] {
+    PEOPLE[OFFICES.iter().position(|one| *one == office).unwrap_or(0)]
+}
+
+/// The way to the company's cluster.
+pub(in crate::dev) struct Company {
+    plan: Plan,
+    tokens: BTreeMap<String, String>,
+    rooms: OnceLock<BTreeMap<&'static str, String>>,
+}
+
+impl Company {
+    pub(super) fn new(plan: Plan, tokens: BTreeMap<String, String>) -> Self {
+        Self { plan, tokens, rooms: OnceLock::new() }
+    }
+
+    /// The rooms' ids by name, once they are set up.
+    pub(super) fn rooms(&self) -> Option<&BTreeMap<&'static str, String>> {
+        self.rooms.get()
+    }
+
+    /// A session at an office's router and at no other: on one machine a client could walk round a cut.
+    pub(super) async fn connect(&self, person: &str, office: &str) -> Result<Client> {
+        let router =
+            self.plan.routers.iter().find(|router| router.site == office).context("an office has no router")?;
+        let mut config = Config::new([router.grpc_url()], self.tokens.get(person).cloned().unwrap_or_default());
+        (config.connect_deadline, config.deadline) = (PATIENCE, PATIENCE);
+        let own = router.address("grpc");
+        config.connector = Some(Connector(Arc::new(move |address| {
+            let is_own = address == own;
+            Box::pin(async move {
+                if !is_own {
+                    return Err(std::io::Error::other("that router is in another office"));
+                }
+                let stream = TcpStream::connect(address).await?;
+                stream.set_nodelay(true)?;
+                Ok(Box::new(stream) as Box<dyn Io>)
+            })
+        })));
+        Client::connect(config).await.with_context(|| format!("{person} gets no session in {office}"))
+    }
+
+    /// Returns once the cluster serves, each office leads its shards, and people and rooms are there. Each step may be
+    /// repeated at the next start. After a fire it returns as soon as an operator is heard, who may have to rescue.
+    pub(in crate::dev) async fn set_up(&self, burnt: Option<&str>) -> Result<ClusterInfo> {
+        let routers: Vec<_> = self.plan.routers.iter().filter(|router| Some(router.site) != burnt).collect();
+        for router in &routers {
+            while !ready::is_ready(&router.address("metrics")).await {
+                sleep(POLL).await;
+            }
+        }
+        let operator = self.connect(OPERATORS[0], routers[0].site).await?;
+        let is_whole = |status: &GetClusterStatusResponse| {
+            let led = !status.shards.is_empty() && status.shards.iter().all(|shard| shard.leader != 0);
+            burnt.is_some() || led && status.nodes.len() >= self.plan.nodes.len()
+        };
+        let status = wait_for(&operator, is_whole).await;
+        if burnt.is_none() {
+            let rooms = self.make_rooms().await?;
+            self.rooms.get_or_init(|| rooms);
+        }
+        let ids = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();
+        Ok(ClusterInfo { ids, has_room: true, for_load_tests: status.for_load_tests, rooms: self.rooms().cloned() })
+    }
+
+    async fn make_rooms(&self) -> Result<BTreeMap<&'static str, String>> {
+        let everybody = OFFICES.into_iter().flat_map(|office| people_of(office).map(|person| (person, office)));
+        let sessions =
+            everybody.map(async |(person, office)| anyhow::Ok((person, self.connect(person, office).await?)));
+        let sessions: BTreeMap<&str, Client> = try_join_all(sessions).await?.into_iter().collect();
+        let mut rooms = vec![
+            (COMPANY_ROOM, "*", PEOPLE.concat()),
+            (SHARED_ROOM, "boston", [people_of("boston"), people_of("bangalore")].concat()),
+        ];
+        rooms.extend(OFFICES.map(|office| (office, office, people_of(office).to_vec())));
+        let mut making = Vec::new();
+        for (number, (name, home, members)) in rooms.into_iter().enumerate() {
+            let members = members.iter().map(|person| sessions[person].clone()).collect();
+            making.push(async move { anyhow::Ok((name, make_room(number, name, home, members).await?)) });
+        }
+        Ok(try_join_all(making).await.context("the rooms are not made")?.into_iter().collect())
+    }
+}
+
+/// The first of `members` makes a room and puts the others into it. The request ids are the same at each start, so
+/// that nothing is done twice.
+async fn make_room(number: usize, name: &str, _home: &str, members: Vec<Client>) -> Result<String> {
+    let id = |step: usize| format!("de{number:014x}{step:016x}");
+    let request = CreateRoomRequest {
+        request_id: id(0),
+        name: name.to_owned(),
+        visibility: Visibility::Public.into(),
+        ..CreateRoomRequest::default()
+    };
+    let made: CreateRoomResponse =
+        members[0].call("hansard.v1.RoomService/CreateRoom", &request, Some(&request.request_id)).await?;
+    let room = made.room.unwrap_or_default().id;
+    for (step, member) in members.iter().enumerate().skip(1) {
+        let owner = members[0].with_request_id(id(step).parse::<RequestId>()?);
+        owner.invite(&room, &member.person(), Role::Member).await?;
+    }
+    Ok(room)
+}
+
+async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) -> bool) -> GetClusterStatusResponse {
+    loop {
+        match operator.cluster_status().await {
+            Ok(status) if done(&status) => return status,
+            Ok(_) => {}
+            Err(error) => tracing::debug!(%error, "no status yet"),
+        }
+        sleep(LOOK_PAUSE).await;
+    }
+}

@@ -1,0 +1,189 @@
+//! The lines between offices: forwarders that hold each byte for as long as it would travel, or for as long as a cut
+//! lasts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::net::{Ipv4Addr, SocketAddr};
+use std::pin::pin;
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{mpsc, watch};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::company::{OFFICES, ROUND_TRIPS_MS};
+use crate::dev::plan::Plan;
+
+/// Bytes in one held piece.
+const PIECE: usize = 16 << 10;
+/// Pieces under way in one direction of a connection: 32 MiB, more than any window that waits for answers.
+const PIECES: usize = 2_048;
+/// The pause after a failed accept, so that it does not spin.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+
+/// When a piece arrives, and its bytes; none are the end of the stream.
+type Piece = (Instant, Bytes);
+
+/// The forwarders from each office to each node of the others.
+pub(in crate::dev) struct Lines {
+    cut: watch::Sender<BTreeSet<&'static str>>,
+    reach: BTreeMap<&'static str, Vec<String>>,
+}
+
+impl Lines {
+    pub(super) async fn start(plan: &Plan) -> io::Result<Self> {
+        let mut lines = Self { cut: watch::Sender::default(), reach: BTreeMap::new() };
+        for office in OFFICES {
+            for node in plan.nodes.iter().filter(|node| node.site != office) {
+                let advertised = node.address("rpc");
+                let way = lines.forward([office, node.site], advertised.clone()).await?;
+                lines.reach.entry(office).or_default().push(format!("{advertised}={way}"));
+            }
+        }
+        Ok(lines)
+    }
+
+    /// Listens at the first of `ends` for connections to `to`, which is at the second.
+    async fn forward(&self, ends: [&'static str; 2], to: String) -> io::Result<SocketAddr> {
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await?;
+        let address = listener.local_addr()?;
+        let between = ROUND_TRIPS_MS.iter().find(|(a, b, _)| ends.contains(a) && ends.contains(b));
+        let delay = Duration::from_millis(between.map_or(0, |(.., round_trip)| round_trip / 2));
+        let line = Line { ends, delay, cut: self.cut.subscribe() };
+        tokio::spawn(async move {
+            loop {
+                match listener.accept().await {
+                    Ok((near, _)) => drop(tokio::spawn(line.clone().carry(near, to.clone()))),
+                    Err(_) => sleep(ACCEPT_PAUSE).await,
+                }
+            }
+        });
+        Ok(address)
+    }
+
+    /// The setting `reach` of the processes in an office.
+    pub(in crate::dev) fn reach(&self, office: &str) -> &[String] {
+        self.reach.get(office).map_or(&[], Vec::as_slice)
+    }
+
+    /// From now on nothing gets to or from the office, and nobody is told so.
+    pub(super) fn cut(&self, office: &'static str) {
+        self.cut.send_if_modified(|cut| cut.insert(office));
+    }
+
+    /// What was under way goes on, as TCP would send it again.
+    pub(super) fn join(&self, office: &'static str) {
+        self.cut.send_if_modified(|cut| cut.remove(office));
+    }
+
+    pub(in crate::dev) fn is_cut(&self, office: &str) -> bool {
+        self.cut.borrow().contains(office)
+    }
+}
+
+/// The line between two offices.
+#[derive(Clone)]
+struct Line {
+    ends: [&'static str; 2],
+    /// One way.
+    delay: Duration,
+    cut: watch::Receiver<BTreeSet<&'static str>>,
+}
+
+impl Line {
+    async fn carry(self, near: TcpStream, to: String) -> io::Result<()> {
+        near.set_nodelay(true)?;
+        let (near_read, near_write) = near.into_split();
+        let (outward, outward_due) = mpsc::channel(PIECES);
+        let mut sending = pin!(self.take(near_read, outward));
+        let connecting = async {
+            // The handshake of TCP takes a round trip, and the first bytes then still have their way to go.
+            sleep(self.delay * 3).await;
+            self.is_up().await;
+            TcpStream::connect(&to).await
+        };
+        let far = tokio::select! {
+            far = connecting => far?,
+            // The caller has given up.
+            () = &mut sending => return Ok(()),
+        };
+        far.set_nodelay(true)?;
+        let (far_read, far_write) = far.into_split();
+        let (back, back_due) = mpsc::channel(PIECES);
+        tokio::join!(
+            sending,
+            self.deliver(outward_due, far_write),
+            self.take(far_read, back),
+            self.deliver(back_due, near_write)
+        );
+        Ok(())
+    }
+
+    async fn take(&self, mut from: OwnedReadHalf, under_way: mpsc::Sender<Piece>) {
+        let mut buffer = vec![0; PIECE];
+        loop {
+            let read = from.read(&mut buffer).await.unwrap_or(0);
+            let piece = (Instant::now() + self.delay, Bytes::copy_from_slice(&buffer[..read]));
+            if under_way.send(piece).await.is_err() || read == 0 {
+                return;
+            }
+        }
+    }
+
+    /// Dropping `to` ends the stream there.
+    async fn deliver(&self, mut under_way: mpsc::Receiver<Piece>, mut to: OwnedWriteHalf) {
+        while let Some((due, bytes)) = under_way.recv().await {
+            sleep_until(due).await;
+            self.is_up().await;
+            if to.write_all(&bytes).await.is_err() {
+                return;
+            }
+        }
+    }
+
+    /// Waits for as long as one of its ends is cut off.
+    async fn is_up(&self) {
+        // It fails only when the cluster stops.
+        let _ = self.cut.clone().wait_for(|cut| !self.ends.iter().any(|end| cut.contains(end))).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn bytes_take_their_time_and_a_cut_holds_them_without_a_word() {
+        let lines = Lines { cut: watch::Sender::default(), reach: BTreeMap::new() };
+        let node = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let way = lines.forward(["denver", "boston"], node.local_addr().unwrap().to_string()).await.unwrap();
+        let mut near = TcpStream::connect(way).await.unwrap();
+        let (mut far, _) = node.accept().await.unwrap();
+        lines.cut("bangalore");
+        let began = Instant::now();
+        near.write_u8(1).await.unwrap();
+        assert_eq!(far.read_u8().await.unwrap(), 1);
+        far.write_u8(2).await.unwrap();
+        assert_eq!(near.read_u8().await.unwrap(), 2);
+        assert!(began.elapsed() >= Duration::from_millis(40));
+
+        lines.cut("boston");
+        near.write_u8(3).await.unwrap();
+        drop(near);
+        let mut new = TcpStream::connect(way).await.unwrap();
+        tokio::select! {
+            _ = far.read_u8() => panic!("an open connection goes on, or ends"),
+            _ = node.accept() => panic!("a new connection gets through"),
+            _ = new.read_u8() => panic!("a new connection is refused"),
+            () = sleep(Duration::from_millis(200)) => {}
+        }
+        lines.join("boston");
+        let mut rest = Vec::new();
+        far.read_to_end(&mut rest).await.unwrap();
+        assert_eq!(rest, [3]);
+        node.accept().await.unwrap();
+    }
+}

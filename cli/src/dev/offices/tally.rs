@@ -1,0 +1,82 @@
+//! Compares what somebody was told of their messages with what a room holds.
+
+use std::fmt;
+
+use hansard_client::v1::Event;
+
+/// A message, and the seq that its ack named.
+pub(super) struct AckedMessage {
+    pub(super) text: String,
+    pub(super) seq: u64,
+}
+
+/// How many acked messages are not as they were promised.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(super) struct Tally {
+    /// Not in the room.
+    lost: usize,
+    /// There more than once.
+    doubled: usize,
+    /// At another seq than the ack's, or before a message that its writer had said earlier.
+    reordered: usize,
+}
+
+impl Tally {
+    /// Counts in what `sender` has said, one message after the other's ack and each with another text, against all
+    /// events of the room.
+    pub(super) fn add(&mut self, sender: &str, acked: &[AckedMessage], room: &[Event]) {
+        let mut last = 0;
+        for message in acked {
+            let is_it =
+                |event: &&Event| event.kind == "message" && event.sender == sender && event.text == message.text;
+            let seqs: Vec<u64> = room.iter().filter(is_it).map(|event| event.seq).collect();
+            match seqs[..] {
+                [] => self.lost += 1,
+                [seq] => {
+                    self.reordered += usize::from(seq != message.seq || seq < last);
+                    last = seq;
+                }
+                _ => self.doubled += 1,
+            }
+        }
+    }
+
+    pub(super) fn is_clean(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl fmt::Display for Tally {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} lost, {} doubled, {} reordered", self.lost, self.doubled, self.reordered)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tally(acks: [u64; 2], room: &[(&str, &str)]) -> String {
+        let acked = [("a", acks[0]), ("b", acks[1])].map(|(text, seq)| AckedMessage { text: text.into(), seq });
+        let event = |(seq, (sender, text)): (u64, &(&str, &str))| Event {
+            seq,
+            kind: "message".into(),
+            sender: (*sender).into(),
+            text: (*text).into(),
+            ..Event::default()
+        };
+        let mut tally = Tally::default();
+        tally.add("carol", &acked, &(1..).zip(room).map(event).collect::<Vec<_>>());
+        tally.to_string()
+    }
+
+    #[test]
+    fn each_broken_promise_is_counted() {
+        let (a, b, others) = (("carol", "a"), ("carol", "b"), ("dave", "b"));
+        assert_eq!(tally([1, 3], &[a, others, b]), "0 lost, 0 doubled, 0 reordered");
+        assert_eq!(tally([1, 2], &[a, others]), "1 lost, 0 doubled, 0 reordered");
+        assert_eq!(tally([1, 2], &[a, b, a]), "0 lost, 1 doubled, 0 reordered");
+        assert_eq!(tally([2, 1], &[b, a]), "0 lost, 0 doubled, 1 reordered");
+        assert_eq!(tally([1, 2], &[a, others, b]), "0 lost, 0 doubled, 1 reordered");
+    }
+}

@@ -1,0 +1,34 @@
+//! `hansard dev --offices`, and what is done to its offices.
+
+use std::process::Output;
+
+use super::{Cluster, hansard};
+
+/// The numbers of the offices' routers.
+pub const BOSTON: usize = 0;
+pub const DENVER: usize = 1;
+pub const BANGALORE: usize = 2;
+
+impl Cluster {
+    /// Starts three offices, and waits until each leads its shard.
+    pub fn offices() -> Cluster {
+        Cluster::start(&["--offices"])
+    }
+
+    /// Runs a subcommand of `hansard dev`, such as `cut bangalore`, and expects success.
+    pub fn dev(&self, args: &[&str]) -> String {
+        let output = self.try_dev(args);
+        assert!(output.status.success(), "hansard dev {args:?}: {}", String::from_utf8_lossy(&output.stderr));
+        String::from_utf8(output.stdout).unwrap()
+    }
+
+    /// Runs a subcommand of `hansard dev`.
+    pub fn try_dev(&self, args: &[&str]) -> Output {
+        hansard().arg("dev").args(args).arg("--data").arg(self.data()).output().unwrap()
+    }
+
+    /// The id of a room of the demonstration.
+    pub fn room(&self, name: &str) -> &str {
+        &self.ready.rooms[name]
+    }
+}

@@ -1,0 +1,51 @@
+//! What `hansard dev cut`, `join` and `burn` do and say.
+
+use crate::harness::{BANGALORE, BOSTON, Cluster, DENVER, eventually};
+
+fn refusal(cluster: &Cluster, args: &[&str]) -> String {
+    let output = cluster.try_dev(args);
+    assert!(!output.status.success(), "hansard dev {args:?} succeeds");
+    String::from_utf8(output.stderr).unwrap()
+}
+
+pub fn all_three_talk_in_one_room(cluster: &Cluster) {
+    let sites: Vec<&str> = cluster.ready.routers.iter().map(|router| router.site.as_str()).collect();
+    assert_eq!(sites, ["boston", "denver", "bangalore"]);
+    cluster.run("carol", BANGALORE, &["send", cluster.room("general"), "good evening"]);
+    assert!(cluster.run("bob", DENVER, &["history", cluster.room("general")]).contains("good evening"));
+    assert!(refusal(cluster, &["cut", "paris"]).contains("there are boston, denver, bangalore"));
+    assert!(refusal(cluster, &["join", "denver"]).contains("not cut off"));
+}
+
+pub async fn both_sides_talk_on(cluster: &Cluster) {
+    let status = cluster.dev(&["status"]);
+    let cut: Vec<&str> = status.lines().filter(|line| line.trim_end().ends_with("cut")).collect();
+    assert!(cut.len() == 3 && cut.iter().all(|line| line.contains("bangalore")), "{status}");
+    for (person, router, room) in [("alice", BOSTON, "boston"), ("carol", BANGALORE, "bangalore")] {
+        // Somebody's second message follows the ack of their first.
+        eventually(&format!("people talk in {room}"), || {
+            let history = cluster.try_run(person, router, &["history", cluster.room(room), "--output", "json"]);
+            String::from_utf8_lossy(&history.stdout).contains("(2, ")
+        })
+        .await;
+    }
+}
+
+// Promise acked-is-durable.
+pub fn the_join_finds_all_that_was_acked(cluster: &Cluster) {
+    let told = cluster.dev(&["join", "bangalore"]);
+    assert!(told.contains("0 lost, 0 doubled, 0 reordered"), "{told}");
+    // At least the message to the company's room has waited for the line.
+    for nothing in [" 0 messages in bangalore", " 0 in boston", " 0 acked since"] {
+        assert!(!told.contains(nothing), "{told}");
+    }
+}
+
+pub fn a_fire_leaves_nothing(cluster: &Cluster) {
+    assert!(cluster.dev(&["burn", "bangalore"]).contains("hansard cluster rescue bangalore"));
+    for node in &cluster.ready.nodes {
+        assert_eq!(node.data.exists(), node.site != "bangalore");
+    }
+    assert!(refusal(cluster, &["restart", "node3"]).contains("burnt"));
+    assert!(refusal(cluster, &["join", "bangalore"]).contains("burnt"));
+}

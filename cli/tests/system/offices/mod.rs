@@ -1,0 +1,19 @@
+//! The demonstration of offices: one cluster of nine processes is cut, joined and burnt. It takes long to start, so each
+//! step is a function of its own file, and not a test.
+
+mod demonstration;
+
+use crate::harness::Cluster;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
+    let cluster = Cluster::offices();
+    demonstration::all_three_talk_in_one_room(&cluster);
+
+    cluster.dev(&["cut", "bangalore"]);
+    demonstration::both_sides_talk_on(&cluster).await;
+
+    demonstration::the_join_finds_all_that_was_acked(&cluster);
+
+    demonstration::a_fire_leaves_nothing(&cluster);
+}
