@@ -190,7 +190,7 @@ impl Cluster {
             };
             let used: Vec<_> = (0..).zip(routers).filter(|(_, router)| is_used(router)).collect();
             ensure!(
-                !used.is_empty() && !(is_outside && used.iter().any(|(_, router)| router.in_dmz == Some(false))),
+                !(used.is_empty() || is_outside && used.iter().any(|(_, router)| router.in_dmz == Some(false))),
                 "office {}: name its `routers`; for people from outside those whose setting `zone` is dmz, \
                  which `hansard dev` starts with --dmz-routers",
                 office.name
