@@ -8,7 +8,8 @@
 #   kubectl apply -f FOLDER/secrets.yaml
 #
 # With `--offices boston,denver` before FOLDER, each office gets certificates that name it, and its own secrets.yaml and
-# internal.yaml, in FOLDER/OFFICE. A process with one of those starts only if its `site` is that office.
+# internal.yaml, in FOLDER/OFFICE. A process with one of those starts only if its `site` is that office. The certificate for
+# clients then has the names OFFICE.PUBLIC_NAME, too.
 #
 # Run again on the same folder, it renews all certificates and keeps the authority. FOLDER/internal.yaml has those of nodes, routers and
 # workers alone: apply that one where clients see another certificate than the self-signed one, or where `jwks.json` has changed.
@@ -80,9 +81,13 @@ YAML
 
 trusted=
 [ ! -f "$folder/public.crt" ] || trusted="; it is a new one: whoever trusted the one before needs it"
+names=DNS:$public
+for each in $offices; do
+    names=$names,DNS:$each.$public
+done
 # Said to be no authority: OpenSSL's own settings say that it is one, and clients then refuse it as a server's.
 openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days $days -subj "/CN=$public" \
-    -addext "basicConstraints=critical,CA:FALSE" -addext "subjectAltName=DNS:$public" \
+    -addext "basicConstraints=critical,CA:FALSE" -addext "subjectAltName=$names" \
     -addext "keyUsage=critical,digitalSignature" -addext "extendedKeyUsage=serverAuth" -keyout "$folder/public.key" -out "$folder/public.crt" 2>/dev/null
 
 # Makes the certificates and Secrets of an office, or of the whole cluster if none is named.

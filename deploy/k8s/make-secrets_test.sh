@@ -34,6 +34,10 @@ internal="hansard-node-tls hansard-router-tls hansard-worker-tls"
 [ "$(names "$scratch/made/secrets.yaml")" = "$internal hansard-router-public hansard-jwks" ] || fail "secrets.yaml does not have all"
 "$here/make-secrets.sh" "$scratch/without" hansard.example.com >/dev/null || fail "it asks for keys that sign tokens where there are none"
 [ "$(names "$scratch/without/secrets.yaml")" = "$internal hansard-router-public" ] || fail "secrets.yaml has $(names "$scratch/without/secrets.yaml")"
+"$here/make-secrets.sh" --offices boston,denver "$scratch/offices" chat.example.com >/dev/null || fail "it makes nothing for offices"
+for name in chat.example.com denver.chat.example.com; do
+    openssl x509 -in "$scratch/offices/public.crt" -noout -checkhost $name | grep -q 'does match' || fail "clients would refuse $name"
+done
 
 rm "$scratch/made/ca.key"
 if make_secrets || ! cmp -s "$scratch/before/ca.crt" "$scratch/made/ca.crt"; then

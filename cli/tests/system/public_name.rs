@@ -1,10 +1,14 @@
 //! Routers of several offices under one public name, between which DNS may switch a browser at any moment.
 
+use std::time::{Duration, Instant};
+
 use hansard_proto::v1::{Hello, connect_request::Frame as Up, connect_response::Frame as Down};
 use serde_json::json;
 
 use crate::{
-    harness::{Browser, Conn, ExtraRouter, Over, Port, Provider, eventually, hansard, request_id, shared},
+    harness::{
+        Browser, Conn, ExtraRouter, Over, PATIENCE, Port, Provider, Router, eventually, hansard, request_id, shared,
+    },
     passkeys::Authenticator,
 };
 
@@ -67,11 +71,19 @@ async fn clients_are_told_of_routers_by_site_and_of_their_own_site_first() {
     let cluster = shared();
     let [first, second] = [0, 1].map(|number| &cluster.ready.routers[number]);
     for (router, other) in [(first, second), (second, first)] {
-        let mut conn = Conn::open(Over::Grpc, router).await;
-        conn.send(Up::Hello(Hello { token: cluster.token("alice"), ..Hello::default() })).await;
-        let Ok(Down::Welcome(welcome)) = conn.recv().await else { panic!("no welcome") };
-        let site_of = |url: &str| welcome.routers.iter().find(|told| told.url == url).map(|told| &told.site);
-        assert_eq!((site_of(&router.grpc), site_of(&other.grpc)), (Some(&router.site), Some(&other.site)));
+        let deadline = Instant::now() + PATIENCE;
+        let welcome = loop {
+            let mut conn = Conn::open(Over::Grpc, router).await;
+            conn.send(Up::Hello(Hello { token: cluster.token("alice"), ..Hello::default() })).await;
+            let Ok(Down::Welcome(welcome)) = conn.recv().await else { panic!("no welcome") };
+            let names = |one: &Router| welcome.routers.iter().any(|told| told.url == one.grpc && told.site == one.site);
+            if names(router) && names(other) {
+                break welcome;
+            }
+            // A router may not have linked to every node yet.
+            assert!(Instant::now() < deadline, "{welcome:?}");
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        };
         assert_eq!((&welcome.site, &welcome.routers[0].site), (&router.site, &router.site));
     }
 }
