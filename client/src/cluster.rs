@@ -3,9 +3,9 @@
 use hansard_proto::v1::{
     DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
     JoinNodeRequest, JoinNodeResponse, MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest,
-    MoveReplicaResponse, RebalanceShardRequest, RebalanceShardResponse, RevokeTokenRequest, RevokeTokenResponse,
-    TransferLeaderRequest, TransferLeaderResponse, UpgradeClusterRequest, UpgradeClusterResponse,
-    revoke_token_request::Target,
+    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, RevokeTokenRequest,
+    RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse, TransferLeaderRequest, TransferLeaderResponse,
+    UpgradeClusterRequest, UpgradeClusterResponse, revoke_token_request::Target,
 };
 
 use crate::{Client, ClientError};
@@ -60,6 +60,12 @@ impl Client {
     pub async fn rebalance_shard(&self, shard: &str) -> Result<RebalanceShardResponse, ClientError> {
         let request = RebalanceShardRequest { request_id: self.request_id().to_string(), shard: shard.to_owned() };
         self.call("hansard.v1.ClusterService/RebalanceShard", &request, Some(&request.request_id)).await
+    }
+
+    /// Asks for an office to be set, with all that it says. Another operator says yes by [`Client::confirm_act`].
+    pub async fn set_office(&self, office: Office) -> Result<SetOfficeResponse, ClientError> {
+        let request = SetOfficeRequest { request_id: self.request_id().to_string(), office: Some(office) };
+        self.call("hansard.v1.ClusterService/SetOffice", &request, Some(&request.request_id)).await
     }
 
     /// Raises the cluster's feature level to the newest that all nodes can serve: earlier releases cannot serve its

@@ -19,7 +19,19 @@ pub(crate) fn required<T>(field: Option<T>, name: &str) -> Result<T, ClientError
 impl Client {
     /// Creates a room, public or private. It works at every router when this returns.
     pub async fn create_room(&self, name: &str, topic: &str, visibility: Visibility) -> Result<Room, ClientError> {
+        self.create_room_at("", name, topic, visibility).await
+    }
+
+    /// Creates a room in the office at the site `home`; `"*"` is the whole company, and `""` the router's office.
+    pub async fn create_room_at(
+        &self,
+        home: &str,
+        name: &str,
+        topic: &str,
+        visibility: Visibility,
+    ) -> Result<Room, ClientError> {
         let request = CreateRoomRequest {
+            home: home.to_owned(),
             request_id: self.request_id().to_string(),
             name: name.to_owned(),
             topic: topic.to_owned(),

@@ -182,6 +182,16 @@ pub const CROWDED_NODES: usize = MAX_NODES / 4;
 pub const MAX_KNOWN_NODES: usize = 8 * MAX_NODES;
 /// Voters of a shard, while its membership changes: two disjoint sets of five.
 pub const MAX_VOTERS: usize = 10;
+/// Offices of a cluster: each may have a replica of every shard.
+pub const MAX_OFFICES: usize = 32;
+/// Observers of a shard: one in each office, one outside its home, and one that takes another's place.
+pub const MAX_OBSERVERS: usize = MAX_OFFICES + 2;
+/// Bytes of the name of a site that is an office: a label of DNS, as in its certificates.
+pub const MAX_OFFICE_BYTES: usize = 63;
+/// The shortest lease of an office, seconds: a quarter of it is still longer than a trip around the world.
+pub const MIN_LEASE_S: u64 = 4;
+/// The longest lease of an office, seconds: for so long it may not hear of revocations, and can't be rescued.
+pub const MAX_LEASE_S: u64 = 30 * 86_400;
 /// Revoked tokens remembered until they expire.
 pub const MAX_REVOKED_TOKENS: usize = 100_000;
 /// Rooms that have left the shard of their slot.

@@ -196,9 +196,8 @@ fn apply_one(stage: &mut Stage<'_>, command: &Command) -> Result<Outcome, ReadFa
     };
     commands::review::note(stage, command, &outcome)?;
     stage.keep_answer(&owner, command.request, |out| {
-        DedupRow::encode_to(out, command.action.number(), &outcome, &fingerprint, |out| {
-            command.action.encode_fields(out)
-        });
+        let action = crate::dedup::asked(&command.action);
+        DedupRow::encode_to(out, action.number(), &outcome, &fingerprint, |out| action.encode_fields(out));
     })?;
     Ok(outcome)
 }

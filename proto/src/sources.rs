@@ -15,6 +15,7 @@ sources! {
     "proto" / "hansard/v1/room.proto",
     "proto" / "hansard/v1/message.proto",
     "proto" / "hansard/v1/person.proto",
+    "proto" / "hansard/v1/office.proto",
     "proto" / "hansard/v1/account.proto",
     "proto" / "hansard/v1/search.proto",
     "proto" / "hansard/v1/policy.proto",

@@ -7,6 +7,7 @@ use clap::{Args, Subcommand};
 
 use super::files::FileArgs;
 use super::forecast::ForecastArgs;
+use super::offices::OfficeCommand;
 use super::operator::OperatorArgs;
 use super::people::PeopleCommand;
 use super::policy::{ContactArgs, PolicyArgs};
@@ -393,6 +394,11 @@ pub(crate) enum ClusterCommand {
         /// The shard's id or name; all that an operator has placed, if none is named.
         shard: Option<String>,
     },
+    /// Show the offices: their shards, their leases, and whether their shards have come home.
+    Offices,
+    /// Set an office.
+    #[command(subcommand)]
+    Office(OfficeCommand),
     /// Raise the feature level to the newest that all nodes can serve: earlier releases cannot be started on this data
     /// again.
     Upgrade,

@@ -4,11 +4,12 @@ use hansard_client::{
     Client, look_at_cluster,
     v1::{GetClusterStatusResponse, Node, NodeState, Shard},
 };
+use hansard_domain::level::PLACEMENT_ORDERS;
 use hansard_domain::limits::{CROWDED_NODES, MAX_NODES};
 use prost_types::Timestamp;
 
 use super::args::ClusterCommand;
-use super::forecast;
+use super::{forecast, offices};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Failure;
 use crate::output::{Output, print, render};
@@ -30,6 +31,8 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Forecast(args) => {
             return forecast::show(options.output, &client.measure_cluster().await?.shards, &args).await;
         }
+        ClusterCommand::Offices => return offices::show(options.output, &client.cluster_status().await?),
+        ClusterCommand::Office(command) => return offices::run(&client, options, command).await,
         ClusterCommand::Join { node } => {
             let node = node_id(&client, &node).await?;
             let response = client.join_node(node).await?;
@@ -50,7 +53,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
         ClusterCommand::Move { shard, from, to } => {
             let (from, to) = (node_id(&client, &from).await?, node_id(&client, &to).await?);
             let response = client.move_replica(&shard, from, to).await?;
-            (format!("shard {shard} moves from node {from} to node {to}"), render::object(&response)?)
+            let mut text = format!("shard {shard} moves from node {from} to node {to}");
+            if client.cluster_status().await.is_ok_and(|status| u64::from(status.level) < PLACEMENT_ORDERS) {
+                text += "; below feature level 3 the cluster moves it back if a site or a node has too many by that";
+            }
+            (text, render::object(&response)?)
         }
         ClusterCommand::Rebalance { shard } => {
             let shards = match shard {
@@ -193,9 +200,22 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
         let replicas = shard.ordered_voters.iter().map(|id| format!("replica {}", name(*id)));
         let ordered: Vec<String> = leader.into_iter().chain(replicas).collect();
         let ordered = if ordered.is_empty() { "-".to_owned() } else { ordered.join(", ") };
-        vec![shard.name.clone(), name(shard.leader), voters, learners, applied, record, late, ordered]
+        vec![
+            shard.name.clone(),
+            name(shard.leader),
+            voters,
+            learners,
+            applied,
+            record,
+            late,
+            ordered,
+            offices::home(shard),
+        ]
     });
-    render::table(&["shard", "leader", "voters", "learners", "applied", "record", "behind", "ordered"], shards)?;
+    render::table(
+        &["shard", "leader", "voters", "learners", "applied", "record", "behind", "ordered", "home"],
+        shards,
+    )?;
     Ok(())
 }
 

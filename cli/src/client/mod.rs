@@ -10,6 +10,7 @@ mod files;
 mod forecast;
 mod history;
 mod messages;
+mod offices;
 mod operator;
 mod people;
 mod policy;

@@ -29,6 +29,12 @@ pub(crate) enum RoomCommand {
         /// What it is about.
         #[arg(long, default_value = "")]
         topic: String,
+        /// The office where it is at home [default: that of the router].
+        #[arg(long, value_name = "SITE")]
+        office: Option<String>,
+        /// It is for the whole company, and at home in no office.
+        #[arg(long, conflicts_with = "office")]
+        company: bool,
     },
     /// List your rooms, or the public ones.
     List {

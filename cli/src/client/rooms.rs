@@ -6,6 +6,7 @@ use hansard_client::{
     Client,
     v1::{Commit, Member, Role, Room, RoomFilter, RoomNotify, Visibility},
 };
+use hansard_domain::meta::SiteName;
 use serde_json::Value;
 
 use super::args::DmArgs;
@@ -43,9 +44,10 @@ impl From<NotifyName> for RoomNotify {
 pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: RoomCommand) -> anyhow::Result<()> {
     let client = repeat.with(options.connect().await?);
     let commit = match command {
-        RoomCommand::Create { name, public, topic } => {
+        RoomCommand::Create { name, public, topic, office, company } => {
             let visibility = if public { Visibility::Public } else { Visibility::Private };
-            let room = client.create_room(&name, &topic, visibility).await?;
+            let home = if company { SiteName::COMPANY } else { office.as_deref().unwrap_or_default() };
+            let room = client.create_room_at(home, &name, &topic, visibility).await?;
             return show_made(&client, options, room).await;
         }
         RoomCommand::List { public, invited } => {

@@ -69,7 +69,12 @@ impl Ledger {
     pub fn is_told_by(kind: Kind) -> bool {
         matches!(
             kind,
-            Kind::ClusterFounded | Kind::NodeRegistered | Kind::PlacementSet | Kind::NodeKeySet | Kind::Restored
+            Kind::ClusterFounded
+                | Kind::NodeRegistered
+                | Kind::PlacementSet
+                | Kind::ReplicasSet
+                | Kind::NodeKeySet
+                | Kind::Restored
         )
     }
 
@@ -91,7 +96,9 @@ impl Ledger {
                 self.names.insert(node.id, node.name);
             }
             MetaAction::RegisterNode(node) => drop(self.names.insert(node.id, node.name)),
-            MetaAction::SetPlacement { shard, voters, .. } => drop(self.voters.insert(shard, voters)),
+            MetaAction::SetPlacement { shard, voters, .. } | MetaAction::SetReplicas { shard, voters, .. } => {
+                drop(self.voters.insert(shard, voters))
+            }
             MetaAction::SetNodeKey { node, key, signature } => {
                 let cluster = self.cluster.unwrap_or_default();
                 let before = self.keys.get(&node).and_then(|keys| keys.last());

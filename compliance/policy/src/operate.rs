@@ -74,6 +74,7 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
         | MetaAction::RegisterNode(_)
         | MetaAction::RetireNode(_)
         | MetaAction::SetPlacement { .. }
+        | MetaAction::SetReplicas { .. }
         | MetaAction::MoveRoom { .. }
         | MetaAction::SetNodeKey { .. }
         | MetaAction::NoteTime(_)

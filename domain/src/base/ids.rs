@@ -111,6 +111,9 @@ id!(
     ErasureId
 );
 
+/// How the id of a person ends whose slot was chosen. A random id ends so once in 2^48 times.
+const PLACED: [u8; 6] = *b"\x0f\xf1\xce\x5b\x07\xa3";
+
 impl PersonId {
     /// Who acts when nobody does: the cluster itself.
     pub const SYSTEM: Self = Self([0; 16]);
@@ -132,6 +135,25 @@ impl PersonId {
     /// The slot whose shard is the person's home: claims and refusals of the person are recorded there.
     pub fn slot(&self) -> u16 {
         first_12_bits(&digest(b"hansard person slot", &[&self.0]))
+    }
+
+    /// Another id for a new person, whose slot is `wanted` and which says that its slot was chosen. The same arguments
+    /// give the same id.
+    pub(crate) fn placed(self, wanted: impl Fn(u16) -> bool) -> Self {
+        // One slot of all is missed by so many tries once in ten million times.
+        const TRIES: u128 = 16 * SLOTS as u128;
+        let draw = |n: u128| {
+            let mut id = digest(b"hansard placed person", &[&self.0, &n.to_be_bytes()]);
+            id[16 - PLACED.len()..].copy_from_slice(&PLACED);
+            Self(id)
+        };
+        (0..TRIES).map(draw).find(|id| wanted(id.slot())).unwrap_or(self)
+    }
+
+    /// The slot of two people's direct room, if either one's slot was chosen: that of the lower such id. It follows
+    /// from the ids alone, and such a person has had no room in any other slot, so a pair never has two.
+    pub fn direct_slot(self, other: Self) -> Option<u16> {
+        [self, other].into_iter().filter(|person| person.0.ends_with(&PLACED)).min().map(|person| person.slot())
     }
 }
 
@@ -211,7 +233,16 @@ impl RoomId {
 
     /// The id of the direct room of two people, whoever asks first.
     pub fn derive_direct(cluster: ClusterId, a: PersonId, b: PersonId) -> Self {
-        Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]))
+        let room = Self(digest(b"hansard direct room", &[&cluster.0, &a.min(b).0, &a.max(b).0]));
+        a.direct_slot(b).map_or(room, |slot| room.in_slot(slot))
+    }
+
+    /// The same id with this slot in its first 12 bits.
+    #[must_use]
+    pub fn in_slot(mut self, slot: u16) -> Self {
+        let [high, low] = (slot << 4).to_be_bytes();
+        (self.0[0], self.0[1]) = (high, low | (self.0[1] & 0xf));
+        self
     }
 
     /// The room's place in the slot table, 0 to 4,095: its birth shard, unless `meta` says that it moved.

@@ -216,6 +216,10 @@ kinds! {
     ErasureAsked = 124, "erasure_asked";
     /// An operator has said where a shard is led or votes.
     PlacementOrdered = 125, "placement_ordered";
+    /// A shard has new voters or new observers.
+    ReplicasSet = 140, "replicas_set";
+    /// A request id was taken for a new room, which begins in a slot that was chosen for it.
+    SlotClaimed = 141, "slot_claimed";
 }
 
 impl Kind {

@@ -248,6 +248,14 @@ refusals! {
     LongAgo = 134, "LONG_AGO", PermissionDenied, "one operator sees where somebody has sent something within the last day: for more have a scope given that names the person, which takes a case and a second person (`hansard audit scope give`)";
     /// The person has saved as many messages of the room as anybody can.
     TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have saved 200 messages of this room: take one off your list first";
+    /// meta: a site lacks the nodes for what is asked of it.
+    TooFewNodes = 140, "TOO_FEW_NODES", FailedPrecondition, "an office needs an active node at its site, two for shards of the form near and three for inside, and shards need one more at another site: see `hansard cluster status`";
+    /// meta: one shard is for the whole company.
+    TooFewShards = 141, "TOO_FEW_SHARDS", FailedPrecondition, "one shard must stay without a home, for the whole company: ask for fewer, or take some from another office (`hansard cluster offices`)";
+    /// No office of this name has shards.
+    OfficeUnknown = 142, "OFFICE_UNKNOWN", NotFound, "no office of this name has shards: see `hansard cluster offices`";
+    /// A router of an earlier release has derived the id of a direct room.
+    RouterTooOld = 143, "ROUTER_TOO_OLD", FailedPrecondition, "this router runs a release that knows no offices: use another one, and have this one upgraded";
     /// The rule book keeps such files out of the room.
     FileBarred = 114, "FILE_BARRED", PermissionDenied, "your company's rules don't let you send this file to this room";
 }

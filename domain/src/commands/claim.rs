@@ -2,7 +2,9 @@
 
 use super::{Allowed, Done, add_withheld};
 use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
 use crate::dedup::Fingerprint;
+use crate::limits::SLOTS;
 use crate::proposal::command::Command;
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
@@ -10,6 +12,18 @@ use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -> Result<Done, ReadFailed> {
+    claim(stage, allowed, method, None)
+}
+
+/// The answer's seq is the slot and one, for good: every try of the request derives the same room from it.
+pub(super) fn with_slot(stage: &mut Stage<'_>, allowed: &Allowed<'_>, slot: u16) -> Result<Done, ReadFailed> {
+    if usize::from(slot) >= SLOTS {
+        return Ok(Done::Refused(Refusal::InvalidAction));
+    }
+    claim(stage, allowed, Kind::RoomCreated.number(), Some(slot))
+}
+
+fn claim(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16, slot: Option<u16>) -> Result<Done, ReadFailed> {
     let Command { actor, stamp_us, .. } = *allowed.command;
     // Each creation of a room begins here, in the one shard that all ids of the person are taken in.
     if method == Kind::RoomCreated.number()
@@ -18,12 +32,14 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, method: u16) -
         return Ok(Done::Refused(refusal));
     }
     // What it says is said again where its work is done.
-    let (time_us, commitment) = add_withheld(stage, allowed.command, Kind::Claimed, |header| {
+    let kind = if slot.is_some() { Kind::SlotClaimed } else { Kind::Claimed };
+    let (time_us, commitment) = add_withheld(stage, allowed.command, kind, |header| {
         header.rule = allowed.rule;
-        header.target = Some(u64::from(method));
+        header.target = Some(u64::from(slot.unwrap_or(method)));
     });
     let fingerprint = Fingerprint::Salted(allowed.command.salt, commitment);
-    Ok(Done::New(Outcome::Committed { seq: 0, time_us, repeated: false }, fingerprint))
+    let seq = slot.map_or(0, |slot| u64::from(slot) + 1);
+    Ok(Done::New(Outcome::Committed { seq, time_us, repeated: false }, fingerprint))
 }
 
 #[cfg(test)]
@@ -57,5 +73,26 @@ mod tests {
             assert_eq!(world.shard.record_size(), 4, "two claims, two refusals, nothing for the repetition");
             world.reload();
         }
+    }
+
+    #[test]
+    fn the_first_claim_of_a_room_says_its_slot_for_good() {
+        let mut world = World::empty();
+        let (plain, slot) = (Action::Claim { method: 1 }, |slot| Action::ClaimSlot { slot });
+        let mut claim = |request, level, action, name| {
+            let outcome = world.apply(vec![Command { level, ..command(request, ANN, action, &named(name)) }])[0];
+            world.reload();
+            match outcome {
+                Outcome::Committed { seq, .. } => Ok(seq),
+                Outcome::Refused(refusal) => Err(refusal),
+            }
+        };
+        assert_eq!(claim(1, 2, plain, "a"), Ok(0));
+        assert_eq!(claim(1, 3, slot(7), "a"), Ok(0), "over the rise of the level");
+        assert_eq!(claim(2, 3, slot(7), "a"), Ok(8));
+        assert_eq!(claim(2, 3, slot(9), "a"), Ok(8), "at another office");
+        assert_eq!(claim(2, 3, plain, "a"), Ok(8), "at a router that knows of no home");
+        assert_eq!(claim(2, 3, slot(7), "b"), Err(Refusal::RequestReused));
+        assert_eq!(claim(3, 3, slot(4_096), "a"), Err(Refusal::InvalidAction));
     }
 }

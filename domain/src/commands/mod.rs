@@ -126,6 +126,7 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
 fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, ReadFailed> {
     match allowed.command.action {
         Action::Claim { method } => claim::apply(stage, allowed, method),
+        Action::ClaimSlot { slot } => claim::with_slot(stage, allowed, slot),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
         Action::RaiseLevel { level } => Ok(level::apply(stage, allowed, level)),
         Action::TakeBook { version } => Ok(book::apply(stage, allowed, version)),

@@ -8,10 +8,11 @@ use bytes::Bytes;
 
 use crate::audit_log::event::EventRow;
 use crate::base::bug::{self, Bug};
+use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::{Commitment, Salt};
-use crate::proposal::command::Command;
+use crate::proposal::command::{Action, Command};
 use crate::proposal::outcome::Outcome;
 
 const VERSION: u8 = 1;
@@ -116,7 +117,15 @@ impl DedupRow {
 
     fn same_action(&self, command: &Command) -> bool {
         let mut fields = Vec::with_capacity(40);
-        command.action.encode_fields(&mut fields);
-        self.action == command.action.number() && self.fields == fields
+        let action = asked(&command.action);
+        action.encode_fields(&mut fields);
+        self.action == action.number() && self.fields == fields
     }
+}
+
+/// The action by which a request is known when it comes again. A room's slot is no part of that: each router would
+/// choose another, or none.
+pub(crate) const fn asked(action: &Action) -> &Action {
+    const ROOM: &Action = &Action::Claim { method: Kind::RoomCreated.number() };
+    if matches!(action, Action::ClaimSlot { .. }) { ROOM } else { action }
 }

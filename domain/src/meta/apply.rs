@@ -14,7 +14,7 @@ use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::crypto::sealed::Sealed;
 use crate::dedup::{DedupRow, Fingerprint};
-use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS_NAME_HOLDERS, FIRST, LOAD_TESTS, OFFICES, SECOND_PEOPLE};
 use crate::proposal::outcome::Outcome;
 use crate::quota::{self, Quota};
 use crate::stage::Stage;
@@ -105,7 +105,11 @@ fn effect(
         MetaAction::ActivateNode(node) => nodes::activate(stage, view, *node),
         MetaAction::DecommissionNode(node) => nodes::decommission(stage, view, *node),
         MetaAction::RetireNode(node) => nodes::retire(stage, view, *node),
-        MetaAction::SetPlacement { shard, voters, epoch } => places::set(stage, view, *shard, voters, *epoch),
+        MetaAction::SetPlacement { shard, voters, epoch } => places::set(stage, view, *shard, voters, &[], *epoch),
+        MetaAction::SetReplicas { .. } if view.level() < OFFICES => Err(Refusal::LevelTooLow),
+        MetaAction::SetReplicas { shard, voters, observers, epoch } => {
+            places::set(stage, view, *shard, voters, observers, *epoch)
+        }
         MetaAction::MoveRoom { room, shard, epoch } => places::move_room(stage, view, *room, *shard, *epoch),
         MetaAction::RaiseLevel(level) if *level <= view.level() => Err(Refusal::LevelOld),
         MetaAction::RaiseLevel(level) => {
@@ -171,7 +175,7 @@ fn record(
             header.node = Some(*node);
         }
         MetaAction::SetNodeKey { node, .. } => header.node = Some(*node),
-        MetaAction::SetPlacement { shard, epoch, .. } => {
+        MetaAction::SetPlacement { shard, epoch, .. } | MetaAction::SetReplicas { shard, epoch, .. } => {
             (header.subject_shard, header.epoch) = (Some(*shard), Some(*epoch));
         }
         MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),

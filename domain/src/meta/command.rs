@@ -7,12 +7,13 @@ use super::accounts::audit::BelievedTime;
 use super::book::BookAction;
 use super::brake::BrakeAction;
 use super::orders::Order;
+use super::rows::decode_observers;
 use super::view::{NodeInfo, NodeKey};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::{Salt, Sealed};
-use crate::level::{ACCOUNTS, BELIEVED_TIME, FIRST, PLACEMENT_ORDERS};
+use crate::level::{ACCOUNTS, BELIEVED_TIME, FIRST, OFFICES, PLACEMENT_ORDERS};
 use crate::limits::{
     MAX_ISSUER_BYTES, MAX_META_BYTES, MAX_META_COMMANDS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_REASON_BYTES, MAX_SHARDS,
     MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, MAX_VOTERS,
@@ -104,6 +105,17 @@ pub enum MetaAction {
         /// The epoch after the one that the proposer has seen.
         epoch: u64,
     },
+    /// Of the third feature level: the same for a shard that has observers.
+    SetReplicas {
+        /// Which.
+        shard: ShardId,
+        /// Its voters.
+        voters: Vec<NodeId>,
+        /// Its replicas without a vote.
+        observers: Vec<NodeId>,
+        /// The epoch after the one that the proposer has seen.
+        epoch: u64,
+    },
     /// A room has another shard.
     MoveRoom {
         /// Which.
@@ -164,6 +176,7 @@ impl MetaAction {
             Self::DecommissionNode(_) => Kind::NodeDecommissioning,
             Self::RetireNode(_) => Kind::NodeRetired,
             Self::SetPlacement { .. } => Kind::PlacementSet,
+            Self::SetReplicas { .. } => Kind::ReplicasSet,
             Self::MoveRoom { .. } => Kind::RoomMoved,
             Self::RaiseLevel(_) => Kind::LevelRaised,
             Self::SetNodeKey { .. } => Kind::NodeKeySet,
@@ -181,6 +194,7 @@ impl MetaAction {
         match self {
             Self::Account(action) => action.since(),
             Self::Book(_) | Self::Brake(_) => ACCOUNTS,
+            Self::SetReplicas { .. } => OFFICES,
             Self::NoteTime(_) => BELIEVED_TIME,
             Self::OrderPlacement { .. } => PLACEMENT_ORDERS,
             _ => FIRST,
@@ -229,6 +243,12 @@ impl MetaAction {
             Self::SetPlacement { shard, voters, epoch } => {
                 out.put_array(shard.as_bytes());
                 encode_voters(voters, &mut out);
+                out.put_varint(*epoch);
+            }
+            Self::SetReplicas { shard, voters, observers, epoch } => {
+                out.put_array(shard.as_bytes());
+                encode_voters(voters, &mut out);
+                encode_voters(observers, &mut out);
                 out.put_varint(*epoch);
             }
             Self::MoveRoom { room, shard, epoch } => {
@@ -289,6 +309,12 @@ impl MetaAction {
             Kind::PlacementSet => Self::SetPlacement {
                 shard: ShardId::from_bytes(r.array()?),
                 voters: decode_voters(r)?,
+                epoch: r.varint()?,
+            },
+            Kind::ReplicasSet => Self::SetReplicas {
+                shard: ShardId::from_bytes(r.array()?),
+                voters: decode_voters(r)?,
+                observers: decode_observers(r)?,
                 epoch: r.varint()?,
             },
             Kind::RoomMoved => {

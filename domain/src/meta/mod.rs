@@ -8,6 +8,7 @@ mod apply;
 pub mod book;
 pub mod brake;
 mod command;
+mod homes;
 mod nodes;
 mod office;
 mod orders;
@@ -25,7 +26,7 @@ mod view;
 pub(crate) use rows::row;
 
 pub use command::{MetaAction, MetaBatch, MetaCommand};
-pub use office::{Form, Home, Office};
+pub use office::{Form, FormerLease, Home, Office, OfficePlan, SiteName};
 pub use orders::{Order, Orders, Shift};
 pub use outcome::MetaOutcome;
 pub use read::{PersonView, find_person, list_people, person};

@@ -91,7 +91,7 @@ pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeI
 }
 
 pub(super) fn retire(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
-    if view.voters_on(id) > 0 {
+    if view.places().any(|place| place.has_replica(id)) {
         return Err(Refusal::NodeInUse);
     }
     turn(stage, view, id, &[NodeState::Decommissioning], NodeState::Decommissioned)

@@ -5,7 +5,7 @@ use super::rows::{META_ORDINAL, encode_moved, encode_shard, encode_slots};
 use super::view::{MetaView, MovedRoom, Node, NodeInfo, NodeState, ShardPlace};
 use crate::base::ids::{ClusterId, NodeId, RoomId, ShardId};
 use crate::base::refusal::Refusal;
-use crate::limits::{MAX_MOVED_ROOMS, MAX_NODES, MAX_SHARDS, MAX_VOTERS, SLOTS};
+use crate::limits::{MAX_MOVED_ROOMS, MAX_NODES, MAX_OBSERVERS, MAX_SHARDS, MAX_VOTERS, SLOTS};
 use crate::stage::Stage;
 use crate::store::keys;
 use crate::store::rows::Table;
@@ -47,12 +47,13 @@ pub(super) fn found(
     Ok(())
 }
 
-/// A shard has other voters.
+/// A shard has other voters, or other observers.
 pub(super) fn set(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     shard: ShardId,
     voters: &[NodeId],
+    observers: &[NodeId],
     epoch: u64,
 ) -> Result<(), Refusal> {
     let (ordinal, place) = match &view.meta {
@@ -67,8 +68,12 @@ pub(super) fn set(
     }
     let living = |id| view.nodes.get(&id).is_some_and(|node: &Node| node.state != NodeState::Decommissioned);
     check_voters(voters, living)?;
+    if observers.len() > MAX_OBSERVERS {
+        return Err(Refusal::InvalidContent);
+    }
+    check_distinct(&[voters, observers].concat(), living)?;
     let orders = place.orders.among(voters);
-    let place = ShardPlace { voters: voters.to_vec(), epoch, orders, ..place.clone() };
+    let place = ShardPlace { voters: voters.to_vec(), observers: observers.to_vec(), epoch, orders, ..place.clone() };
     put(stage, view, ordinal, place);
     Ok(())
 }
@@ -107,11 +112,15 @@ fn check_voters(voters: &[NodeId], known: impl Fn(NodeId) -> bool) -> Result<(),
     if voters.is_empty() || voters.len() > MAX_VOTERS {
         return Err(Refusal::InvalidContent);
     }
-    for (at, voter) in voters.iter().enumerate() {
-        if !known(*voter) {
+    check_distinct(voters, known)
+}
+
+fn check_distinct(nodes: &[NodeId], known: impl Fn(NodeId) -> bool) -> Result<(), Refusal> {
+    for (at, node) in nodes.iter().enumerate() {
+        if !known(*node) {
             return Err(Refusal::NodeUnknown);
         }
-        if voters[..at].contains(voter) {
+        if nodes[..at].contains(node) {
             return Err(Refusal::InvalidContent);
         }
     }

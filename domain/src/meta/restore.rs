@@ -1,6 +1,7 @@
 //! Continues the cluster after a restore. It gets a new id, so that nothing from before is mistaken for a part of it,
 //! and starts on one node, from which the others copy their replicas.
 
+use super::homes;
 use super::nodes;
 use super::places;
 use super::view::{MetaView, Node, NodeInfo, NodeState, ShardPlace};
@@ -29,6 +30,7 @@ pub(super) fn apply(
     for place in view.places().cloned().collect::<Vec<_>>() {
         places::replace(stage, view, ShardPlace { epoch: place.epoch + 1, ..ShardPlace::new(place.shard, &[info.id]) });
     }
+    homes::forget(stage, view);
     view.before.extend(view.cluster.replace(cluster));
     Ok(())
 }

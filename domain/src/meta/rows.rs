@@ -5,12 +5,14 @@ use sha2::{Digest, Sha256};
 
 use super::accounts;
 use super::command::{decode_node, decode_voters, encode_node, encode_voters};
+use super::office::Office;
 use super::orders::Orders;
 use super::view::{MovedRoom, Node, NodeState, PersonEpoch, ShardPlace};
-use crate::base::ids::{ClusterId, PersonId, ShardId};
+use crate::base::ids::{ClusterId, NodeId, PersonId, ShardId};
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::crypto::sealed::Sealed;
-use crate::limits::{MAX_ISSUER_BYTES, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
+use crate::limits::{MAX_ISSUER_BYTES, MAX_OBSERVERS, MAX_SUBJECT_BYTES, MAX_TOKEN_ID_BYTES, SLOTS};
+use crate::model::field::Field;
 use crate::store::rows::Table;
 
 const VERSION: u8 = 1;
@@ -102,30 +104,53 @@ pub(super) fn decode_node_row(bytes: &[u8]) -> Result<Node, CodecError> {
 
 /// Of the rows of shards of which operators have ordered something.
 const ORDERED_VERSION: u8 = 2;
+/// Of the rows of shards that have a home or observers.
+const HOMED_VERSION: u8 = 3;
+
+fn shard_version(place: &ShardPlace) -> u8 {
+    match place.orders.is_empty() {
+        _ if place.home.is_some() || !place.observers.is_empty() => HOMED_VERSION,
+        false => ORDERED_VERSION,
+        true => VERSION,
+    }
+}
 
 pub(super) fn encode_shard(ordinal: u16, place: &ShardPlace) -> Vec<u8> {
-    let ordered = !place.orders.is_empty();
-    let mut out = vec![if ordered { ORDERED_VERSION } else { VERSION }];
+    let version = shard_version(place);
+    let mut out = vec![version];
     out.put_u16(ordinal);
     out.put_varint(place.epoch);
     encode_voters(&place.voters, &mut out);
-    if ordered {
+    if version >= ORDERED_VERSION {
         place.orders.encode(&mut out);
+    }
+    if version >= HOMED_VERSION {
+        place.home.put(&mut out);
+        encode_voters(&place.observers, &mut out);
     }
     out
 }
 
 pub(super) fn decode_shard(shard: ShardId, bytes: &[u8]) -> Result<(u16, ShardPlace), CodecError> {
-    let ordered = bytes.first() == Some(&ORDERED_VERSION);
+    let version = bytes.first().copied().filter(|version| (VERSION..=HOMED_VERSION).contains(version));
+    let version = version.unwrap_or(VERSION);
     let mut r = Reader::new(bytes, "shard row");
-    r.version(if ordered { ORDERED_VERSION } else { VERSION })?;
+    r.version(version)?;
     let (ordinal, epoch, voters) = (r.u16()?, r.varint()?, decode_voters(&mut r)?);
-    let orders = if ordered { Orders::decode(&mut r)? } else { Orders::default() };
-    r.end()?;
-    match ordered && orders.is_empty() {
-        true => Err(r.malformed()),
-        false => Ok((ordinal, ShardPlace { epoch, orders, ..ShardPlace::new(shard, &voters) })),
+    let mut place = ShardPlace { epoch, ..ShardPlace::new(shard, &voters) };
+    if version >= ORDERED_VERSION {
+        place.orders = Orders::decode(&mut r)?;
     }
+    if version >= HOMED_VERSION {
+        (place.home, place.observers) = (Field::read(&mut r)?, decode_observers(&mut r)?);
+    }
+    r.end()?;
+    if shard_version(&place) == version { Ok((ordinal, place)) } else { Err(r.malformed()) }
+}
+
+pub(super) fn decode_observers(r: &mut Reader<'_>) -> Result<Vec<NodeId>, CodecError> {
+    let count = r.count(MAX_OBSERVERS)?;
+    (0..count).map(|_| r.u64()).collect()
 }
 
 pub(super) fn encode_slots(slots: &[u16]) -> Vec<u8> {
@@ -257,6 +282,7 @@ pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
             let (ordinal, place) = decode_shard(ShardId::META, bytes)?;
             encode_shard(ordinal, &place)
         }
+        Table::Office => Office::decode(bytes)?.encode(),
         Table::Slot => encode_slots(&decode_slots(bytes)?),
         Table::Moved => encode_moved(decode_moved(bytes)?),
         Table::Revoked => {

@@ -7,6 +7,7 @@ use super::apply;
 use super::book;
 use super::brake;
 use super::command::MetaBatch;
+use super::office::Office;
 use super::outcome::MetaOutcome;
 use super::rows::{
     ClusterRow, META_ORDINAL, decode_cluster, decode_epoch, decode_moved, decode_node_row, decode_shard, decode_slots,
@@ -126,6 +127,10 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     view.shards = places.into_iter().map(|(_, place)| place).collect();
     each(rows, Table::Moved, |key, value| {
         view.moved.insert(RoomId::from_bytes(id(key)), expect_intact(decode_moved(value), Table::Moved));
+    })?;
+    each(rows, Table::Office, |site, value| {
+        let office = expect_intact(Office::decode(value), Table::Office);
+        view.offices.insert(String::from_utf8_lossy(site).into_owned(), office);
     })?;
     each(rows, Table::Revoked, |_, value| {
         let (token, expires_s) = expect_intact(decode_token(value), Table::Revoked);

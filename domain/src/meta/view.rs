@@ -80,6 +80,21 @@ impl ShardPlace {
     pub fn new(shard: ShardId, voters: &[NodeId]) -> Self {
         Self { shard, voters: voters.to_vec(), epoch: 1, orders: Orders::default(), home: None, observers: Vec::new() }
     }
+
+    /// The nodes that have it: its voters, then its observers.
+    pub fn replicas(&self) -> impl Iterator<Item = NodeId> + Clone {
+        self.voters.iter().chain(&self.observers).copied()
+    }
+
+    /// Whether a node has it, with a vote or without.
+    pub fn has_replica(&self, node: NodeId) -> bool {
+        self.voters.contains(&node) || self.observers.contains(&node)
+    }
+
+    /// Whether it is at home at this site.
+    pub fn is_home(&self, site: &str) -> bool {
+        self.home.as_ref().is_some_and(|home| home.site == site)
+    }
 }
 
 /// Where a room is that is not in the shard of its slot.
@@ -192,7 +207,12 @@ impl MetaView {
 
     /// The room shards that are at home at a site, by ordinal. The first one speaks for the office while it is cut off.
     pub fn shards_at<'a>(&'a self, site: &'a str) -> impl Iterator<Item = &'a ShardPlace> {
-        self.shards.iter().filter(move |place| place.home.as_ref().is_some_and(|home| home.site == site))
+        self.shards.iter().filter(move |place| place.is_home(site))
+    }
+
+    /// The site of a node.
+    pub fn site_of(&self, node: NodeId) -> Option<&str> {
+        self.nodes.get(&node).map(|node| node.info.site.as_str())
     }
 
     /// Where a shard is, the meta group included.

@@ -1,8 +1,14 @@
 //! Decides where replicas and leaders should be: pure arithmetic over the cluster's view.
 
+mod births;
+mod observers;
+
 use std::collections::BTreeMap;
 
+pub use births::Births;
+
 use crate::base::ids::{NodeId, ShardId};
+use crate::limits::MAX_OBSERVERS;
 use crate::meta::{MetaView, NodeInfo, NodeState, ShardPlace, Shift};
 
 /// Voters of a shard, where there are as many nodes: survives the loss of any one.
@@ -34,8 +40,53 @@ pub enum Step {
         /// The voter to retire.
         from: NodeId,
     },
+    /// The shard should have a replica without a vote on `to`.
+    AddObserver {
+        /// The shard.
+        shard: ShardId,
+        /// The new observer.
+        to: NodeId,
+    },
+    /// The shard needs its observer on `from` no more.
+    RemoveObserver {
+        /// The shard.
+        shard: ShardId,
+        /// The observer to retire.
+        from: NodeId,
+    },
     /// The node has no replicas left: it can be retired.
     Retire(NodeId),
+}
+
+impl Step {
+    /// The shard's place after this step; `None` if the step is about no shard. An observer that gets a vote is one no
+    /// more, and a voter that loses its vote stays as an observer where its copy is needed.
+    pub fn place_after(&self, view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<ShardPlace> {
+        let (Self::MoveReplica { shard, .. }
+        | Self::AddReplica { shard, .. }
+        | Self::RemoveReplica { shard, .. }
+        | Self::AddObserver { shard, .. }
+        | Self::RemoveObserver { shard, .. }) = *self
+        else {
+            return None;
+        };
+        let before = view.place(shard)?;
+        let mut place = ShardPlace { epoch: before.epoch + 1, ..before.clone() };
+        match *self {
+            Self::MoveReplica { from, to, .. } => *place.voters.iter_mut().find(|id| **id == from)? = to,
+            Self::AddReplica { to, .. } => place.voters.push(to),
+            Self::RemoveReplica { from, .. } => place.voters.retain(|id| *id != from),
+            Self::AddObserver { to, .. } => place.observers.push(to),
+            Self::RemoveObserver { from, .. } => place.observers.retain(|id| *id != from),
+            Self::Retire(_) => {}
+        }
+        place.observers.retain(|id| !place.voters.contains(id));
+        let has_room = shard != ShardId::META && place.observers.len() < MAX_OBSERVERS;
+        let retired = before.voters.iter().copied().find(|id| has_room && !place.voters.contains(id));
+        let stays = retired.filter(|id| observers::is_needed(view, &reachable, &place, *id));
+        place.observers.extend(stays);
+        Some(place)
+    }
 }
 
 /// The first placement of `shards` shards: for each its voters, the preferred leader first. Voters are spread over
@@ -68,12 +119,17 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     places
 }
 
-/// What should be done next, if anything: first empty the nodes that go, then fill up shards, then spread over sites,
-/// then even out. `sites` of the same shard are kept apart where there are enough. Nodes that are not `reachable` get
-/// nothing. Replicas that an operator has moved stay, unless their node goes.
+/// What should be done next, if anything: first empty the nodes that go, then fill up shards, then bring voters home
+/// or spread them over sites, then see to observers, then even out. Nodes that are not `reachable` get nothing.
+/// Replicas that an operator has moved stay, unless their node goes.
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
-    leave(view, up).or_else(|| fill(view, up)).or_else(|| spread(view, up)).or_else(|| even(view, up))
+    leave(view, up)
+        .or_else(|| fill(view, up))
+        .or_else(|| spread(view, up))
+        .or_else(|| observers::add(view, up))
+        .or_else(|| observers::remove(view, up))
+        .or_else(|| even(view, up))
 }
 
 /// Whether a node can be reached.
@@ -87,8 +143,12 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
     let mut leaving: Vec<NodeId> = leaving.map(|node| node.info.id).collect();
     leaving.sort_by_key(|id| up(*id));
     for from in leaving {
-        let Some(place) = view.places().find(|place| place.voters.contains(&from)) else {
+        if !view.places().any(|place| place.has_replica(from)) {
             return Some(Step::Retire(from));
+        }
+        let Some(place) = view.places().find(|place| place.voters.contains(&from) && !is_cut_off(view, place, up))
+        else {
+            continue;
         };
         let shard = place.shard;
         let others = || active(view).any(|id| !place.voters.contains(&id));
@@ -104,19 +164,22 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
 
 /// Adds voters where there are too few.
 fn fill(view: &MetaView, up: Up) -> Option<Step> {
-    let short = view.places().filter(|place| place.voters.len() < REPLICAS);
+    let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_cut_off(view, place, up));
     short.into_iter().find_map(|place| {
         let to = best_target(view, up, place, None)?;
         Some(Step::AddReplica { shard: place.shard, to })
     })
 }
 
-/// Moves one of two voters that share a site to a site without one.
+/// Moves a voter to where it fits better: home, or from a site that it shares to one without a voter.
 fn spread(view: &MetaView, up: Up) -> Option<Step> {
-    view.places().filter(|place| place.orders.votes.is_empty()).find_map(|place| {
-        let from = *place.voters.iter().rev().find(|voter| sharing(view, place, **voter) > 0)?;
+    let free = |place: &&ShardPlace| place.orders.votes.is_empty() || place.home.is_some();
+    view.places().filter(free).filter(|place| !is_cut_off(view, place, up)).find_map(|place| {
+        let misplaced = place.voters.iter().copied().filter(|voter| own_misfit(view, place, *voter) > 0);
+        // A shard that comes home keeps the voters that answer, and its copy outside with them.
+        let from = misplaced.max_by_key(|voter| place.home.is_some() && !up(*voter))?;
         let to = best_target(view, up, place, Some(from))?;
-        let better = crowd(view, place, to, from) < sharing(view, place, from);
+        let better = misfit(view, place, to, from) < own_misfit(view, place, from);
         better.then_some(Step::MoveReplica { shard: place.shard, from, to })
     })
 }
@@ -136,19 +199,21 @@ fn even(view: &MetaView, up: Up) -> Option<Step> {
     pairs.sort_by_key(|(difference, from, to)| (usize::MAX - difference, *from, *to));
     pairs.into_iter().find_map(|(_, from, to)| {
         let movable = |place: &&ShardPlace| {
-            let free = place.orders.votes.is_empty();
+            let free = place.orders.votes.is_empty() && !is_cut_off(view, place, up);
             let fits = free && place.voters.contains(&from) && !place.voters.contains(&to);
-            fits && crowd(view, place, to, from) <= sharing(view, place, from)
+            fits && misfit(view, place, to, from) <= own_misfit(view, place, from)
         };
         let place = view.shards.iter().find(movable)?;
         Some(Step::MoveReplica { shard: place.shard, from, to })
     })
 }
 
-/// The best node for another voter of a shard: the least crowded site, then the fewest replicas.
+/// The best node for another voter of a shard: where it fits best, then one that has the rows already, then the fewest
+/// replicas.
 fn best_target(view: &MetaView, up: Up, place: &ShardPlace, instead_of: Option<NodeId>) -> Option<NodeId> {
     let free = active(view).filter(|id| up(*id) && !place.voters.contains(id));
-    free.min_by_key(|id| (crowd(view, place, *id, instead_of.unwrap_or_default()), load(view, *id), *id))
+    let without = instead_of.unwrap_or_default();
+    free.min_by_key(|id| (misfit(view, place, *id, without), !place.observers.contains(id), load(view, *id), *id))
 }
 
 /// How many room shards vote on a node. The meta group does little, and sees to its own voters: were it counted, a
@@ -168,19 +233,47 @@ fn origin(view: &MetaView, moved: Option<&Shift>, now: NodeId) -> NodeId {
     moved.map(|shift| shift.from).filter(|from| is_active(view, *from)).unwrap_or(now)
 }
 
-/// How many other voters of the shard share a voter's site.
-fn sharing(view: &MetaView, place: &ShardPlace, voter: NodeId) -> usize {
-    crowd(view, place, voter, voter)
+/// How badly a voter fits where it is.
+fn own_misfit(view: &MetaView, place: &ShardPlace, voter: NodeId) -> usize {
+    misfit(view, place, voter, voter)
 }
 
-/// How many voters of the shard are at a node's site, if `without` is not counted.
-fn crowd(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) -> usize {
-    let site = |id: NodeId| view.nodes.get(&id).map(|node| node.info.site.as_str());
-    place.voters.iter().filter(|voter| **voter != without && site(**voter) == site(node)).count()
+/// How badly a voter on `node` would fit the shard, if `without` is not counted; 0 if it fits. In a spread shard that is
+/// the number of voters at its site. A shard with a home has so many places at home and so many outside.
+fn misfit(view: &MetaView, place: &ShardPlace, node: NodeId, without: NodeId) -> usize {
+    let others = || place.voters.iter().copied().filter(|voter| *voter != without);
+    let crowd = others().filter(|voter| view.site_of(*voter) == view.site_of(node)).count();
+    let Some(home) = &place.home else { return crowd };
+    if !is_away(view, place, node) {
+        return usize::from(crowd >= home.form.voters());
+    }
+    let outside = others().filter(|voter| is_away(view, place, *voter)).count();
+    if outside < REPLICAS - home.form.voters() { 0 } else { 1 + crowd }
 }
 
-/// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; or
-/// from one that leads at least two more than another voter of the shard. `leaders` are those known now; only
+/// Whether moving a voter keeps a shard in the form of its home. The controller would undo a move that does not.
+pub fn keeps_form(view: &MetaView, place: &ShardPlace, from: NodeId, to: NodeId) -> bool {
+    place.home.is_none() || misfit(view, place, to, from) <= own_misfit(view, place, from)
+}
+
+/// Whether the shard has a home, and this node is elsewhere.
+fn is_away(view: &MetaView, place: &ShardPlace, node: NodeId) -> bool {
+    place.home.as_ref().is_some_and(|home| view.site_of(node) != Some(&home.site))
+}
+
+/// Whether enough of a shard's voters answer to change its members.
+fn can_change(place: &ShardPlace, up: Up) -> bool {
+    place.voters.iter().filter(|voter| up(**voter)).count() > place.voters.len() / 2
+}
+
+/// Whether the shard's majority may be in an office that is cut off. That may last for days, and a step that can't be
+/// taken would hold up all others.
+fn is_cut_off(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
+    !view.offices.is_empty() && !can_change(place, up)
+}
+
+/// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; to
+/// the shard's home; or from one that leads at least two more than another voter of the shard. `leaders` are those known now; only
 /// `reachable` nodes get anything. Whom an operator has relieved of a shard gets it back only if nobody else could lead
 /// it, and so it is with all shards while the node that was to take over is away. Where leaderships can't be shared
 /// evenly, a relieved node has the smaller share.
@@ -209,13 +302,14 @@ pub fn next_handover(
         if ordered.is_some_and(|shift| shift.to == *leader) {
             continue;
         }
-        let reluctance = |id: NodeId| (relief(place).is_some_and(|shift| shift.from == id), lacks_relief(id));
+        let was_relieved = |id: NodeId| relief(place).is_some_and(|shift| shift.from == id);
+        let reluctance = |id: NodeId| (is_away(view, place, id), was_relieved(id), lacks_relief(id));
         let others = place.voters.iter().copied().filter(|id| id != leader && can_lead(*id));
         let wanted = |id: &NodeId| (reluctance(*id), count(&led, *id), is_relieved(*id), *id);
         let Some(to) = ordered.map(|shift| shift.to).or_else(|| others.min_by_key(wanted)) else {
             continue;
         };
-        let gain = if !is_active(view, *leader) {
+        let gain = if !is_active(view, *leader) || place.observers.contains(leader) {
             usize::MAX
         } else if ordered.is_some() || reluctance(*leader) > reluctance(to) {
             usize::MAX - 1
@@ -249,5 +343,7 @@ fn count(counts: &BTreeMap<NodeId, usize>, node: NodeId) -> usize {
     counts.get(&node).copied().unwrap_or(0)
 }
 
+#[cfg(test)]
+mod home_tests;
 #[cfg(test)]
 mod tests;

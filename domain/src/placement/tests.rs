@@ -5,7 +5,7 @@ fn info(id: NodeId, site: &str) -> NodeInfo {
     NodeInfo { id, name: format!("node{id}"), site: site.to_owned(), address: format!("host{id}:1") }
 }
 
-fn view(nodes: &[(NodeId, &str, NodeState)], shards: usize) -> MetaView {
+pub(super) fn view(nodes: &[(NodeId, &str, NodeState)], shards: usize) -> MetaView {
     let active = nodes.iter().filter(|(.., state)| *state != NodeState::Standby);
     let infos: Vec<_> = active.map(|(id, site, _)| info(*id, site)).collect();
     let mut places = initial(&infos, shards + 1).into_iter().zip(0u8..);
@@ -20,22 +20,16 @@ fn view(nodes: &[(NodeId, &str, NodeState)], shards: usize) -> MetaView {
     MetaView { meta, shards, nodes, ..MetaView::default() }
 }
 
-fn take(view: &mut MetaView, step: &Step) {
-    let edit = |view: &mut MetaView, shard: ShardId, from: Option<NodeId>, to: Option<NodeId>| {
-        let place = view.meta.iter_mut().chain(&mut view.shards).find(|p| p.shard == shard).expect("a known shard");
-        place.voters.retain(|voter| Some(*voter) != from);
-        place.voters.extend(to);
-        assert!(!place.voters.is_empty(), "a shard keeps a voter");
-    };
-    match *step {
-        Step::MoveReplica { shard, from, to } => edit(view, shard, Some(from), Some(to)),
-        Step::AddReplica { shard, to } => edit(view, shard, None, Some(to)),
-        Step::RemoveReplica { shard, from } => edit(view, shard, Some(from), None),
-        Step::Retire(node) => {
-            assert_eq!(view.voters_on(node), 0);
-            view.nodes.get_mut(&node).expect("a known node").state = NodeState::Decommissioned;
-        }
+pub(super) fn take(view: &mut MetaView, step: &Step) {
+    if let Step::Retire(node) = *step {
+        assert!(view.places().all(|place| !place.has_replica(node)));
+        view.nodes.get_mut(&node).expect("a known node").state = NodeState::Decommissioned;
+        return;
     }
+    let after = step.place_after(view, |_| true).expect("a known shard");
+    assert!(!after.voters.is_empty(), "a shard keeps a voter");
+    let place = view.meta.iter_mut().chain(&mut view.shards).find(|place| place.shard == after.shard);
+    *place.expect("a known shard") = after.clone();
 }
 
 fn settle(view: &mut MetaView) -> usize {
@@ -91,7 +85,7 @@ fn a_standby_gets_nothing_until_it_is_activated_then_its_share() {
     settle(&mut view);
     assert!(view.voters_on(4) > 0);
     for place in view.places() {
-        assert!(place.voters.iter().all(|v| sharing(&view, place, *v) == 0), "{place:?}");
+        assert!(place.voters.iter().all(|v| own_misfit(&view, place, *v) == 0), "{place:?}");
     }
 }
 

@@ -3,6 +3,7 @@
 mod codecs;
 mod determinism;
 mod golden;
+mod homes;
 mod requests;
 mod rules;
 mod sight;

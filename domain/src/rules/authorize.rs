@@ -81,7 +81,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         return Err(Refusal::LevelTooLow);
     }
     match *action {
-        Action::Claim { .. } => Ok(RuleId::PeopleClaim),
+        Action::Claim { .. } | Action::ClaimSlot { .. } => Ok(RuleId::PeopleClaim),
         Action::Refused { .. } => Ok(RuleId::RefusalsAreRecorded),
         Action::RaiseLevel { .. } | Action::TakeBook { .. } | Action::FollowHolds { .. } | Action::ForgetMarks {} => {
             Ok(RuleId::ClusterKeepsItself)
@@ -108,6 +108,11 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             Some(_) => Err(Refusal::InvalidAction),
             None => Err(Refusal::RoomUnknown),
         },
+        Action::CreateRoom { room, peer: Some(peer), .. }
+            if actor.direct_slot(peer).is_some_and(|slot| slot != room.slot()) =>
+        {
+            Err(Refusal::RouterTooOld)
+        }
         Action::CreateRoom { visibility, peer, .. } => create(actor, visibility, peer, facts),
         Action::Join { .. } => join(actor, facts),
         Action::MarkRead { .. } => read(facts).map(|()| RuleId::MembersMark),

@@ -186,6 +186,8 @@ tables! {
     Saved = 83,
     /// time, person, room, seq of a message -> the time that was chosen: when a worker may next send a reminder.
     Reminder = 84,
+    /// meta: site -> what the company has set for the office there.
+    Office = 85,
 }
 
 /// Rows as they were after the last change that was committed.

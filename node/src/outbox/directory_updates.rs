@@ -55,6 +55,8 @@ fn placement(view: &MetaView) -> Placement {
         shard: bytes(place.shard),
         epoch: place.epoch,
         voters: place.voters.clone(),
+        home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
+        observers: place.observers.clone(),
     };
     let moved =
         view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });

@@ -114,10 +114,10 @@ mod tests {
     use hansard_domain::{
         ClusterId, RoomId, ShardId,
         limits::{
-            MAX_MOVED_ROOMS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_REVOKED_TOKENS, MAX_SHARDS, MAX_TOKEN_ID_BYTES,
-            MAX_VOTERS, SLOTS,
+            MAX_MOVED_ROOMS, MAX_NODE_TEXT_BYTES, MAX_NODES, MAX_OBSERVERS, MAX_OFFICE_BYTES, MAX_REVOKED_TOKENS,
+            MAX_SHARDS, MAX_TOKEN_ID_BYTES, MAX_VOTERS, SLOTS,
         },
-        meta::{MovedRoom, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
+        meta::{Form, Home, MovedRoom, Node, NodeInfo, NodeState, PersonEpoch, ShardPlace},
     };
 
     use super::*;
@@ -184,7 +184,8 @@ mod tests {
             (info.id, Node { info, state: NodeState::Active, key: None })
         };
         let shard = ShardPlace::new(ShardId::from_bytes([1; 16]), &[u64::MAX; MAX_VOTERS]);
-        let shard = ShardPlace { epoch: u64::MAX, ..shard };
+        let home = Some(Home { site: "x".repeat(MAX_OFFICE_BYTES), form: Form::Inside });
+        let shard = ShardPlace { epoch: u64::MAX, home, observers: vec![u64::MAX; MAX_OBSERVERS], ..shard };
         let moved =
             |n: usize| (RoomId::from_bytes((n as u128).to_be_bytes()), MovedRoom { shard: u16::MAX, epoch: u64::MAX });
         let view = MetaView {

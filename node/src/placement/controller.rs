@@ -8,6 +8,7 @@ use hansard_domain::{
     level::{FIRST, LOAD_TESTS},
     limits::{CROWDED_NODES, MAX_NODES},
     meta::{MetaAction, MetaCommand, MetaOutcome, MetaView, ShardPlace},
+    placement::Step,
 };
 use hansard_proto::{
     cluster::v1::{self as wire, adjust_shard_request::Change},
@@ -103,7 +104,7 @@ async fn found(node: &ClusterMember, meta: &MetaShard) -> Result<(), String> {
     Ok(())
 }
 
-/// Aligns one shard's voters with its placement, taking the shards in turn. A controller that stopped during a move may
+/// Aligns one shard's members with its placement, taking the shards in turn. A controller that stopped during a move may
 /// have left other voters, or its change may take effect late. An unreachable voter could not catch up, so the next
 /// step replaces it.
 async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, turn: usize) {
@@ -112,20 +113,20 @@ async fn audit(node: &ClusterMember, directory: &DirectoryHub, view: &MetaView, 
         return;
     }
     // A shard without a leader is tried again on its next turn.
-    if let Err(why) = align_voters(node, directory, view, place, AUDIT).await {
+    if let Err(why) = align_members(node, directory, view, place, AUDIT).await {
         tracing::debug!(shard = %place.shard, why, "a shard's voters could not be compared with its placement");
     }
 }
 
-async fn align_voters(
+async fn align_members(
     node: &ClusterMember,
     directory: &DirectoryHub,
     view: &MetaView,
     place: &ShardPlace,
     search: Duration,
 ) -> Result<(), String> {
-    let nodes = infos(view, &place.voters)?;
-    let change = Change::Voters(wire::VoterChange { nodes, epoch: place.epoch });
+    let (nodes, observers) = (infos(view, &place.voters)?, infos(view, &place.observers)?);
+    let change = Change::Voters(wire::VoterChange { nodes, observers, epoch: place.epoch });
     adjust(node, directory, view, place.shard, change, search).await
 }
 
@@ -146,14 +147,16 @@ async fn step(
     }
     let done = match steps::next_step(view, |id| node.reachable(id)) {
         None => return Ok(false),
-        Some(Next::Voters(ShardId::META, voters)) => meta_voters::move_meta(node, meta, view, &voters).await.map(drop),
-        Some(Next::Voters(shard, voters)) => move_shard(node, directory, view, shard, voters).await,
+        Some(Next::Place(wanted)) if wanted.shard == ShardId::META => {
+            meta_voters::move_meta(node, meta, view, &wanted.voters).await.map(drop)
+        }
+        Some(Next::Place(wanted)) => move_shard(node, directory, view, wanted).await,
         Some(Next::Retire(id)) => {
             // Placement no longer lists the node, but a shard still might. A node that still votes must not be switched
             // off.
             for place in &view.shards {
                 if is_member(node, directory, view, place.shard, id).await? {
-                    align_voters(node, directory, view, place, SEARCH).await?;
+                    align_members(node, directory, view, place, SEARCH).await?;
                 }
             }
             put(node, MetaAction::RetireNode(id)).await?;
@@ -164,21 +167,21 @@ async fn step(
     done.map(|()| true)
 }
 
-/// Gives a shard these voters, then says so in meta. Messages flow meanwhile.
+/// Gives a shard these voters and observers, then says so in meta. Messages flow meanwhile.
 async fn move_shard(
     node: &ClusterMember,
     directory: &DirectoryHub,
     view: &MetaView,
-    shard: ShardId,
-    voters: Vec<u64>,
+    wanted: ShardPlace,
 ) -> Result<(), String> {
+    let (shard, voters) = (wanted.shard, &wanted.voters);
     let place = view.place(shard).ok_or("the shard is not placed")?;
     let cluster = node.binding.to_wire();
-    let wanted = infos(view, &voters)?;
-    for fresh in wanted.iter().filter(|info| !place.voters.contains(&info.id)) {
+    let fresh: Vec<NodeId> = wanted.replicas().filter(|id| !place.has_replica(*id)).collect();
+    for fresh in infos(view, &fresh)? {
         let request = wire::HostShardRequest { shard: bytes(shard), cluster: cluster.clone() };
         tracing::info!(%shard, to = fresh.id, "moving a replica");
-        node.peer_clients.host_shard(&NodeInfo::from(fresh.clone()), request).await?;
+        node.peer_clients.host_shard(&NodeInfo::from(fresh), request).await?;
     }
     let leader = directory.leader(shard).map(|(_, leader)| leader);
     if let Some(leader) = leader.filter(|leader| !voters.contains(leader)) {
@@ -193,9 +196,12 @@ async fn move_shard(
         }
         handed?;
     }
-    let epoch = place.epoch + 1;
-    adjust(node, directory, view, shard, Change::Voters(wire::VoterChange { nodes: wanted, epoch }), SEARCH).await?;
-    put(node, MetaAction::SetPlacement { shard, voters, epoch }).await
+    align_members(node, directory, view, &wanted, SEARCH).await?;
+    let ShardPlace { voters, observers, epoch, .. } = wanted;
+    match observers.is_empty() && place.observers.is_empty() {
+        true => put(node, MetaAction::SetPlacement { shard, voters, epoch }).await,
+        false => put(node, MetaAction::SetReplicas { shard, voters, observers, epoch }).await,
+    }
 }
 
 /// An operator moves one replica. The caller holds `Placement::move_lock`.
@@ -220,11 +226,12 @@ pub(crate) async fn move_replica(
     if !place.voters.contains(&from) || place.voters.contains(&to) {
         return Err("the replica is not on the first node, or there is one on the second already".to_owned());
     }
-    let voters: Vec<NodeId> = place.voters.iter().map(|id| if *id == from { to } else { *id }).collect();
+    let wanted = Step::MoveReplica { shard, from, to }.place_after(&view, |id| node.reachable(id));
+    let wanted = wanted.ok_or("there is no such shard")?;
     if shard != ShardId::META {
-        return move_shard(node, directory, &view, shard, voters).await;
+        return move_shard(node, directory, &view, wanted).await;
     }
-    match meta_voters::move_meta(node, meta, &view, &voters).await? {
+    match meta_voters::move_meta(node, meta, &view, &wanted.voters).await? {
         true => Ok(()),
         false => Err("meta's leader was to go, so it has handed over first; ask again".to_owned()),
     }

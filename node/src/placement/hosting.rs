@@ -93,7 +93,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     }
     for place in &view.shards {
         let shard = place.shard;
-        if !place.voters.contains(&node.local.id) {
+        if !place.has_replica(node.local.id) {
             continue;
         }
         match node.host.start(shard).await {
@@ -103,7 +103,7 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
     }
     let open: BTreeSet<ShardId> = node.host.shards().into_iter().filter(|shard| *shard != ShardId::META).collect();
     for shard in open {
-        let placed = view.place(shard).is_some_and(|place| place.voters.contains(&node.local.id));
+        let placed = view.place(shard).is_some_and(|place| place.has_replica(node.local.id));
         if !placed && view.cluster.is_some() && hosting.may_remove(shard) {
             remove(node, hosting, routers, view, shard).await;
         }

@@ -39,19 +39,36 @@ pub(crate) async fn adjust(node: &ClusterMember, shard: ShardId, change: Change)
     }
     let done = match change {
         Change::Leader(to) => node.host.transfer_leader(shard, to).await,
-        Change::Voters(wire::VoterChange { nodes, epoch }) => {
-            let voters: BTreeMap<NodeId, NodeInfo> = nodes.into_iter().map(|info| (info.id, info.into())).collect();
-            let ids: BTreeSet<NodeId> = voters.keys().copied().collect();
-            let present: BTreeSet<NodeId> = replica.status().voters.iter().map(|voter| voter.id).collect();
-            let (fresh, begun) = (ids.difference(&present).copied().collect::<Vec<_>>(), Instant::now());
-            let objection = || match is_wanted(node, shard, &ids, epoch) && !is_leaving(node, &fresh) {
-                true => silent(node, &fresh, begun),
-                false => Some(MembershipError::Outdated),
-            };
-            replica.change_membership(voters.into_values().collect(), objection).await
-        }
+        Change::Voters(wanted) => change_members(node, &replica, wanted).await,
     };
     done.map(|()| None).map_err(|error| failed(&error))
+}
+
+/// Gives the shard these voters and observers. A new observer catches up before anything else changes, as the placement
+/// counts it as a copy from then on.
+async fn change_members(
+    node: &ClusterMember,
+    replica: &Replica,
+    wanted: wire::VoterChange,
+) -> Result<(), MembershipError> {
+    let (shard, epoch) = (replica.id(), wanted.epoch);
+    let voters: BTreeMap<NodeId, NodeInfo> = wanted.nodes.into_iter().map(|info| (info.id, info.into())).collect();
+    let observers: Vec<NodeInfo> = wanted.observers.into_iter().map(NodeInfo::from).collect();
+    let ids: BTreeSet<NodeId> = voters.keys().copied().collect();
+    let watching: BTreeSet<NodeId> = observers.iter().map(|info| info.id).collect();
+    let present: BTreeSet<NodeId> = replica.status().voters.iter().map(|voter| voter.id).collect();
+    let placed: Vec<NodeId> =
+        node.view().and_then(|view| Some(view.place(shard)?.replicas().collect())).unwrap_or_default();
+    let unplaced = watching.iter().filter(|id| !placed.contains(id) && !present.contains(id));
+    let (fresh, begun) = (ids.difference(&present).chain(unplaced).copied().collect::<Vec<_>>(), Instant::now());
+    let objection = || match is_wanted(node, shard, [&ids, &watching], epoch) && !is_leaving(node, &fresh) {
+        true => silent(node, &fresh, begun),
+        false => Some(MembershipError::Outdated),
+    };
+    for observer in observers.iter().filter(|info| fresh.contains(&info.id)) {
+        replica.catch_up(observer.clone(), &objection).await?;
+    }
+    replica.change_membership(voters.into_values().collect(), observers, objection).await
 }
 
 /// The members of a shard that this node leads, voters or not. `Err`: it does not, and that one may (0: unknown).
@@ -63,12 +80,13 @@ pub(crate) async fn members(node: &ClusterMember, shard: ShardId) -> Result<Resu
     replica.committed_members().await.map(Ok).map_err(|error| failed(&error))
 }
 
-/// Whether these voters are consistent with the placement that this node knows. A change that waits long may be
-/// superseded by one from a newer controller.
-fn is_wanted(node: &ClusterMember, shard: ShardId, voters: &BTreeSet<NodeId>, epoch: u64) -> bool {
+/// Whether these voters and observers are consistent with the placement that this node knows. A change that waits long
+/// may be superseded by one from a newer controller.
+fn is_wanted(node: &ClusterMember, shard: ShardId, members: [&BTreeSet<NodeId>; 2], epoch: u64) -> bool {
     let Some(view) = node.view() else { return true };
     let Some(place) = view.place(shard) else { return true };
-    place.epoch < epoch || (place.epoch == epoch && place.voters.iter().copied().collect::<BTreeSet<_>>() == *voters)
+    let placed = [&place.voters, &place.observers].map(|ids| ids.iter().copied().collect::<BTreeSet<_>>());
+    place.epoch < epoch || (place.epoch == epoch && placed.each_ref() == members)
 }
 
 /// Whether one of these is on its way out of the cluster, or has gone.

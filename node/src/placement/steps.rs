@@ -2,7 +2,7 @@
 
 use hansard_domain::{
     ClusterId, NodeId, ShardId,
-    meta::{MetaAction, MetaView, Node as NodeRow, NodeInfo as Listed, NodeState},
+    meta::{MetaAction, MetaView, Node as NodeRow, NodeInfo as Listed, NodeState, ShardPlace},
     placement::{self, Step},
 };
 
@@ -28,25 +28,18 @@ pub(super) fn awaited(view: &MetaView, expect: u32, reachable: impl Fn(NodeId) -
     standby.into_iter().find(|id| reachable(*id))
 }
 
-/// The next step of placement, as voters.
+/// The next step of placement, as the place that it leads to.
 pub(super) fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Next> {
-    let voters = |shard: ShardId| view.place(shard).map(|place| place.voters.clone()).unwrap_or_default();
-    Some(match placement::next_step(view, reachable)? {
-        Step::MoveReplica { shard, from, to } => {
-            Next::Voters(shard, voters(shard).into_iter().map(|id| if id == from { to } else { id }).collect())
-        }
-        Step::AddReplica { shard, to } => Next::Voters(shard, voters(shard).into_iter().chain([to]).collect()),
-        Step::RemoveReplica { shard, from } => {
-            Next::Voters(shard, voters(shard).into_iter().filter(|id| *id != from).collect())
-        }
-        Step::Retire(node) => Next::Retire(node),
-    })
+    match placement::next_step(view, &reachable)? {
+        Step::Retire(node) => Some(Next::Retire(node)),
+        step => step.place_after(view, reachable).map(Next::Place),
+    }
 }
 
 /// What placement wants next.
 pub(super) enum Next {
-    /// A shard shall have these voters.
-    Voters(ShardId, Vec<NodeId>),
+    /// A shard shall have these voters and observers.
+    Place(ShardPlace),
     /// A node has nothing left, and is gone for good.
     Retire(NodeId),
 }

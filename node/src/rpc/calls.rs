@@ -21,7 +21,7 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, coordination, erasure, files, follower_reads, legacy, looks, operate,
+    abuse, accounts, audit, audit_search, claims, coordination, erasure, files, follower_reads, legacy, looks, operate,
     ownerless_bots, people, policy, quarantine,
     reads::{self, ReadContext},
     refusals, rehearsal, reply, reviews, status_view, views,
@@ -240,15 +240,7 @@ fn check_person(person: PersonId, epoch: u64, view: &MetaView) -> Result<(), Sta
 async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<Outcome, Status> {
     check_shown(node, shard, principal, call).await?;
     match call {
-        Call::Claim(wanted) => {
-            let request = id_of_bytes("request_id", &wanted.request_id)?;
-            let method =
-                u16::try_from(wanted.method).map_err(|_| crate::error::invalid("method is no number of one"))?;
-            let action = Action::Claim { method };
-            let Principal { person: actor, operator, .. } = principal;
-            let wanted = ProposeRequest { request, actor, operator, action, content: wanted.content.clone() };
-            proposed(node, shard.submit(wanted).await)
-        }
+        Call::Claim(wanted) => claims::claim(node, shard, principal, wanted).await,
         Call::ReportRefusals(report) => report_refusals(node, shard, principal, report).await,
         Call::ReadHistory(wanted) => history(node, shard, principal, wanted).await.map(Outcome::History),
         Call::ReadFile(wanted) => files::read(shard, principal, wanted).await.map(Outcome::File),

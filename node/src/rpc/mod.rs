@@ -7,6 +7,7 @@ mod audit_search;
 mod backup;
 mod bounds;
 mod calls;
+mod claims;
 mod coordination;
 mod digest;
 mod drain_io;

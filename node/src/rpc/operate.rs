@@ -9,6 +9,7 @@ use hansard_domain::{
         self as domain, MetaAction, MetaOutcome, MetaView, NodeState, Order, Shift,
         accounts::{Deed, open_acts},
     },
+    placement::keeps_form,
 };
 use hansard_proto::{
     cluster::v1::{self as wire, operate::Command},
@@ -181,8 +182,14 @@ fn may_lead(view: &MetaView, shard: ShardId, to: NodeId) -> Result<(), Status> {
 fn may_move(view: &MetaView, shard: ShardId, from: NodeId, to: NodeId) -> Result<(), Status> {
     let name = present(view, to)?;
     let has = |node| view.place(shard).is_some_and(|place| place.voters.contains(&node));
+    let undone = view.place(shard).filter(|place| !keeps_form(view, place, from, to));
     let shard = name_of(view, shard);
     match (has(from), has(to)) {
+        (true, false) if undone.is_some() => Err(unfit(format!(
+            "shard {shard} is at home in {}, and a voter on {name} does not fit its form, so the cluster would move it \
+             back: take another node, or change the office by `hansard cluster office set`",
+            undone.and_then(|place| place.home.as_ref()).map_or("", |home| &home.site),
+        ))),
         (true, false) | (false, true) => Ok(()),
         (true, true) => Err(unfit(format!("{name} has a replica of shard {shard} already"))),
         (false, false) => Err(unfit(format!("node {from} has no replica of shard {shard} that could be moved"))),

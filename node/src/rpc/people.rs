@@ -11,6 +11,7 @@ use hansard_domain::{
         self as domain, MetaAction, MetaOutcome,
         accounts::{self, AccountAction, Attribute},
     },
+    placement::Births,
     read::Listing,
 };
 use hansard_proto::{
@@ -80,7 +81,8 @@ pub(super) async fn resolve(
     if wanted.only_known {
         return known(&replica, wanted).await;
     }
-    let person = PersonId::from_bytes(node.member.random_bytes());
+    let births = node.member.view().map(|view| Births::of(&view)).unwrap_or_default();
+    let person = births.person(&wanted.site, PersonId::from_bytes(node.member.random_bytes()));
     let action = MetaAction::EnrollPerson { person, issuer: issuer.clone(), subject: subject.clone() };
     let bounded = node.member.view().is_some_and(|view| view.level() >= DAILY_BOUNDS);
     let actor = by.filter(|_| bounded).unwrap_or(PersonId::SYSTEM);

@@ -7,7 +7,11 @@ use hansard_domain::{
     level::GONE_NODES_MAKE_ROOM,
     meta::{MetaView, Node as NodeRow, ShardPlace},
 };
-use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{bytes, office},
+    rpc::Status,
+};
 
 use super::{reply, shard_size};
 use crate::{
@@ -63,6 +67,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         level: levels::number(view.level()),
         level_since_us: view.raised_us,
         for_load_tests: view.for_load_tests,
+        offices: office::all(view),
         upgrade_waits_for: levels::waits_for(&node.member, view),
         doubted_time: node.member.clocks.disbelieved().map(|found| wire::DoubtedTime {
             said_us: found.said_us,
@@ -94,6 +99,9 @@ fn shard(node: &Node, name: String, place: &ShardPlace, led: (u64, NodeId)) -> w
         epoch: place.epoch,
         ordered_leader: place.orders.lead.map_or(0, |shift| shift.to),
         ordered_voters: place.orders.votes.iter().map(|shift| shift.to).collect(),
+        home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
+        form: place.home.as_ref().map_or(0, |home| home.form as i32),
+        observers: place.observers.clone(),
         ..wire::ShardStatus::default()
     };
     let mut held = replica_reports::of_peers(&node.member, id);

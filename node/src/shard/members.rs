@@ -33,17 +33,19 @@ impl Replica {
         }
     }
 
-    /// Makes these nodes the voters and the only members. Repeating the call resumes where it stopped.
+    /// Makes these nodes the only members, with and without a vote. Repeating the call resumes where it stopped.
     ///
-    /// New nodes, which must already host the shard, first catch up as learners. Then the voters change by joint
-    /// consensus, and the remaining members are removed. `objection` is polled during the catch-up and aborts the
-    /// change: the placement may have changed meanwhile, or the new node may be lost.
+    /// New voters, which must already host the shard, first catch up as learners. Then the voters change by joint
+    /// consensus, and the remaining members are removed. Observers are not waited for: see [`Self::catch_up`].
+    /// `objection` is polled during the catch-up and aborts the change: the placement may have changed meanwhile, or
+    /// the new node may be lost.
     ///
     /// # Errors
     /// Not the leader, the objection, another change under way, or a learner that does not catch up in time.
     pub async fn change_membership(
         &self,
         voters: Vec<NodeInfo>,
+        observers: Vec<NodeInfo>,
         objection: impl Fn() -> Option<MembershipError>,
     ) -> Result<(), MembershipError> {
         let check = || objection().map_or(Ok(()), Err);
@@ -52,24 +54,49 @@ impl Replica {
             return Err(MembershipError::Refused("a shard needs a voter".to_owned()));
         }
         let (now, learners) = (self.voter_sets(), self.members().1);
-        for node in voters.into_iter().filter(|node| !now.iter().any(|set| set.contains(&node.id))) {
+        let voted: BTreeSet<u64> = now.iter().flatten().copied().collect();
+        let mut present: BTreeSet<u64> = learners.iter().map(|node| node.id).collect();
+        for node in voters.into_iter().filter(|node| !voted.contains(&node.id)) {
+            self.catch_up(node, &objection).await?;
+        }
+        let watching: BTreeSet<u64> = observers.iter().map(|node| node.id).collect();
+        for node in observers.into_iter().filter(|node| !voted.contains(&node.id) && !present.contains(&node.id)) {
             check()?;
-            tokio::select! {
-                added = self.add_learner(node) => added?,
-                error = objected(&objection) => return Err(error),
-            }
+            self.add_observer(node).await?;
         }
         check()?;
         if now != [wanted.clone()] {
-            self.change("changing the voters", ChangeMembers::ReplaceAllVoters(wanted.clone())).await?;
+            if voted.is_disjoint(&watching) {
+                self.change("changing the voters", ChangeMembers::ReplaceAllVoters(wanted.clone())).await?;
+            } else {
+                // A voter that becomes an observer stays a member throughout: it may have the only copy outside.
+                self.set_voters(wanted.clone()).await?;
+                present.extend(voted);
+            }
         }
-        let left_over: BTreeSet<u64> = learners.iter().map(|node| node.id).filter(|id| !wanted.contains(id)).collect();
+        let left_over = &(&present - &wanted) - &watching;
         if !left_over.is_empty() {
             self.change("removing learners", ChangeMembers::RemoveNodes(left_over)).await?;
         }
         self.membership_committed().await?;
         // If the voters differ, another leader has interrupted the change.
         if self.voter_sets() == [wanted] { Ok(()) } else { Err(MembershipError::InProgress) }
+    }
+
+    /// Makes a node that hosts the shard a learner, and waits until it has nearly the whole log.
+    ///
+    /// # Errors
+    /// Not the leader, the objection, another change under way, or it does not catch up in time.
+    pub async fn catch_up(
+        &self,
+        node: NodeInfo,
+        objection: impl Fn() -> Option<MembershipError>,
+    ) -> Result<(), MembershipError> {
+        objection().map_or(Ok(()), Err)?;
+        tokio::select! {
+            added = self.add_learner(node) => added,
+            error = objected(&objection) => Err(error),
+        }
     }
 
     /// The sets of voters: normally one, and the old and the new during joint consensus, when each entry needs a

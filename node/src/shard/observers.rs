@@ -1,4 +1,4 @@
-//! Members without a vote: every node has a replica of meta, few of them vote.
+//! Members without a vote: every node has a replica of meta, and offices have copies of other shards.
 
 use std::collections::BTreeSet;
 

@@ -182,7 +182,7 @@ async fn adjust(
 ) -> Result<(), Code> {
     let infos = status.nodes.iter().filter_map(|node| node.node.clone());
     let nodes = infos.filter(|info| voters.contains(&info.id)).collect();
-    let change = Some(Change::Voters(VoterChange { nodes, epoch }));
+    let change = Some(Change::Voters(VoterChange { nodes, epoch, observers: Vec::new() }));
     let request = AdjustShardRequest { shard: shard.shard.clone(), cluster: status.cluster.clone(), change };
     for _ in 0..100 {
         for at in 0..cluster.configs.len() {

@@ -91,6 +91,7 @@ fn act_words(act: Deed) -> String {
         | Deed::SetOfficer { .. }
         | Deed::PutUpBook { .. }
         | Deed::BelieveTime { .. }
+        | Deed::SetOffice(_)
         | Deed::EndTokens(_) => String::new(),
     }
 }

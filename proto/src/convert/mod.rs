@@ -9,6 +9,7 @@ mod deed;
 mod entry;
 mod gap;
 mod id;
+pub mod office;
 mod outcome;
 pub mod people;
 mod propose;

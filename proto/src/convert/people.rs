@@ -154,7 +154,8 @@ pub fn contact_ask(number: u64, ask: Ask) -> v1::ContactAsk {
 pub fn act(number: u64, act: Act) -> v1::Act {
     v1::Act {
         id: number.to_string(),
-        what: Some(v1::Deed { deed: Some(deed(act.deed)) }),
+        what: Some(v1::Deed { deed: deed(act.deed) }),
+        set_office: if let Deed::SetOffice(plan) = &act.deed { Some(super::office::planned(plan)) } else { None },
         asked_by: named(act.asked_by),
         asked: optional_timestamp(act.asked_us),
         alone_at: optional_timestamp(act.alone_us),
@@ -167,8 +168,10 @@ pub fn act(number: u64, act: Act) -> v1::Act {
     }
 }
 
-fn deed(deed: Deed) -> v1::deed::Deed {
-    match deed {
+/// `None` for a deed that has a field of the act to itself.
+fn deed(deed: Deed) -> Option<v1::deed::Deed> {
+    Some(match deed {
+        Deed::SetOffice(_) => return None,
         Deed::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }
@@ -204,7 +207,7 @@ fn deed(deed: Deed) -> v1::deed::Deed {
         Deed::BelieveTime { time_us } => {
             v1::deed::Deed::BelieveTime(v1::BelieveTime { time: optional_timestamp(time_us) })
         }
-    }
+    })
 }
 
 #[cfg(test)]

@@ -34,7 +34,7 @@ struct Fields {
 /// `None` for actions that have messages of their own: claims and refusals.
 fn fields(action: &Action) -> Option<Fields> {
     let (role, visibility) = match *action {
-        Action::Claim { .. } | Action::Refused { .. } => return None,
+        Action::Claim { .. } | Action::ClaimSlot { .. } | Action::Refused { .. } => return None,
         Action::CreateRoom { visibility, .. } => (0, visibility.number()),
         Action::Invite { role, .. } | Action::SetRole { role, .. } => (role.number(), 0),
         _ => (0, 0),

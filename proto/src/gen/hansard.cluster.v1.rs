@@ -922,6 +922,9 @@ pub struct VoterChange {
     /// refuses.
     #[prost(uint64, tag = "2")]
     pub epoch: u64,
+    /// The members without a vote. Those that the placement does not have yet catch up first.
+    #[prost(message, repeated, tag = "3")]
+    pub observers: ::prost::alloc::vec::Vec<NodeInfo>,
 }
 impl ::prost::Name for VoterChange {
     const NAME: &'static str = "VoterChange";
@@ -3340,6 +3343,12 @@ pub struct Claim {
     /// What must be the same when it is used again, in domain's content format.
     #[prost(bytes = "bytes", tag = "3")]
     pub content: ::prost::bytes::Bytes,
+    /// The router derives a room's id from the slot in the answer.
+    #[prost(bool, tag = "4")]
+    pub knows_slots: bool,
+    /// The slot in which a new room should begin. The first try of a request decides.
+    #[prost(uint32, optional, tag = "5")]
+    pub slot: ::core::option::Option<u32>,
 }
 impl ::prost::Name for Claim {
     const NAME: &'static str = "Claim";
@@ -3354,7 +3363,7 @@ impl ::prost::Name for Claim {
 /// What was committed.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Proposed {
-    /// The room's seq, or the mark; 0 for a claim.
+    /// The room's seq, or the mark. For a claim 0, or the room's slot and one.
     #[prost(uint64, tag = "1")]
     pub seq: u64,
     /// The entry's time, microseconds UTC.
@@ -4427,6 +4436,9 @@ pub struct ResolvePerson {
     /// Only as a quorum of meta confirms it: the router has heard of a newer epoch than it was told.
     #[prost(bool, tag = "41")]
     pub confirmed: bool,
+    /// The site of the router at which the person signs in: a new id is one of that office.
+    #[prost(string, tag = "45")]
+    pub site: ::prost::alloc::string::String,
 }
 impl ::prost::Name for ResolvePerson {
     const NAME: &'static str = "ResolvePerson";
@@ -5661,6 +5673,9 @@ pub struct Status {
     /// The cluster was founded for load tests.
     #[prost(bool, tag = "9")]
     pub for_load_tests: bool,
+    /// The offices, by site.
+    #[prost(message, repeated, tag = "10")]
+    pub offices: ::prost::alloc::vec::Vec<super::super::v1::Office>,
 }
 impl ::prost::Name for Status {
     const NAME: &'static str = "Status";
@@ -5775,6 +5790,15 @@ pub struct ShardStatus {
     /// Voters that operators have put where they are.
     #[prost(uint64, repeated, tag = "14")]
     pub ordered_voters: ::prost::alloc::vec::Vec<u64>,
+    /// The site of its office; empty if it is spread.
+    #[prost(string, tag = "15")]
+    pub home: ::prost::alloc::string::String,
+    /// Where its voters belong, if it has a home.
+    #[prost(enumeration = "super::super::v1::HomeForm", tag = "16")]
+    pub form: i32,
+    /// Its replicas without a vote, as they are placed.
+    #[prost(uint64, repeated, tag = "17")]
+    pub observers: ::prost::alloc::vec::Vec<u64>,
     /// What it takes and how it grows, if that was asked for and it is here.
     #[prost(message, optional, tag = "20")]
     pub measures: ::core::option::Option<ShardMeasures>,
@@ -6106,6 +6130,12 @@ pub struct ShardPlace {
     /// Its voters.
     #[prost(uint64, repeated, tag = "3")]
     pub voters: ::prost::alloc::vec::Vec<u64>,
+    /// The site of its office; empty if it is spread.
+    #[prost(string, tag = "4")]
+    pub home: ::prost::alloc::string::String,
+    /// Its replicas without a vote.
+    #[prost(uint64, repeated, tag = "5")]
+    pub observers: ::prost::alloc::vec::Vec<u64>,
 }
 impl ::prost::Name for ShardPlace {
     const NAME: &'static str = "ShardPlace";

@@ -1836,6 +1836,9 @@ pub struct Room {
     /// An operator has closed it.
     #[prost(bool, tag = "12")]
     pub closed: bool,
+    /// The office where it is at home; empty if it is spread over the sites.
+    #[prost(string, tag = "15")]
+    pub home: ::prost::alloc::string::String,
     /// Of what the caller wants to be notified; unspecified if the caller has not said.
     #[prost(enumeration = "RoomNotify", tag = "20")]
     pub notify: i32,
@@ -1914,6 +1917,10 @@ pub struct CreateRoomRequest {
     /// Public or private; private if not said.
     #[prost(enumeration = "Visibility", tag = "4")]
     pub visibility: i32,
+    /// Where it begins, if shards have homes: the site of an office, or "*" for the whole company. Empty: the office of the router that is
+    /// asked, or the whole company if that has none. Of a request that is repeated, the first try decides.
+    #[prost(string, tag = "5")]
+    pub home: ::prost::alloc::string::String,
     /// A content rule has asked whether name and topic are meant so (CONFIRM), and the caller says yes.
     #[prost(bool, tag = "40")]
     pub confirmed: bool,
@@ -7180,6 +7187,74 @@ pub mod person_service_server {
         const NAME: &'static str = SERVICE_NAME;
     }
 }
+/// What the company has set for a site.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Office {
+    /// The site, as its nodes and routers name it: 1 to 63 bytes.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// How many shards are at home there. The cluster chooses them, and one always stays without a home.
+    #[prost(uint32, tag = "2")]
+    pub shards: u32,
+    /// Where their voters are; near if not said.
+    #[prost(enumeration = "HomeForm", tag = "3")]
+    pub form: i32,
+    /// The lease: for how long it goes on while it is cut off. 4 seconds to 30 days.
+    #[prost(message, optional, tag = "4")]
+    pub alone: ::core::option::Option<::prost_types::Duration>,
+    /// For how much of that time people who are known can still sign in there; all of it if not said.
+    #[prost(message, optional, tag = "5")]
+    pub sign_in: ::core::option::Option<::prost_types::Duration>,
+    /// A writer's ack does not wait for a copy outside the office, so a fire there may take what was acknowledged.
+    #[prost(bool, tag = "6")]
+    pub ack_at_home: bool,
+    /// The office does not get a replica of every shard.
+    #[prost(bool, tag = "7")]
+    pub no_copies: bool,
+}
+impl ::prost::Name for Office {
+    const NAME: &'static str = "Office";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Office".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Office".into()
+    }
+}
+/// Where the voters of a shard with a home are.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
+#[repr(i32)]
+pub enum HomeForm {
+    /// Not said; of a shard: it is spread over the sites.
+    Unspecified = 0,
+    /// Two at home and one outside.
+    Near = 1,
+    /// Three at home, and an observer outside.
+    Inside = 2,
+}
+impl HomeForm {
+    /// String value of the enum field names used in the ProtoBuf definition.
+    ///
+    /// The values are not transformed in any way and thus are considered stable
+    /// (if the ProtoBuf definition does not change) and safe for programmatic use.
+    pub fn as_str_name(&self) -> &'static str {
+        match self {
+            Self::Unspecified => "HOME_FORM_UNSPECIFIED",
+            Self::Near => "HOME_FORM_NEAR",
+            Self::Inside => "HOME_FORM_INSIDE",
+        }
+    }
+    /// Creates an enum from field names used in the ProtoBuf definition.
+    pub fn from_str_name(value: &str) -> ::core::option::Option<Self> {
+        match value {
+            "HOME_FORM_UNSPECIFIED" => Some(Self::Unspecified),
+            "HOME_FORM_NEAR" => Some(Self::Near),
+            "HOME_FORM_INSIDE" => Some(Self::Inside),
+            _ => None,
+        }
+    }
+}
 /// Something that lets somebody in. The server keeps no secret, only what it needs to know one again.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct Credential {
@@ -7913,6 +7988,9 @@ pub struct Act {
     /// When it took effect or was refused.
     #[prost(message, optional, tag = "8")]
     pub ended: ::core::option::Option<::prost_types::Timestamp>,
+    /// It sets this office, and `what` says nothing: see ClusterService.SetOffice.
+    #[prost(message, optional, tag = "9")]
+    pub set_office: ::core::option::Option<Office>,
 }
 impl ::prost::Name for Act {
     const NAME: &'static str = "Act";
@@ -16945,6 +17023,15 @@ pub struct Shard {
     /// Voters that operators have put where they are.
     #[prost(uint64, repeated, tag = "12")]
     pub ordered_voters: ::prost::alloc::vec::Vec<u64>,
+    /// The office that has its majority and leads it, or to which it is moving; empty if it is spread over the sites.
+    #[prost(string, tag = "13")]
+    pub home: ::prost::alloc::string::String,
+    /// Where its voters belong, if it has a home.
+    #[prost(enumeration = "HomeForm", tag = "14")]
+    pub form: i32,
+    /// The nodes that keep a replica without a vote. They are among the learners.
+    #[prost(uint64, repeated, tag = "15")]
+    pub observers: ::prost::alloc::vec::Vec<u64>,
 }
 impl ::prost::Name for Shard {
     const NAME: &'static str = "Shard";
@@ -17023,6 +17110,9 @@ pub struct GetClusterStatusResponse {
     /// The cluster was founded for load tests. That never changes.
     #[prost(bool, tag = "9")]
     pub for_load_tests: bool,
+    /// The offices, by site.
+    #[prost(message, repeated, tag = "10")]
+    pub offices: ::prost::alloc::vec::Vec<Office>,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";
@@ -17230,6 +17320,43 @@ impl ::prost::Name for RebalanceShardResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.RebalanceShardResponse".into()
+    }
+}
+/// See SetOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetOfficeRequest {
+    /// The identity of this intent; its scope is the person.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// What shall hold.
+    #[prost(message, optional, tag = "2")]
+    pub office: ::core::option::Option<Office>,
+}
+impl ::prost::Name for SetOfficeRequest {
+    const NAME: &'static str = "SetOfficeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetOfficeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetOfficeRequest".into()
+    }
+}
+/// See SetOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct SetOfficeResponse {
+    /// The act that waits.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for SetOfficeResponse {
+    const NAME: &'static str = "SetOfficeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.SetOfficeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.SetOfficeResponse".into()
     }
 }
 /// See UpgradeCluster.
@@ -17879,6 +18006,31 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "RebalanceShard"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: asks for an office to be set, with all that it says. It waits for a second operator: see AccountService.ConfirmAct.
+        pub async fn set_office(
+            &mut self,
+            request: impl tonic::IntoRequest<super::SetOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetOfficeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/SetOffice",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "SetOffice"));
+            self.inner.unary(req, path, codec).await
+        }
         /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
         /// cluster's data from then on.
         pub async fn upgrade_cluster(
@@ -18092,6 +18244,14 @@ pub mod cluster_service_server {
             request: tonic::Request<super::RebalanceShardRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RebalanceShardResponse>,
+            tonic::Status,
+        >;
+        /// For operators: asks for an office to be set, with all that it says. It waits for a second operator: see AccountService.ConfirmAct.
+        async fn set_office(
+            &self,
+            request: tonic::Request<super::SetOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::SetOfficeResponse>,
             tonic::Status,
         >;
         /// For operators: raises the feature level to the newest that all nodes can serve, without the day's wait: earlier releases cannot serve the
@@ -18481,6 +18641,51 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RebalanceShardSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/SetOffice" => {
+                    #[allow(non_camel_case_types)]
+                    struct SetOfficeSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::SetOfficeRequest>
+                    for SetOfficeSvc<T> {
+                        type Response = super::SetOfficeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::SetOfficeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::set_office(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = SetOfficeSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -403,6 +403,10 @@ impl Unary for v1::RebalanceShardRequest {
     type Response = v1::RebalanceShardResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/RebalanceShard";
 }
+impl Unary for v1::SetOfficeRequest {
+    type Response = v1::SetOfficeResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/SetOffice";
+}
 impl Unary for v1::UpgradeClusterRequest {
     type Response = v1::UpgradeClusterResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/UpgradeCluster";

@@ -93,6 +93,7 @@ pub fn room_view(view: &edge::RoomView) -> v1::Room {
         closed: view.closed,
         notify: i32::try_from(view.notify).unwrap_or(0),
         outside: view.outside,
+        ..v1::Room::default()
     }
 }
 

@@ -1,6 +1,7 @@
 //! `ClusterService`.
 
 use bytes::Bytes;
+use hansard_domain::meta::accounts::{AccountAction, Deed};
 use hansard_domain::{ClusterId, Refusal, ShardId, limits::MAX_TOKEN_ID_BYTES};
 use hansard_files::Size;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -55,6 +56,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         level_since: (view.level_since_us != 0).then(|| wire::timestamp(view.level_since_us)),
         upgrade_waits_for: view.upgrade_waits_for,
         for_load_tests: view.for_load_tests,
+        offices: view.offices,
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
             believed: Some(wire::timestamp(doubted.believed_us)),
@@ -170,6 +172,14 @@ pub(super) async fn rebalance(
     Ok(v1::RebalanceShardResponse {})
 }
 
+pub(super) async fn set_office(cx: &Cx<'_>, asked: v1::SetOfficeRequest) -> Result<v1::SetOfficeResponse, Fault> {
+    cx.only_operators()?;
+    let request = fields::request(&asked.request_id)?;
+    let plan = wire::office::plan_of(&asked.office.unwrap_or_default()).map_err(|error| Fault::Here(error.into()))?;
+    let act = super::account::act(cx, request, &AccountAction::AskAct(Deed::SetOffice(plan))).await?;
+    Ok(v1::SetOfficeResponse { act })
+}
+
 pub(super) async fn upgrade(
     cx: &Cx<'_>,
     asked: v1::UpgradeClusterRequest,
@@ -279,6 +289,9 @@ fn shown_shard(shard: &ShardStatus) -> v1::Shard {
         replicas: shard.replicas.iter().map(shown_replica).collect(),
         ordered_leader: shard.ordered_leader,
         ordered_voters: shard.ordered_voters.clone(),
+        home: shard.home.clone(),
+        form: shard.form,
+        observers: shard.observers.clone(),
     }
 }
 

@@ -133,6 +133,7 @@ handlers! {
     TransferLeaderRequest => cluster::transfer_leader,
     MoveReplicaRequest => cluster::move_replica,
     RebalanceShardRequest => cluster::rebalance,
+    SetOfficeRequest => cluster::set_office,
     UpgradeClusterRequest => cluster::upgrade,
     RevokeTokenRequest => cluster::revoke_token,
     MeasureClusterRequest => cluster::measure,

@@ -1,6 +1,7 @@
 //! `RoomService`.
 
 use bytes::Bytes;
+use hansard_domain::meta::SiteName;
 use hansard_domain::{Action, ClusterId, Content, Kind, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -37,8 +38,10 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
     let confirmed = asked.confirmed.then(String::new);
     let content = Content { name: Some(name), topic, confirmed, ..Content::default() };
     let claimed = Content { text: Some(said.to_owned()), ..content.clone() };
-    claim(cx, request, Kind::RoomCreated.number().into(), claimed).await?;
-    let room = place(cx, |cluster| RoomId::derive_room(cluster, cx.who.person, request)).await?;
+    let derive = |cluster| RoomId::derive_room(cluster, cx.who.person, request);
+    let wanted = wanted_slot(cx, &asked.home, derive(ClusterId::default()))?;
+    let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
+    let room = place(cx, |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot))).await?;
     let action = Action::CreateRoom { room, visibility, peer: None };
     cx.commit(Proposal { request, room, action, content: content.encode() }).await?;
     Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
@@ -54,7 +57,7 @@ pub(super) async fn open_direct(
         return Err(field(reason::DIRECT_WITH_SELF, "person", "a direct room is for two people; `person` is you"));
     }
     exists(cx, peer).await?;
-    claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string())).await?;
+    claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
     let room = place(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer)).await?;
     let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
     cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
@@ -103,11 +106,30 @@ async fn change(
     cx.commit(Proposal { request, room, action: action(room), content }).await
 }
 
-/// Claims the request id in the caller's own scope, which binds it to this request on every router.
-async fn claim(cx: &Cx<'_>, request: RequestId, method: u32, content: Content) -> Result<(), Fault> {
-    let call = Call::Claim(Claim { request_id: bytes(request), method, content: content.encode() });
+/// The slot in which a new room should begin, picked by a random id; `None` if no shard has a home.
+fn wanted_slot(cx: &Cx<'_>, home: &str, random: RoomId) -> Result<Option<u16>, Fault> {
+    let births = cx.edge.directory.births();
+    let site = match home {
+        "" => cx.edge.upstream.site(),
+        home if home == SiteName::COMPANY || births.has_office(home) => home,
+        _ => return Err(Fault::Here(status::from_refusal(Refusal::OfficeUnknown))),
+    };
+    Ok(births.slot(site, random.as_bytes()))
+}
+
+/// Claims the request id in the caller's own scope, which binds it to this request on every router. Returns the slot
+/// that the request's first try has chosen, if it has.
+async fn claim(
+    cx: &Cx<'_>,
+    request: RequestId,
+    method: u32,
+    content: Content,
+    slot: Option<u16>,
+) -> Result<Option<u16>, Fault> {
+    let (request_id, content, slot) = (bytes(request), content.encode(), slot.map(u32::from));
+    let call = Call::Claim(Claim { request_id, method, content, knows_slots: true, slot });
     match cx.ask(Target::Home(cx.who.person), call).await? {
-        Outcome::Proposed(_) => Ok(()),
+        Outcome::Proposed(claimed) => Ok(claimed.seq.checked_sub(1).and_then(|slot| u16::try_from(slot).ok())),
         _ => Err(wrong_answer()),
     }
 }

@@ -212,7 +212,7 @@ pub(crate) fn placement(nodes: &[(u64, &str)]) -> Placement {
         |&(id, address): &(u64, &str)| NodeInfo { id, name: "n".into(), site: "s".into(), address: address.into() };
     Placement {
         nodes: nodes.iter().map(info).collect(),
-        shards: vec![ShardPlace { shard: bytes(SHARD), epoch: 1, voters: vec![1] }],
+        shards: vec![ShardPlace { shard: bytes(SHARD), epoch: 1, voters: vec![1], ..ShardPlace::default() }],
         slots: vec![0; 4_096],
         moved: vec![],
     }

@@ -11,7 +11,7 @@ use super::deed::Deed;
 use crate::base::ids::{CredentialId, GroupId, PersonId};
 use crate::base::kind::Kind;
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, REVIEWS_ALONE, SECOND_PEOPLE};
+use crate::level::{ACCOUNTS, ACCOUNTS_END, BELIEVED_TIME, LEAST_TIMES, OFFICES, REVIEWS_ALONE, SECOND_PEOPLE};
 use crate::limits::{MAX_DATA_BYTES, MAX_ISSUER_BYTES, MAX_NOTES_BYTES, MAX_PAGE, MAX_SUBJECT_BYTES};
 
 /// What a text is that is kept with an account.
@@ -207,6 +207,7 @@ impl AccountAction {
             {
                 ACCOUNTS_END
             }
+            Self::AskAct(Deed::SetOffice(_)) => OFFICES,
             Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,

@@ -10,7 +10,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
-use crate::meta::{book, people as revocations};
+use crate::meta::{book, homes, people as revocations};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -95,6 +95,10 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
     } else if let Deed::PutUpBook { version } = deed {
         if !book::can_be_put_up(cx.stage, version)? {
             return Ok(Err(Refusal::InvalidAction));
+        }
+    } else if let Deed::SetOffice(plan) = &deed {
+        if let Err(refusal) = homes::check(cx.view, plan) {
+            return Ok(Err(refusal));
         }
     } else if let Deed::BelieveTime { time_us } = deed {
         // Nothing more is believed than the clocks say.
@@ -235,6 +239,10 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     let settled = match (act.deed.role(), act.deed) {
         (Some((person, role, holds)), _) if yes => give(cx, person, role, holds)?,
         (_, Deed::PutUpBook { version }) if yes => book::put_up(cx, version)?,
+        (_, Deed::SetOffice(plan)) if yes => {
+            let time_us = audit::at_least(cx.stage, cx.time_us)?;
+            homes::set(cx.stage, cx.view, &plan, time_us)
+        }
         (_, Deed::BelieveTime { time_us }) if yes => {
             audit::believe(cx.stage, time_us)?;
             Ok(())

@@ -4,6 +4,7 @@ use super::attributes::Attribute;
 use super::audit::{LeastTime, RetentionTarget};
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
+use crate::meta::OfficePlan;
 use crate::model::field::Field;
 
 /// What an act does.
@@ -61,6 +62,8 @@ pub enum Deed {
     LockOut(PersonId),
     /// Likewise: lets the directory with this account change, for a day, by what names people sign in.
     ChangeSignIns(PersonId),
+    /// Likewise: sets an office, and how many shards are at home there.
+    SetOffice(OfficePlan),
 }
 
 impl Deed {
@@ -154,6 +157,10 @@ impl Deed {
                 out.put_u8(17);
                 directory.put(out);
             }
+            Self::SetOffice(plan) => {
+                out.put_u8(18);
+                plan.put(out);
+            }
         }
     }
 
@@ -180,6 +187,7 @@ impl Deed {
             15 => Ok(Self::EndTokens(Field::read(r)?)),
             16 => Ok(Self::LockOut(Field::read(r)?)),
             17 => Ok(Self::ChangeSignIns(Field::read(r)?)),
+            18 => Ok(Self::SetOffice(Field::read(r)?)),
             _ => Err(r.malformed()),
         }
     }

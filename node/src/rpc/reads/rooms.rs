@@ -28,7 +28,15 @@ fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: boo
         closed: view.closed,
         notify: view.notify.map_or(0, |notify| notify.number().into()),
         outside: shard.has_outsiders(rows, view.room)?,
+        home: String::new(),
     })
+}
+
+/// The room with the office where it is at home.
+fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
+    let place = room.id.parse().ok().and_then(|id| cx.view.shard_of(id));
+    let home = place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone());
+    v1::Room { home: home.unwrap_or_default(), ..room }
 }
 
 impl Read for v1::GetRoomRequest {
@@ -41,7 +49,7 @@ impl Read for v1::GetRoomRequest {
             Ok(view) => room(&shard, rows, view, is_ownerless).map(Ok),
             Err(refusal) => Ok(Err(refusal)),
         };
-        Ok(v1::GetRoomResponse { room: Some(cx.room(id, look).await?) })
+        Ok(v1::GetRoomResponse { room: Some(with_home(cx, cx.room(id, look).await?)) })
     }
 }
 
@@ -73,6 +81,7 @@ impl Read for v1::ListRoomsRequest {
             if !rooms.is_empty() || last.is_none() {
                 let more = last.is_some() || rooms.len() > size;
                 rooms.truncate(size);
+                let rooms: Vec<v1::Room> = rooms.into_iter().map(|room| with_home(cx, room)).collect();
                 // The token names a room that was shown: a hidden one must not be given away by it.
                 let next_page_token = next_token(&rooms, more, |room| room.id.clone());
                 return Ok(v1::ListRoomsResponse { rooms, next_page_token });

@@ -29,8 +29,8 @@ async fn move_a_replica(kind: Kind) {
     let leaver = (0..3).find(|&index| index != leader).expect("a follower");
     let wanted: Vec<usize> = (0..4).filter(|&index| index != leaver).collect();
     let shard = cluster.nodes[leader].shard();
-    shard.change_membership(cluster.infos(&wanted), || None).await.expect("the membership changes");
-    shard.change_membership(cluster.infos(&wanted), || None).await.expect("repeating it does nothing");
+    shard.change_membership(cluster.infos(&wanted), Vec::new(), || None).await.expect("the membership changes");
+    shard.change_membership(cluster.infos(&wanted), Vec::new(), || None).await.expect("repeating it does nothing");
     cluster.nodes[leaver].host().remove(SHARD).await.expect("the old replica goes");
     assert_eq!(seq(cluster.submit(&say(400, "and on")).await), 302);
     let status = cluster.settled().await;
@@ -76,14 +76,14 @@ async fn a_change_that_is_outdated_when_the_new_replica_has_caught_up_is_not_car
     let shard = cluster.nodes[leader].shard();
     let asked = AtomicUsize::new(0);
     let overtaken = || (asked.fetch_add(1, Ordering::SeqCst) > 0).then_some(MembershipError::Outdated);
-    let refused = shard.change_membership(cluster.infos(&wanted), overtaken).await;
+    let refused = shard.change_membership(cluster.infos(&wanted), Vec::new(), overtaken).await;
     assert_eq!(refused.map_err(|error| error.to_string()), Err(MembershipError::Outdated.to_string()));
     let ids = |indexes: &[usize]| BTreeSet::from_iter(cluster.infos(indexes).iter().map(|info| info.id));
     let voters = || BTreeSet::from_iter(shard.status().voters.iter().map(|node| node.id));
     assert_eq!(voters(), ids(&[0, 1, 2]));
     // What it has left over is a member that another change removes.
     assert_eq!(shard.committed_members().await.expect("a leader"), ids(&[0, 1, 2, 3]));
-    shard.change_membership(cluster.infos(&[0, 1, 2]), || None).await.expect("what is wanted now");
+    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("what is wanted now");
     assert_eq!(shard.committed_members().await.expect("a leader"), ids(&[0, 1, 2]));
     drop(shard);
     cluster.kill(3).await;
@@ -102,9 +102,9 @@ async fn a_new_replica_that_is_lost_is_waited_for_until_somebody_objects() {
     let (shard, asked) = (cluster.nodes[cluster.leader().await].shard(), AtomicUsize::new(0));
     let lost = || MembershipError::Silent { node: cluster.nodes[3].info.id, after: Duration::ZERO };
     let objection = || (asked.fetch_add(1, Ordering::SeqCst) > 2).then(lost);
-    let change = shard.change_membership(cluster.infos(&[0, 1, 2, 3]), objection).await;
+    let change = shard.change_membership(cluster.infos(&[0, 1, 2, 3]), Vec::new(), objection).await;
     assert_eq!(change.map_err(|error| error.to_string()), Err(lost().to_string()));
-    shard.change_membership(cluster.infos(&[0, 1, 2]), || None).await.expect("all is as it was");
+    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("all is as it was");
     assert_eq!(seq(cluster.submit(&say(5, "without it")).await), 2);
 }
 
@@ -122,7 +122,7 @@ async fn half_way() -> Cluster {
     tokio::select! {
         biased;
         joint = joint => { joint.expect("the first step"); }
-        whole = shard.change_membership(cluster.infos(&[0, 1, 2]), || None) => panic!("it has not stopped: {whole:?}"),
+        whole = shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None) => panic!("it has not stopped: {whole:?}"),
     }
     shard.membership_committed().await.expect("the first step is committed");
     assert!(shard.is_joint());
@@ -142,7 +142,7 @@ async fn is_whole(mut cluster: Cluster) {
 async fn a_change_that_stopped_half_way_is_finished_when_it_is_repeated() {
     let cluster = half_way().await;
     let shard = cluster.nodes[cluster.leader().await].shard();
-    shard.change_membership(cluster.infos(&[0, 1, 2]), || None).await.expect("the second step");
+    shard.change_membership(cluster.infos(&[0, 1, 2]), Vec::new(), || None).await.expect("the second step");
     drop(shard);
     is_whole(cluster).await;
 }
@@ -181,7 +181,7 @@ async fn a_membership_that_no_quorum_has_counts_for_nothing() {
     shard.membership_committed().await.expect("the first one is");
     cluster.net.cut(&cluster.nodes[leader].info.address);
     let fewer: Vec<usize> = (0..4).filter(|&index| index != (leader + 1) % 4).collect();
-    let change = shard.change_membership(cluster.infos(&fewer), || None).await;
+    let change = shard.change_membership(cluster.infos(&fewer), Vec::new(), || None).await;
     assert!(matches!(change, Err(MembershipError::Late { .. })), "{change:?}");
     let waited = shard.membership_committed().await;
     assert!(matches!(waited, Err(MembershipError::Late { .. })), "it is appended here only: {waited:?}");

@@ -63,8 +63,9 @@ async fn growing(tuning: Tuning) -> (Cluster, tokio::task::JoinHandle<()>, tokio
     let leader = cluster.leader().await;
     let (shard, wanted) = (cluster.nodes[leader].shard(), cluster.infos(&[0, 1, 2, 3]));
     let begun = tokio::time::Instant::now();
-    let joining =
-        tokio::spawn(async move { shard.change_membership(wanted, || None).await.expect("it becomes a member") });
+    let joining = tokio::spawn(async move {
+        shard.change_membership(wanted, Vec::new(), || None).await.expect("it becomes a member")
+    });
     (cluster, joining, begun)
 }
 
@@ -146,7 +147,7 @@ async fn a_snapshot_goes_on_from_another_leader() {
     handed.expect("another node leads");
     seq(cluster.submit(&say(10_000, "the rows are others by now")).await);
     let wanted = cluster.infos(&[0, 1, 2, 3]);
-    let joined = cluster.nodes[next].shard().change_membership(wanted, || None).await;
+    let joined = cluster.nodes[next].shard().change_membership(wanted, Vec::new(), || None).await;
     joined.expect("the fourth node becomes a member");
     let status = cluster.settled().await;
     assert_eq!((status.record.size, status.voters.len()), (2 + LONG, 4));

@@ -10,6 +10,7 @@ mod tests;
 
 use std::sync::{Arc, PoisonError, RwLock, RwLockReadGuard};
 
+use hansard_domain::placement::Births;
 use hansard_domain::{ClusterId, NodeId, PersonId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
@@ -77,6 +78,21 @@ impl Directory {
     /// See [`State::voters_at`].
     pub(crate) fn voters_at(&self, target: Target, site: &str) -> Vec<NodeId> {
         self.read().voters_at(target, site)
+    }
+
+    /// See [`State::home_site`].
+    pub fn home_site(&self, target: Target) -> Option<String> {
+        self.read().home_site(target).map(str::to_owned)
+    }
+
+    /// See [`State::shards_at`].
+    pub fn shards_at(&self, site: &str) -> Vec<usize> {
+        self.read().shards_at(site)
+    }
+
+    /// See [`State::births`].
+    pub fn births(&self) -> Births {
+        self.read().births()
     }
 
     /// See [`State::nodes_at`].

@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use hansard_domain::limits::{REVOKED_TOKEN_GRACE_S, REVOKED_TOKEN_LIFE_S};
+use hansard_domain::placement::Births;
 use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
@@ -220,6 +221,26 @@ impl State {
         let place = placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes());
         let here = |id: &u64| placement.nodes.iter().any(|node| node.id == *id && node.site == site);
         place.map_or_else(Vec::new, |place| place.voters.iter().copied().filter(here).collect())
+    }
+
+    /// The office where a target's shard is at home; `None` if it is spread, or not known.
+    pub fn home_site(&self, target: Target) -> Option<&str> {
+        let shard = self.route(target)?.shard;
+        let place = self.placement.as_ref()?.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
+        Some(place.home.as_str()).filter(|home| !home.is_empty())
+    }
+
+    /// The ordinals of the shards that are at home at a site.
+    pub fn shards_at(&self, site: &str) -> Vec<usize> {
+        let places = self.placement.iter().flat_map(|placement| placement.shards.iter().enumerate());
+        places.filter(|(_, place)| !site.is_empty() && place.home == site).map(|(ordinal, _)| ordinal).collect()
+    }
+
+    /// Where new rooms and people begin.
+    pub fn births(&self) -> Births {
+        let Some(placement) = &self.placement else { return Births::default() };
+        let homes = placement.shards.iter().map(|place| place.home.as_str());
+        Births::new(homes, placement.slots.iter().map(|ordinal| *ordinal as usize))
     }
 
     /// The nodes of a site.

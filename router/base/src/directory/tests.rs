@@ -21,7 +21,7 @@ fn shard(number: u8) -> ShardId {
 
 fn placement() -> edge::Placement {
     let place =
-        |number| edge::ShardPlace { shard: bytes(shard(number)), epoch: u64::from(number) * 10, voters: vec![] };
+        |number| edge::ShardPlace { shard: bytes(shard(number)), epoch: u64::from(number) * 10, ..Default::default() };
     edge::Placement {
         nodes: vec![],
         shards: vec![place(1), place(2)],

@@ -15,6 +15,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use hansard_domain::placement::Births;
 use hansard_domain::{NodeId, PersonId, ShardId};
 use hansard_proto::cluster::v1::{LinkHello, Signal};
 use hansard_runtime::net::Tls;
@@ -66,6 +67,16 @@ impl Upstream {
         let (review, unlinked, led) = (Notify::new(), Notify::new(), Notify::new());
         let pages = Shares::new(PAGES_PER_PERSON);
         Self { directory, seams, tls, hello, metrics, conns, generation, review, unlinked, led, pages }
+    }
+
+    /// This router's site.
+    pub fn site(&self) -> &str {
+        &self.hello.site
+    }
+
+    /// See [`Directory::births`].
+    pub fn births(&self) -> Births {
+        self.directory.births()
     }
 
     /// Completes once the placement has changed, which may have added or removed nodes.

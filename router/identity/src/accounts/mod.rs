@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use hansard_domain::limits::DERIVED_TOKEN_LIFE_S;
 use hansard_domain::meta::accounts::{
-    Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, passkey_id, password_id,
+    Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, OWN_ISSUER, passkey_id, password_id,
 };
 use hansard_domain::meta::book::Zone;
 use hansard_domain::{CredentialId, Kind, PersonId, Refusal, RequestId};
@@ -134,6 +134,7 @@ impl<'a> Accounts<'a> {
             issuer: issuer.to_owned(),
             subject: subject.to_owned(),
             former_subject: former.to_owned(),
+            site: self.upstream.site().to_owned(),
             ..wire::ResolvePerson::default()
         });
         match self.upstream.call(None, Target::Meta, call).await? {
@@ -347,12 +348,25 @@ impl<'a> Accounts<'a> {
         let request = RequestId::from_bytes(*names.first_chunk().expect("32 bytes begin with 16"));
         let accept = AccountAction::AcceptInvitation {
             invitation: invitation.id(),
-            person: PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.id().as_bytes())),
+            person: self.invited(invitation.id()).await?,
             attributes: Attributes::default().with(Attribute::UserName, user_name).with(Attribute::Name, name),
             data: password.as_bytes().to_vec().into(),
         };
         let done = self.change(None, request, &accept).await?;
         Holder::read(&done.person.ok_or_else(|| wrong_answer().into_status())?)
+    }
+
+    /// The id of whoever comes by an invitation: one of this router's office, unless an earlier try has given another.
+    async fn invited(&self, invitation: CredentialId) -> Result<PersonId, Status> {
+        let drawn = PersonId::derive(PersonId::SYSTEM, RequestId::from_bytes(*invitation.as_bytes()));
+        let births = self.upstream.births();
+        if births.is_empty() {
+            return Ok(drawn);
+        }
+        // An invitation for another password names somebody who was there before, by an id that no try has drawn.
+        let earlier = self.known(OWN_ISSUER, &invitation.to_string()).await?.map(|holder| holder.person);
+        let earlier = earlier.filter(|person| births.may_give(drawn, *person));
+        Ok(earlier.unwrap_or_else(|| births.person(self.upstream.site(), drawn)))
     }
 
     /// Has a command about accounts committed.

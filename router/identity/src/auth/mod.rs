@@ -375,6 +375,7 @@ impl Auth {
             former_subject: checked.former_subject.clone(),
             only_known: false,
             confirmed,
+            site: upstream.site().to_owned(),
         });
         let Outcome::Person(view) = upstream.call(None, Target::Meta, call).await? else {
             return Err(refuse::wrong_answer().into_status());

@@ -43,7 +43,7 @@ pub(super) async fn take_over(
                 AccountAction::ChangeAccount { person: holder.person, revision: holder.account.revision, changes }
             }
             None => AccountAction::MakeAccount {
-                person: PersonId::derive(keeper.person, request),
+                person: identity.directory.births().person(&person.office, PersonId::derive(keeper.person, request)),
                 issuer: identity.auth.issuer().to_owned(),
                 subject: person.id.clone(),
                 attributes: changes,

@@ -134,7 +134,8 @@ impl Scim<'_> {
         let subject = if external_id.is_empty() { attributes.text(Attribute::UserName) } else { &external_id };
         let issuer = self.identity.auth.issuer();
         let request = self.draw();
-        let person = PersonId::derive(self.who.person, request);
+        let births = self.identity.directory.births();
+        let person = births.person(attributes.text(Attribute::Office), PersonId::derive(self.who.person, request));
         let make = |issuer: &str, subject: &str| AccountAction::MakeAccount {
             person,
             issuer: issuer.to_owned(),

@@ -181,7 +181,12 @@ fn call(input: &[u8]) -> Verdict {
 }
 
 fn directories() -> Vec<Vec<u8>> {
-    let place = |shard: u8| wire::ShardPlace { shard: vec![shard; 16].into(), epoch: 1, voters: vec![1, 2] };
+    let place = |shard: u8| wire::ShardPlace {
+        shard: vec![shard; 16].into(),
+        epoch: 1,
+        voters: vec![1, 2],
+        ..Default::default()
+    };
     let placement = wire::Placement {
         nodes: vec![],
         shards: vec![place(1), place(2)],

@@ -11,6 +11,7 @@ import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
+const HOUR_S = 3_600;
 const DAY_S = 86_400;
 
 /** `only`: those of one kind. */
@@ -27,7 +28,7 @@ export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
 }
 
 /** What somebody wants. */
-function textOf(what: DeedJson = {}, askedBy: string): string {
+function textOf({ what = {}, askedBy = '', setOffice }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
   const who = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
@@ -52,6 +53,19 @@ function textOf(what: DeedJson = {}, askedBy: string): string {
   if (what.keepAtLeast) return t('act-keep-at-least', { who });
   if (what.eraseEarly) return t('act-erase-early', { who });
   if (what.believeTime) return t('act-believe-time', { who });
+  if (setOffice) {
+    const hours = (span = '0s'): number => Number.parseFloat(span) / HOUR_S;
+    return t('act-set-office', {
+      who,
+      site: setOffice.site ?? '',
+      shards: setOffice.shards ?? 0,
+      voters: setOffice.form === 'HOME_FORM_INSIDE' ? 3 : 2,
+      alone: hours(setOffice.alone),
+      signIn: hours(setOffice.signIn),
+      beyond: setOffice.ackAtHome ? 'no' : 'yes',
+      copies: setOffice.noCopies ? 'no' : 'yes',
+    });
+  }
   return t('act-other', { who });
 }
 
@@ -63,7 +77,8 @@ function placeOf(what: DeedJson = {}): string {
   return what.liftHold ? '/record/holds' : '';
 }
 
-function ActLine({ act: { id, what, askedBy = '', aloneAt } }: { act: ActJson }): VNode {
+function ActLine({ act }: { act: ActJson }): VNode {
+  const { id, what, askedBy = '', aloneAt } = act;
   const place = placeOf(what);
   const isOwn = askedBy === me.value;
   const answer = (method: string): void => void request(`AccountService/${method}`, { id }).then(readActs, tell);
@@ -72,7 +87,7 @@ function ActLine({ act: { id, what, askedBy = '', aloneAt } }: { act: ActJson })
       <Icon of={Scale} size={20} />
       <div>
         <p>
-          {textOf(what, askedBy)} {place && <a href={place}>{t('act-look')}</a>}
+          {textOf(act)} {place && <a href={place}>{t('act-look')}</a>}
         </p>
         <small>{aloneAt ? t('act-alone', { time: dayAndTimeOf(Date.parse(aloneAt)) }) : t('act-waits')}</small>
       </div>

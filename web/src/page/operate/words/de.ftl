@@ -83,6 +83,13 @@ cluster-id = Cluster
 act-keep-at-least = { $who } möchte ändern, wie lange Nachrichten aufbewahrt werden müssen
 act-erase-early = { $who } möchte Nachrichten endgültig löschen, die noch aufbewahrt werden müssen
 act-believe-time = { $who } sagt, dass die Uhren richtig gehen
+act-set-office = { $who } will den Standort { $site } einrichten. Shards dort: { $shards }, jeder mit { $voters } Stimmen vor Ort. Stunden, die er allein weiterarbeitet: { $alone }, mit Anmeldung: { $signIn }. { $beyond ->
+    [yes] Eine Nachricht gilt als gesendet, sobald es außerhalb eine Kopie gibt.
+   *[no] Eine Nachricht gilt auch ohne Kopie außerhalb als gesendet.
+  } { $copies ->
+    [yes] Der Standort hat Kopien aller Shards.
+   *[no] Der Standort bekommt keine Kopien anderer Shards.
+  }
 
 ## Was ansteht
 waits-not-yours = Diese Seite ist für Verwaltung und Aufsicht

@@ -83,6 +83,13 @@ cluster-id = Cluster
 act-keep-at-least = { $who } wants to change for how long messages must be kept
 act-erase-early = { $who } wants to erase messages that must still be kept
 act-believe-time = { $who } says that the clocks are right
+act-set-office = { $who } wants to set the office { $site }. Shards at home: { $shards }, each with { $voters } voters there. Hours that it goes on alone: { $alone }, with sign-in: { $signIn }. { $beyond ->
+    [yes] A message counts as sent once it has a copy outside.
+   *[no] A message counts as sent without a copy outside.
+  } { $copies ->
+    [yes] The office has copies of all shards.
+   *[no] The office gets no copies of other shards.
+  }
 
 ## What waits
 waits-not-yours = This page is for operators and records officers

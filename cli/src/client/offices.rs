@@ -1,0 +1,147 @@
+//! `hansard cluster office set` and `hansard cluster offices`.
+
+use std::time::Duration;
+
+use clap::{Args, Subcommand, ValueEnum};
+use hansard_client::Client;
+use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Shard};
+use hansard_proto::convert::duration;
+
+use super::operator;
+use crate::connect::ConnectArgs;
+use crate::output::{Output, render};
+
+/// The lease of a new office, unless another is given: a working day.
+const LEASE: Duration = Duration::from_secs(8 * 3_600);
+
+/// What to do with an office.
+#[derive(Debug, Subcommand)]
+pub(crate) enum OfficeCommand {
+    /// Ask for a site to have shards of its own, and to go on while it is cut off; another operator says yes. What is
+    /// not given stays as it is.
+    Set(SetArgs),
+}
+
+/// What shall hold for an office.
+#[derive(Debug, Args)]
+pub(crate) struct SetArgs {
+    /// The site, as its nodes and routers name it.
+    site: String,
+    /// How many shards are at home there; 0 spreads them again. Their rooms move with them.
+    #[arg(long, value_name = "COUNT")]
+    shards: Option<u32>,
+    /// Where their voters are [default: near].
+    #[arg(long)]
+    form: Option<FormName>,
+    /// The lease: for how long it goes on while it is cut off, 4s to 30d [default: 8h].
+    #[arg(long, value_name = "SPAN", value_parser = crate::parse::duration::parse)]
+    alone: Option<Duration>,
+    /// For how much of that time known people can still sign in there [default: all of it].
+    #[arg(long, value_name = "SPAN", value_parser = crate::parse::duration::parse)]
+    sign_in: Option<Duration>,
+    /// Whether a writer's ack waits for a copy outside the office [default: true].
+    #[arg(long, value_name = "BOOL")]
+    beyond: Option<bool>,
+    /// Whether the office has a replica of every shard [default: true].
+    #[arg(long, value_name = "BOOL")]
+    copies: Option<bool>,
+}
+
+/// The form of a home.
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum FormName {
+    /// Two voters at home and one outside.
+    Near,
+    /// Three voters at home, and an observer outside.
+    Inside,
+}
+
+pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeCommand) -> anyhow::Result<()> {
+    let OfficeCommand::Set(args) = command;
+    let known = client.cluster_status().await?.offices.into_iter().find(|office| office.site == args.site);
+    let act = client.set_office(changed(known.unwrap_or_default(), args)).await?.act;
+    operator::show(client, options, act.as_slice()).await
+}
+
+fn changed(before: Office, args: SetArgs) -> Office {
+    let form = args.form.map(|form| match form {
+        FormName::Near => HomeForm::Near,
+        FormName::Inside => HomeForm::Inside,
+    });
+    let alone = args.alone.map(duration).or(before.alone).unwrap_or(duration(LEASE));
+    // A time that was the whole lease stays that, and none is longer than the lease.
+    let sign_in = before.sign_in.filter(|span| before.sign_in != before.alone && span.seconds < alone.seconds);
+    Office {
+        site: args.site,
+        shards: args.shards.unwrap_or(before.shards),
+        form: form.map_or(before.form, i32::from),
+        alone: Some(alone),
+        sign_in: args.sign_in.map(duration).or(sign_in),
+        ack_at_home: args.beyond.map_or(before.ack_at_home, |beyond| !beyond),
+        no_copies: args.copies.map_or(before.no_copies, |copies| !copies),
+    }
+}
+
+/// Prints the offices.
+pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
+    if output == Output::Json {
+        return status.offices.iter().try_for_each(render::message);
+    }
+    let rows = status.offices.iter().map(|office| {
+        let own = || status.shards.iter().filter(|shard| shard.home == office.site);
+        let names: Vec<&str> = own().map(|shard| shard.name.as_str()).collect();
+        let settled = own().filter(|shard| is_at_home(status, shard)).count();
+        let said = |holds| if holds { "yes" } else { "no" }.to_owned();
+        vec![
+            office.site.clone(),
+            if names.is_empty() { "-".to_owned() } else { names.join(" ") },
+            form(office.form()).to_owned(),
+            format!("{settled} of {}", names.len()),
+            span(office.alone),
+            span(office.sign_in),
+            said(!office.ack_at_home),
+            said(!office.no_copies),
+        ]
+    });
+    render::table(&["office", "shards", "form", "at home", "alone", "sign-in", "beyond", "copies"], rows)
+}
+
+/// Whether a shard has the voters of its form at home, its leader too, and a copy outside.
+fn is_at_home(status: &GetClusterStatusResponse, shard: &Shard) -> bool {
+    let is_there = |id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == shard.home);
+    let wanted = if shard.form() == HomeForm::Inside { 3 } else { 2 };
+    let has_copy = !shard.voters.iter().chain(&shard.observers).all(is_there);
+    shard.voters.iter().filter(|id| is_there(id)).count() == wanted && is_there(&shard.leader) && has_copy
+}
+
+/// A shard's home, for a table.
+pub(super) fn home(shard: &Shard) -> String {
+    if shard.home.is_empty() { "-".to_owned() } else { format!("{} ({})", shard.home, form(shard.form())) }
+}
+
+/// What an act asks for, in words.
+pub(super) fn words(office: &Office) -> String {
+    let Office { site, shards, .. } = office;
+    let (form, alone, sign_in) = (form(office.form()), span(office.alone), span(office.sign_in));
+    let acks = if office.ack_at_home { "NO copy outside before acks" } else { "acks wait for a copy outside" };
+    let copies = if office.no_copies { "no copies of other shards" } else { "copies of all shards" };
+    format!(
+        "office {site}: {shards} shards at home ({form}), alone for {alone}, sign-in for {sign_in}, {acks}, {copies}"
+    )
+}
+
+fn form(form: HomeForm) -> &'static str {
+    match form {
+        HomeForm::Unspecified => "-",
+        HomeForm::Near => "near",
+        HomeForm::Inside => "inside",
+    }
+}
+
+/// A span in the largest unit that it has whole ones of.
+fn span(span: Option<prost_types::Duration>) -> String {
+    let seconds = span.map_or(0, |span| span.seconds);
+    let whole = [(86_400, 'd'), (3_600, 'h'), (60, 'm')].into_iter().find(|(of, _)| seconds > 0 && seconds % of == 0);
+    let (of, unit) = whole.unwrap_or((1, 's'));
+    format!("{}{unit}", seconds / of)
+}

@@ -1,0 +1,124 @@
+//! Shards come home, get their observers, and keep a copy outside on every way.
+
+use super::tests::{take, view};
+use super::*;
+use crate::meta::{Form, Home, Office};
+
+const HOME: &str = "bangalore";
+
+/// Nodes 1 to 4 are in Bangalore, 5 and 6 in Boston, 7 and 8 in Denver.
+fn company() -> MetaView {
+    let site = |id| [HOME, HOME, "boston", "denver"][(id as usize - 1) / 2];
+    let mut view = view(&(1..=8).map(|id| (id, site(id), NodeState::Active)).collect::<Vec<_>>(), 6);
+    view.offices.insert(HOME.to_owned(), Office::new(8));
+    view
+}
+
+fn set_home(view: &mut MetaView, form: Option<Form>) {
+    view.shards[..3].iter_mut().for_each(|place| place.home = form.map(|form| Home { site: HOME.to_owned(), form }));
+}
+
+/// Takes all steps. After each one every shard has three voters, and a copy outside its home.
+fn settle(view: &mut MetaView, up: Up) {
+    for _ in 0..1_000 {
+        let Some(step) = next_step(view, up) else { return };
+        take(view, &step);
+        for place in &view.shards {
+            assert_eq!(place.voters.len(), REPLICAS, "{step:?}");
+            assert!(place.home.is_none() || place.replicas().any(|id| is_away(view, place, id)), "{step:?}");
+        }
+    }
+    panic!("never settles");
+}
+
+/// How many voters and how many observers a shard has at a site.
+fn at(view: &MetaView, shard: usize, site: &str) -> (usize, usize) {
+    let count = |nodes: &[NodeId]| nodes.iter().filter(|id| view.site_of(**id) == Some(site)).count();
+    (count(&view.shards[shard].voters), count(&view.shards[shard].observers))
+}
+
+fn decommission(view: &mut MetaView, id: NodeId) {
+    view.nodes.get_mut(&id).expect("a known node").state = NodeState::Decommissioning;
+}
+
+#[test]
+fn shards_take_the_form_of_their_home_and_spread_again_without_one() {
+    let mut view = company();
+    let (near, inside) = (Some(Form::Near), Some(Form::Inside));
+    for (form, voters, observers) in [(near, 2, 0), (inside, 3, 1), (near, 2, 0), (None, 1, 0), (inside, 3, 1)] {
+        set_home(&mut view, form);
+        settle(&mut view, &|_| true);
+        for shard in 0..3 {
+            assert_eq!((at(&view, shard, HOME), view.shards[shard].observers.len()), ((voters, 0), observers));
+        }
+        assert!((3..6).all(|shard| at(&view, shard, HOME) == (1, 0)));
+    }
+}
+
+#[test]
+fn an_office_has_one_replica_of_every_shard_unless_it_wants_none() {
+    let mut view = company();
+    set_home(&mut view, Some(Form::Inside));
+    view.offices.extend(["boston", "denver"].map(|site| (site.to_owned(), Office::new(8))));
+    settle(&mut view, &|_| true);
+    for site in ["boston", "denver"] {
+        assert!((0..6).all(|shard| at(&view, shard, site) == if shard < 3 { (0, 1) } else { (1, 0) }), "{view:?}");
+    }
+    view.offices.insert("denver".to_owned(), Office { copies: false, ..Office::new(8) });
+    settle(&mut view, &|_| true);
+    assert!((0..3).all(|shard| (at(&view, shard, "denver"), at(&view, shard, "boston")) == ((0, 0), (0, 1))));
+}
+
+#[test]
+fn whichever_node_is_lost_its_place_is_taken_and_the_form_stays() {
+    for (form, lost) in [Form::Near, Form::Inside].into_iter().flat_map(|form| (1..=8).map(move |id| (form, id))) {
+        let mut view = company();
+        set_home(&mut view, Some(form));
+        settle(&mut view, &|_| true);
+        decommission(&mut view, lost);
+        settle(&mut view, &|id| id != lost);
+        assert_eq!(view.nodes[&lost].state, NodeState::Decommissioned);
+        assert!((0..3).all(|shard| at(&view, shard, HOME) == (form.voters(), 0)), "{form:?} without {lost}");
+    }
+}
+
+#[test]
+fn the_last_copy_outside_stays_until_another_node_can_take_it() {
+    let mut view = company();
+    set_home(&mut view, Some(Form::Near));
+    settle(&mut view, &|_| true);
+    (5..=8).for_each(|id| decommission(&mut view, id));
+    settle(&mut view, &|_| true);
+    assert!(view.living().any(|node| node.info.site != HOME));
+}
+
+#[test]
+fn an_office_that_is_cut_off_holds_up_nothing_else() {
+    let mut view = company();
+    set_home(&mut view, Some(Form::Near));
+    settle(&mut view, &|_| true);
+    let homed = view.shards[..3].to_vec();
+    let leaving = homed[0].voters.iter().copied().find(|id| *id > 4).expect("a voter outside");
+    decommission(&mut view, leaving);
+    settle(&mut view, &|id| id > 4);
+    assert_eq!(view.shards[..3], homed);
+    assert!(view.shards[3..].iter().all(|place| !place.has_replica(leaving)));
+}
+
+#[test]
+fn leaders_come_home_and_stay_there() {
+    let mut view = company();
+    set_home(&mut view, Some(Form::Near));
+    settle(&mut view, &|_| true);
+    let outside = |place: &ShardPlace| place.voters.iter().copied().max().expect("voters");
+    let mut leaders: BTreeMap<_, _> = view.places().map(|place| (place.shard, outside(place))).collect();
+    for _ in 0..100 {
+        leaders.extend(next_handover(&view, &leaders, |_| true));
+    }
+    assert_eq!(next_handover(&view, &leaders, |_| true), None);
+    assert!(view.shards_at(HOME).all(|place| leaders[&place.shard] <= 4), "{leaders:?}");
+    let place = &view.shards[0];
+    let spare = |nodes: [NodeId; 4]| nodes.into_iter().find(|id| !place.has_replica(*id)).expect("a spare node");
+    assert!(keeps_form(&view, place, leaders[&place.shard], spare([1, 2, 3, 4])));
+    assert!(!keeps_form(&view, place, leaders[&place.shard], spare([5, 6, 7, 8])));
+}

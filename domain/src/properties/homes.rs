@@ -1,0 +1,127 @@
+//! Two people set an office; and the golden files of offices, homes, observers and claims of slots: see `golden`.
+
+use super::golden::{golden, rows_of};
+use crate::base::ids::{ClusterId, PersonId, RequestId, RoomId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Salt;
+use crate::meta::accounts::{AccountAction, Deed, open_acts};
+use crate::meta::{Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, NodeInfo, OfficePlan, SiteName};
+use crate::placement::Births;
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::store::rows::MemRows;
+use crate::testkit::{ANN, BOB, World, command, named};
+
+const DAY_US: i64 = 86_400_000_000;
+
+struct Company {
+    meta: Meta,
+    rows: MemRows,
+    /// Each command so far.
+    lines: Vec<(String, Vec<u8>)>,
+}
+
+fn node(id: u64) -> NodeInfo {
+    let site = if id <= 2 { "bangalore" } else { "boston" };
+    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+}
+
+fn plan(site: &str, shards: u16, alone_s: u64) -> OfficePlan {
+    let site = SiteName::new(site).expect("a name");
+    OfficePlan { site, shards, form: Form::Near, alone_s, sign_in_s: 4, beyond: true, copies: true }
+}
+
+impl Company {
+    /// Four shards, two nodes in Bangalore and three in Boston.
+    fn new() -> Self {
+        let rows = MemRows::default();
+        let Ok(meta) = Meta::load(&rows);
+        let mut company = Self { meta, rows, lines: Vec::new() };
+        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
+        let shards = (1..=4).map(|n| (ShardId::from_bytes([n; 16]), vec![1, 3, 4])).collect();
+        let found = MetaAction::Found { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
+        assert_eq!(company.run(PersonId::SYSTEM, found), Ok(()));
+        company
+    }
+
+    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
+        let (n, name) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()));
+        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
+        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level: 3, rule: 18, salt, action }];
+        let batch = MetaBatch { commands };
+        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        self.lines.push((name, batch.encode().to_vec()));
+        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
+        self.rows.commit(&applied.changes);
+        let Ok(again) = Meta::load(&self.rows);
+        assert_eq!(again.view(), self.meta.view(), "rows say all");
+        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
+    }
+
+    /// The cluster asks, so that nobody needs an account, and Bob says yes.
+    fn set(&mut self, plan: OfficePlan) -> Result<(), Refusal> {
+        let before = self.meta.view().clone();
+        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(Deed::SetOffice(plan))))?;
+        assert_eq!(*self.meta.view(), before, "asking changes nothing");
+        let Ok(open) = open_acts(&self.rows);
+        self.run(BOB, MetaAction::Account(AccountAction::ConfirmAct(open[0].0)))
+    }
+
+    fn homes(&self) -> Vec<&str> {
+        self.meta.view().shards.iter().map(|place| place.home.as_ref().map_or("", |home| &home.site)).collect()
+    }
+}
+
+#[test]
+fn an_office_gets_shards_as_far_as_there_are_nodes_and_one_stays_spread() {
+    let mut company = Company::new();
+    assert_eq!(company.set(plan("bangalor", 0, 8)), Err(Refusal::TooFewNodes));
+    assert_eq!(company.set(OfficePlan { form: Form::Inside, ..plan("bangalore", 1, 8) }), Err(Refusal::TooFewNodes));
+    assert_eq!(company.set(plan("bangalore", 1, 3)), Err(Refusal::InvalidContent));
+    assert_eq!(company.set(plan("bangalore", 4, 8)), Err(Refusal::TooFewShards));
+    assert_eq!((company.set(plan("boston", 1, 8)), company.set(plan("bangalore", 1, 8))), (Ok(()), Ok(())));
+    assert_eq!(company.set(plan("boston", 3, 8)), Err(Refusal::TooFewShards));
+    assert_eq!(company.homes(), ["boston", "bangalore", "", ""]);
+    assert_eq!((company.set(plan("boston", 0, 8)), company.set(plan("bangalore", 2, 8))), (Ok(()), Ok(())));
+    assert_eq!(company.homes(), ["", "bangalore", "bangalore", ""], "its first shard stays its first");
+    let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
+    assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
+    assert_eq!((company.homes(), company.meta.view().offices.len()), (vec![""; 4], 0));
+}
+
+#[test]
+fn a_lease_that_was_shortened_counts_until_it_has_surely_ended() {
+    let mut company = Company::new();
+    for alone_s in [86_400, 3_600, 8] {
+        assert_eq!(company.set(plan("bangalore", 1, alone_s)), Ok(()));
+        assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(2 * DAY_US), 86_400);
+    }
+    assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(4 * DAY_US), 8);
+    assert_eq!(company.set(plan("bangalore", 1, 90_000)), Ok(()));
+    assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(0), 90_000);
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn offices_observers_and_claims_of_slots_keep_their_formats() {
+    let mut company = Company::new();
+    assert_eq!((company.set(plan("bangalore", 1, 9)), company.set(plan("bangalore", 1, 8))), (Ok(()), Ok(())));
+    let shard = ShardId::from_bytes([1; 16]);
+    let set = |observers| MetaAction::SetReplicas { shard, voters: vec![1, 2, 3], observers, epoch: 2 };
+    assert_eq!(company.run(PersonId::SYSTEM, set(vec![3])), Err(Refusal::InvalidContent));
+    assert_eq!(company.run(PersonId::SYSTEM, set(vec![5])), Ok(()));
+    assert_eq!(company.run(PersonId::SYSTEM, MetaAction::DecommissionNode(5)), Ok(()));
+    assert_eq!(company.run(PersonId::SYSTEM, MetaAction::RetireNode(5)), Err(Refusal::NodeInUse));
+    let person = Births::of(company.meta.view()).person("bangalore", ANN);
+    let direct = RoomId::derive_direct(ClusterId::from_bytes([8; 16]), person, BOB);
+    let is_new = |(name, _): &(String, _)| ["Shard 01", "Office", "Act "].iter().any(|new| name.starts_with(new));
+    let mut lines = company.lines;
+    lines.extend(rows_of(&company.rows).into_iter().filter(is_new));
+    lines.extend([("person".into(), person.as_bytes().to_vec()), ("direct".into(), direct.as_bytes().to_vec())]);
+    let commands = vec![Command { level: 3, ..command(1, ANN, Action::ClaimSlot { slot: 7 }, &named("room")) }];
+    lines.push(("SlotClaimed".into(), Batch { commands: commands.clone() }.encode().to_vec()));
+    let mut world = World::empty();
+    world.apply(commands);
+    lines.extend(rows_of(&world.rows));
+    golden("level3_homes.hex", &lines);
+}

@@ -1,0 +1,84 @@
+//! Converts offices, as they are set and as operators ask for them.
+
+use std::time::Duration;
+
+use hansard_domain::limits::{MAX_LEASE_S, MAX_OFFICE_BYTES, MAX_SHARDS, MIN_LEASE_S};
+use hansard_domain::meta::{Form, MetaView, Office, OfficePlan, SiteName};
+
+use super::{ConvertError, duration};
+use crate::v1;
+
+/// The offices of a cluster, by site.
+pub fn all(view: &MetaView) -> Vec<v1::Office> {
+    let one = |(site, office): (&String, &Office)| {
+        let form = view.shards_at(site).find_map(|place| place.home.as_ref()).map(|home| home.form);
+        shown(site, view.shards_at(site).count(), form, office)
+    };
+    view.offices.iter().map(one).collect()
+}
+
+/// What an act would set.
+pub fn planned(plan: &OfficePlan) -> v1::Office {
+    let OfficePlan { site, shards, form, alone_s, sign_in_s, beyond, copies } = *plan;
+    shown(site.as_str(), shards.into(), Some(form), &Office { sign_in_s, beyond, copies, ..Office::new(alone_s) })
+}
+
+/// What an operator asks for.
+///
+/// # Errors
+/// A field is missing, or out of its bounds.
+pub fn plan_of(office: &v1::Office) -> Result<OfficePlan, ConvertError> {
+    let unfit = || format!("must be the site of some nodes: 1 to {MAX_OFFICE_BYTES} bytes, and not `*`");
+    let site = SiteName::new(&office.site).ok_or_else(|| ConvertError::new("office.site", unfit()))?;
+    let shards = u16::try_from(office.shards).ok().filter(|shards| usize::from(*shards) < MAX_SHARDS);
+    let shards = shards.ok_or_else(|| ConvertError::new("office.shards", "must be fewer than the cluster has"))?;
+    let form = match v1::HomeForm::try_from(office.form) {
+        Ok(v1::HomeForm::Unspecified | v1::HomeForm::Near) => Form::Near,
+        Ok(v1::HomeForm::Inside) => Form::Inside,
+        Err(_) => return Err(ConvertError::new("office.form", "must be HOME_FORM_NEAR or HOME_FORM_INSIDE")),
+    };
+    let seconds = |span: prost_types::Duration| u64::try_from(span.seconds).ok();
+    let unbounded = || format!("the lease must be {MIN_LEASE_S} seconds to {} days", MAX_LEASE_S / 86_400);
+    let alone_s = office.alone.and_then(seconds).filter(|alone_s| (MIN_LEASE_S..=MAX_LEASE_S).contains(alone_s));
+    let alone_s = alone_s.ok_or_else(|| ConvertError::new("office.alone", unbounded()))?;
+    let sign_in_s = office.sign_in.map_or(Some(alone_s), seconds).filter(|sign_in_s| *sign_in_s <= alone_s);
+    let sign_in_s = sign_in_s.ok_or_else(|| ConvertError::new("office.sign_in", "must be no longer than the lease"))?;
+    Ok(OfficePlan { site, shards, form, alone_s, sign_in_s, beyond: !office.ack_at_home, copies: !office.no_copies })
+}
+
+fn shown(site: &str, shards: usize, form: Option<Form>, office: &Office) -> v1::Office {
+    v1::Office {
+        site: site.to_owned(),
+        shards: u32::try_from(shards).unwrap_or(u32::MAX),
+        form: form.map_or(0, |form| form as i32),
+        alone: Some(duration(Duration::from_secs(office.alone_s))),
+        sign_in: Some(duration(Duration::from_secs(office.sign_in_s))),
+        ack_at_home: !office.beyond,
+        no_copies: !office.copies,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plan_comes_back_and_what_is_wrong_with_one_is_named() {
+        let span = |seconds| Some(prost_types::Duration { seconds, nanos: 0 });
+        let good = || v1::Office { site: "bangalore".into(), shards: 3, alone: span(60), ..v1::Office::default() };
+        let plan = plan_of(&good()).unwrap();
+        assert_eq!((plan.form, plan.sign_in_s, plan.beyond, plan.copies), (Form::Near, 60, true, true));
+        assert_eq!(plan_of(&planned(&plan)), Ok(plan));
+        for (wrong, field) in [
+            (v1::Office { site: "*".into(), ..good() }, "office.site"),
+            (v1::Office { site: "x".repeat(64), ..good() }, "office.site"),
+            (v1::Office { shards: 65_537, ..good() }, "office.shards"),
+            (v1::Office { form: 9, ..good() }, "office.form"),
+            (v1::Office { alone: None, ..good() }, "office.alone"),
+            (v1::Office { alone: span(-60), ..good() }, "office.alone"),
+            (v1::Office { sign_in: span(61), ..good() }, "office.sign_in"),
+        ] {
+            assert_eq!(plan_of(&wrong).unwrap_err().field, field);
+        }
+    }
+}
