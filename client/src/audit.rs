@@ -5,15 +5,15 @@ use hansard_proto::v1::{
     DecideReviewResponse, EndScopeRequest, EndScopeResponse, EraseMessagesRequest, EraseMessagesResponse,
     ErasePersonRequest, ErasePersonResponse, ExportMessagesRequest, ExportMessagesResponse, LiftHoldRequest,
     LiftHoldResponse, ListAcceptancesRequest, ListAcceptancesResponse, ListCasesRequest, ListCasesResponse,
-    ListCollectedRequest, ListCollectedResponse, ListCollectionsRequest, ListCollectionsResponse, ListDeedsRequest,
-    ListDeedsResponse, ListHoldsRequest, ListHoldsResponse, ListQuarantineRequest, ListQuarantineResponse,
-    ListRecordHashesRequest, ListRecordHashesResponse, ListRetentionRequest, ListRetentionResponse, ListReviewsRequest,
-    ListReviewsResponse, ListScopedRoomsRequest, ListScopedRoomsResponse, ListScopesRequest, ListScopesResponse,
-    ListSignersRequest, ListSignersResponse, ListTalkRequest, ListTalkResponse, ListVersionsRequest,
-    ListVersionsResponse, PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest, PublishNoticeResponse,
-    ReleaseFileRequest, ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse, SaveCollectionRequest,
-    SaveCollectionResponse, SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest, SetLeastTimeResponse,
-    SetRetentionRequest, SetRetentionResponse,
+    ListCollectedRequest, ListCollectedResponse, ListCollectionsRequest, ListCollectionsResponse, ListCutsRequest,
+    ListCutsResponse, ListDeedsRequest, ListDeedsResponse, ListHoldsRequest, ListHoldsResponse, ListQuarantineRequest,
+    ListQuarantineResponse, ListRecordHashesRequest, ListRecordHashesResponse, ListRetentionRequest,
+    ListRetentionResponse, ListReviewsRequest, ListReviewsResponse, ListScopedRoomsRequest, ListScopedRoomsResponse,
+    ListScopesRequest, ListScopesResponse, ListSignersRequest, ListSignersResponse, ListTalkRequest, ListTalkResponse,
+    ListVersionsRequest, ListVersionsResponse, PlaceHoldRequest, PlaceHoldResponse, PublishNoticeRequest,
+    PublishNoticeResponse, ReleaseFileRequest, ReleaseFileResponse, SaveCaseRequest, SaveCaseResponse,
+    SaveCollectionRequest, SaveCollectionResponse, SearchRecordRequest, SearchRecordResponse, SetLeastTimeRequest,
+    SetLeastTimeResponse, SetRetentionRequest, SetRetentionResponse,
 };
 
 use crate::v1::AskScopeRequest;
@@ -125,6 +125,8 @@ reads! {
     reviews, "ListReviews", ListReviewsRequest => ListReviewsResponse;
     /// For records officers: a page of files that nobody can open.
     quarantine, "ListQuarantine", ListQuarantineRequest => ListQuarantineResponse;
+    /// For records officers and auditors: a page of the times in which shards went on alone in their offices.
+    cuts, "ListCuts", ListCutsRequest => ListCutsResponse;
     /// For records officers: a page of who has accepted the notice.
     acceptances, "ListAcceptances", ListAcceptancesRequest => ListAcceptancesResponse;
     /// For auditors: a page of what was said in scope, by words.

@@ -21,6 +21,7 @@ use crate::model::thread::Thread;
 use crate::model::{mentions, pins};
 use crate::proposal::review::ReviewItem;
 use crate::quota::DailyCounts;
+use crate::read::office::{Cut, OfficeState};
 use crate::read::saved;
 use crate::store::keys;
 use crate::store::rows::Table;
@@ -94,6 +95,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Pins => pins::encode(&pins::decode(bytes)?),
         Table::Saved => saved::encode(&saved::decode(bytes)?),
         Table::Review => ReviewItem::decode(bytes)?.encode(),
+        Table::OfficeState => OfficeState::decode(bytes)?.encode(),
+        Table::Cut => Cut::decode(bytes)?.encode(),
         Table::PersonRoom
         | Table::Leaves
         | Table::Subtree

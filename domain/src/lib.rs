@@ -31,6 +31,7 @@ pub use base::{bug, ids, kind, refusal};
 pub use crypto::{sealed, tree};
 pub use model::{content, entry, file, room};
 pub use proposal::{command, outcome};
+pub use read::office;
 pub use rules::authorize;
 pub use store::rows;
 

@@ -16,10 +16,10 @@ use crate::{
     discovery::{bootstrap, cluster_check, peer_probe, readiness},
     incarnations::exchange,
     links::directory,
-    meta::{expiry, levels, time},
+    meta::{expiry, lease, levels, time},
     placement::{balance, controller, hosting, replica_reports},
     raft::{Tuning, abandoned_snapshots, detector},
-    shard::{SWEEP_PERIOD, disk_scrub, log_bound},
+    shard::{SWEEP_PERIOD, cuts, disk_scrub, log_bound},
     state::Node,
 };
 
@@ -125,6 +125,18 @@ const TABLE: &[Row] = &[
         start: Start::Spawn(|node| Box::pin(async move { time::run(&node.member).await })),
     },
     Row {
+        name: "office-lease",
+        purpose: "asks meta's quorum how far it has committed, which renews the lease, if offices are set",
+        period: |_| Some(lease::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { lease::renew(&node.member).await })),
+    },
+    Row {
+        name: "meta-flush",
+        purpose: "makes what meta has applied durable, if this node is in an office",
+        period: |_| Some(lease::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { lease::keep_durable(&node.member).await })),
+    },
+    Row {
         name: "signing-key",
         purpose: "registers this node's newest signing key in meta",
         period: |_| Some(keys::PERIOD),
@@ -193,6 +205,20 @@ const TABLE: &[Row] = &[
         name: "shard-sweep",
         purpose: "records counted refusals and erases expired contents, in each shard that this node leads",
         period: |_| Some(SWEEP_PERIOD),
+        // `ShardHandle::start`, once for each replica.
+        start: Start::ByOwner,
+    },
+    Row {
+        name: "cuts",
+        purpose: "records that an office is alone or back, in each shard with a home that this node leads",
+        period: |_| Some(cuts::PERIOD),
+        // `ShardHandle::start`, once for each replica.
+        start: Start::ByOwner,
+    },
+    Row {
+        name: "beyond",
+        purpose: "lets writers' answers go when their entries have a copy outside the shard's home",
+        period: |_| None,
         // `ShardHandle::start`, once for each replica.
         start: Start::ByOwner,
     },

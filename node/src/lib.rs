@@ -40,3 +40,4 @@ pub use config::{DEFAULT_SHARDS, MAX_SHARDS, Memory, NodeConfig, OpenStore, Seam
 pub use error::RunError;
 pub use inspect::{Inspector, NodeReport};
 pub use run::{NodeHandle, run};
+pub use shard::Standing;

@@ -120,6 +120,7 @@ macro_rules! with_methods {
             EraseMessagesRequest: Unrestricted, Small, Router;
             ErasePersonRequest: Unrestricted, Small, Router;
             ListQuarantineRequest: Unrestricted, LongList, Shards;
+            ListCutsRequest: Unrestricted, LongList, ShardByShard(cuts by alone_index);
             ReleaseFileRequest: Unrestricted, Small, Router;
             PublishNoticeRequest: Unrestricted, Small, Router;
             GetNoticeRequest: Any, Small, Meta, before_notice;

@@ -74,6 +74,10 @@ pub const OUTCOME_UNKNOWN: &str = "OUTCOME_UNKNOWN";
 pub const DEADLINE_EXCEEDED: &str = "DEADLINE_EXCEEDED";
 /// The node's disk is nearly full; it takes no more messages.
 pub const STORAGE_FULL: &str = "STORAGE_FULL";
+/// The room's office has been cut off for longer than its lease; nothing was done.
+pub const LEASE_OVER: &str = "LEASE_OVER";
+/// Nothing is erased while the shard's leader does not hear `meta`, where a hold may have been placed.
+pub const META_UNHEARD: &str = "META_UNHEARD";
 /// A node cannot serve the next feature level yet; the text says which, and what to do.
 pub const UPGRADE_WAITS: &str = "UPGRADE_WAITS";
 /// No search index is within reach. Nothing else depends on one.

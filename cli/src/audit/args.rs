@@ -8,6 +8,7 @@ use hansard_client::v1::Look;
 use hansard_export::production;
 use prost_types::Timestamp;
 
+use super::cuts::CutsArgs;
 use super::forget::ForgetArgs;
 use super::quarantine::{QuarantineArgs, ReleaseArgs};
 use super::queue::Queue;
@@ -60,6 +61,8 @@ pub(crate) enum ComplianceCommand {
     Quarantine(With<QuarantineArgs>),
     /// Release a file that no scanner can look into, to those who see its message. Files with a virus stay closed.
     Release(With<ReleaseArgs>),
+    /// List when offices went on alone while they were cut off, and which entries of which records that was.
+    Cuts(With<CutsArgs>),
     /// Tell people that talks are recorded, and see who has accepted it.
     Notice(With<NoticeCommand>),
 }

@@ -13,7 +13,7 @@ use prost_types::Timestamp;
 
 use super::args::{Case, ComplianceCommand, ExtentArgs, Hold, Notice, Officer, Scope};
 use super::show::{self, Show};
-use super::{collect, exports, forget, quarantine, queue, retention};
+use super::{collect, cuts, exports, forget, quarantine, queue, retention};
 use crate::connect::{ConnectArgs, RepeatArgs};
 use crate::exit::Exit;
 use crate::lookup::people::person_id;
@@ -170,6 +170,7 @@ pub(crate) async fn run(command: ComplianceCommand) -> Result<Exit> {
         ComplianceCommand::Forget(with) => return forget::run(&with.options, &with.repeat, with.what).await,
         ComplianceCommand::Quarantine(with) => quarantine::list(&with.options).await?,
         ComplianceCommand::Release(with) => quarantine::release(&with.options, &with.repeat, with.what).await?,
+        ComplianceCommand::Cuts(with) => cuts::list(&with.options, with.what).await?,
         ComplianceCommand::Notice(with) => notice(&with.options, &with.repeat, with.what.command).await?,
     }
     Ok(Exit::Ok)

@@ -3,6 +3,7 @@
 mod args;
 mod collect;
 mod compliance;
+mod cuts;
 mod exports;
 mod forget;
 mod quarantine;

@@ -26,6 +26,7 @@ fn of_reason(name: &str) -> Option<&'static str> {
             "give a good one with --token, HANSARD_TOKEN or HANSARD_TOKEN_FILE"
         }
         reason::STORAGE_FULL => "the cluster's disks are nearly full: tell its operators",
+        reason::LEASE_OVER | reason::META_UNHEARD => "an office is cut off: see `hansard cluster status`",
         _ => return None,
     })
 }

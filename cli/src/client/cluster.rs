@@ -143,6 +143,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
             "UNCONFIRMED: no leader of meta answers; this is what one node has heard, and may be of an earlier time",
         )?;
     }
+    status.cut_off.iter().try_for_each(|office| print::line(&super::cut_off::line(office)))?;
     let since = status.level_since.as_ref().map_or_else(String::new, |since| format!(" since {since}"));
     print::line(&format!("feature level {}{since}", status.level))?;
     if !status.upgrade_waits_for.is_empty() {

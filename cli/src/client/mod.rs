@@ -6,6 +6,7 @@ mod advice;
 mod args;
 mod busiest;
 mod cluster;
+mod cut_off;
 mod files;
 mod forecast;
 mod history;

@@ -66,6 +66,10 @@ impl Export {
 
     fn wants(&self, entry: &RecordEntry) -> bool {
         let header = &entry.header;
+        // They name nobody, and tell which of the chosen entries were made while an office was cut off.
+        if matches!(header.kind, Kind::OfficeAlone | Kind::OfficeBack) {
+            return true;
+        }
         let in_room = self.rooms.is_empty() || header.room.is_some_and(|room| self.rooms.contains(&room));
         let is_one = |person: PersonId| self.person.contains(&person);
         let is_theirs = is_one(header.actor) || header.person.is_some_and(is_one);

@@ -48,6 +48,7 @@ const CALLS: &[(&str, &str)] = &[
     ("AuditService/SetLeastTime", r#"{"least":{"room":"ROOM","keep":"8640000s"}}"#),
     ("AuditService/EraseMessages", r#"{"room":"ROOM","seqs":["SEQ"],"ground":"x"}"#),
     ("AuditService/ListQuarantine", r#"{}"#),
+    ("AuditService/ListCuts", r#"{}"#),
     ("AuditService/ReleaseFile", r#"{"room":"ROOM","seq":"SEQ","file":1,"reason":"x"}"#),
     ("AuditService/PublishNotice", r#"{"text":"x","address":"https://x.example"}"#),
     ("AuditService/GetNotice", r#"{}"#),

@@ -85,6 +85,9 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::Erase { .. }
             | Action::Expire { .. }
             | Action::FollowHolds { .. }
+            | Action::OfficeAlone { .. }
+            | Action::OfficeBack { .. }
+            | Action::NoteLease { .. }
             | Action::ForgetMarks {}
             | Action::EraseUnsaid { .. }
             | Action::JudgeFile { .. }

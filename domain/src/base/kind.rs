@@ -220,6 +220,10 @@ kinds! {
     ReplicasSet = 140, "replicas_set";
     /// A request id was taken for a new room, which begins in a slot that was chosen for it.
     SlotClaimed = 141, "slot_claimed";
+    /// The shard's home office is cut off, and goes on alone.
+    OfficeAlone = 145, "office_alone";
+    /// It is not alone any more.
+    OfficeBack = 146, "office_back";
 }
 
 impl Kind {

@@ -32,6 +32,7 @@ mod hide;
 mod invite;
 mod join;
 mod judge_file;
+mod lease;
 mod leave;
 mod level;
 mod mark_read;
@@ -135,6 +136,9 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
         Action::Restore {} => Ok(restore::apply(stage, allowed)),
         Action::ForgetMarks {} => forget_marks::apply(stage, allowed),
         Action::FollowHolds { revision } => erase::follow(stage, allowed, revision),
+        Action::OfficeAlone { since_us, revision } => lease::alone(stage, allowed, since_us, revision),
+        Action::OfficeBack { revision } => lease::back(stage, allowed, revision),
+        Action::NoteLease { heard_us, alone_s, revision } => lease::note(stage, allowed, heard_us, alone_s, revision),
         Action::EraseUnsaid { holds } => erase::unsaid(stage, allowed, holds),
         action => unreachable!("{action:?} is done in a room"),
     }

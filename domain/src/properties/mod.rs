@@ -1,6 +1,7 @@
 //! Properties that hold for every sequence of commands.
 
 mod codecs;
+mod cuts;
 mod determinism;
 mod golden;
 mod homes;

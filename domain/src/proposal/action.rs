@@ -6,6 +6,7 @@ use crate::base::wire::{CodecError, Reader, Write};
 use crate::model::content::{Takes, Value};
 use crate::model::field::Field;
 use crate::model::room::{Notify, Role, Visibility};
+use crate::proposal::action_table::{about, actions, entry, number};
 
 /// The number of [`Action::MarkRead`]. From it on, numbers are those of actions that make no entry in the record.
 pub const MARK_READ: u16 = 256;
@@ -16,148 +17,7 @@ pub const FORGET_MARKS: u16 = 258;
 const SAVE: u16 = 259;
 const UNSAVE: u16 = 260;
 const CLAIM_REMINDER: u16 = 261;
-
-/// The kind of entry that an action makes, as expression and as pattern.
-macro_rules! entry {
-    (nothing) => {
-        None
-    };
-    ($kind:ident) => {
-        Some(Kind::$kind)
-    };
-}
-
-/// Its stable number.
-macro_rules! number {
-    (nothing $number:ident) => {
-        $number
-    };
-    ($kind:ident) => {
-        Kind::$kind.number()
-    };
-}
-
-/// The field that says the room, the person or the seq that an action is about, if it has one. Fields come as pairs: a
-/// name to compare, and the variable.
-macro_rules! about {
-    (room [$room:ident] $($rest:tt)*) => { Some($room) };
-    (room [] room $room:ident $($rest:tt)*) => { $room };
-    (person [$($room:ident)?] person $person:ident $($rest:tt)*) => { Some($person) };
-    (person [$($room:ident)?] peer $peer:ident $($rest:tt)*) => { $peer };
-    (target [$($room:ident)?] target $target:ident $($rest:tt)*) => { Some($target) };
-    (visibility [$($room:ident)?] visibility $visibility:ident $($rest:tt)*) => { Some($visibility) };
-    ($what:ident [$($room:ident)?] $other:ident $value:ident $($rest:tt)*) => { about!($what [$($room)?] $($rest)*) };
-    ($what:ident [$($room:ident)?]) => { None };
-}
-
-macro_rules! actions {
-    ($(
-        $(#[$doc:meta])*
-        $name:ident $(($room:ident))? { $($(#[$field_doc:meta])* $field:ident: $type:ty,)* }
-            makes $kind:ident $(as $number:ident)?, takes $takes:expr, since $level:literal;
-    )*) => {
-        /// The actions of a room shard.
-        #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-        pub enum Action {
-            $($(#[$doc])* $name {
-                $(/// The room.
-                $room: RoomId,)?
-                $($(#[$field_doc])* $field: $type,)*
-            },)*
-        }
-
-        #[allow(unused_variables, reason = "each of these asks for some of the fields")]
-        impl Action {
-            /// One of each.
-            pub const EXAMPLES: &'static [Self] =
-                &[$(Self::$name { $($room: Field::EXAMPLE,)? $($field: Field::EXAMPLE,)* },)*];
-
-            /// The kind of entry that it makes.
-            pub const fn kind(&self) -> Option<Kind> {
-                match self {
-                    $(Self::$name { .. } => entry!($kind),)*
-                }
-            }
-
-            /// Its stable number: that of the kind of entry that it makes, or one above them.
-            pub const fn number(&self) -> u16 {
-                match self {
-                    $(Self::$name { .. } => number!($kind $($number)?),)*
-                }
-            }
-
-            /// The feature level that brought it.
-            pub const fn level(&self) -> u64 {
-                match self {
-                    $(Self::$name { .. } => $level,)*
-                }
-            }
-
-            /// The content that it takes.
-            pub const fn takes(&self) -> Takes {
-                match *self {
-                    $(Self::$name { $($room,)? $($field,)* } => $takes,)*
-                }
-            }
-
-            /// The room that it is about.
-            pub const fn room(&self) -> Option<RoomId> {
-                match *self {
-                    $(Self::$name { $($room,)? $($field,)* } => about!(room [$($room)?] $($field $field)*),)*
-                }
-            }
-
-            /// The room that it is done in: most actions have one, and say it before their other fields.
-            pub const fn place(&self) -> Option<RoomId> {
-                match *self {
-                    $(Self::$name { $($room,)? .. } => about!(room [$($room)?]),)*
-                }
-            }
-
-            /// The person whom it is about, besides the actor.
-            pub const fn person(&self) -> Option<PersonId> {
-                match *self {
-                    $(Self::$name { $($room,)? $($field,)* } => about!(person [$($room)?] $($field $field)*),)*
-                }
-            }
-
-            /// The seq that it is about.
-            pub const fn target(&self) -> Option<u64> {
-                match *self {
-                    $(Self::$name { $($room,)? $($field,)* } => about!(target [$($room)?] $($field $field)*),)*
-                }
-            }
-
-            /// The visibility that it gives.
-            pub const fn visibility(&self) -> Option<Visibility> {
-                match *self {
-                    $(Self::$name { $($room,)? $($field,)* } => about!(visibility [$($room)?] $($field $field)*),)*
-                }
-            }
-
-            /// The fields besides number and room: what must be the same when a request id comes again.
-            pub(crate) fn encode_fields(&self, out: &mut Vec<u8>) {
-                match self {
-                    $(Self::$name { $($field,)* .. } => { $($field.put(out);)* })*
-                }
-            }
-
-            /// `room`: that of the command before, if it is this one's too.
-            pub(crate) fn decode_from(room: Option<RoomId>, r: &mut Reader<'_>) -> Result<Self, CodecError> {
-                let read_room = |r: &mut Reader<'_>| room.map_or_else(|| Field::read(r), Ok);
-                let number = r.u16()?;
-                let kind = match number {
-                    MARK_READ.. => None,
-                    number => Some(Kind::from_number(number).ok_or(r.malformed())?),
-                };
-                Ok(match kind {
-                    $(entry!($kind) $(if number == $number)? => Self::$name { $($room: read_room(r)?,)? $($field: Field::read(r)?,)* },)*
-                    _ => return Err(r.malformed()),
-                })
-            }
-        }
-    };
-}
+const NOTE_LEASE: u16 = 264;
 
 const NOTHING: Takes = Takes::only(&[], &[]);
 /// What is said, and whom it mentions.
@@ -428,6 +288,30 @@ actions! {
         /// Their revision.
         revision: u64,
     } makes HoldsFollowed, takes NOTHING, since 2;
+
+    /// The shard's home office gets no answer from outside, and goes on alone. Its reason says which, and why.
+    OfficeAlone {
+        /// Since when, microseconds UTC.
+        since_us: i64,
+        /// The revision of `meta` that it goes by.
+        revision: u64,
+    } makes OfficeAlone, takes REASON, since 3;
+
+    /// The shard's home office is not alone any more.
+    OfficeBack {
+        /// The revision of `meta` that it goes by now.
+        revision: u64,
+    } makes OfficeBack, takes NOTHING, since 3;
+
+    /// Tells later leaders how the shard's lease stands. Replicated, but no record entry.
+    NoteLease {
+        /// When the leader asked `meta` for the last time that was answered, microseconds UTC.
+        heard_us: i64,
+        /// For how long the lease runs from then on, in seconds; 0 if the shard has none any more.
+        alone_s: u64,
+        /// The revision of `meta` by which that is so.
+        revision: u64,
+    } makes nothing as NOTE_LEASE, takes NOTHING, since 3;
 
     /// The record goes on after a restore: see [`crate::restored::Statement`], which is its reason.
     Restore {} makes Restored, takes REASON, since 2;

@@ -11,6 +11,7 @@ pub mod history;
 pub mod keeping;
 pub mod members;
 pub mod mentions;
+pub mod office;
 pub mod pins;
 pub mod quarantine;
 pub mod reactions;

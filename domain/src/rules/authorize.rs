@@ -86,6 +86,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::RaiseLevel { .. } | Action::TakeBook { .. } | Action::FollowHolds { .. } | Action::ForgetMarks {} => {
             Ok(RuleId::ClusterKeepsItself)
         }
+        Action::OfficeAlone { .. } | Action::OfficeBack { .. } | Action::NoteLease { .. } => {
+            (actor == PersonId::SYSTEM).then_some(RuleId::ClusterKeepsItself).ok_or(Refusal::NotAllowed)
+        }
         Action::Erase { .. } => facts.room.map(|_| RuleId::OfficersErase).ok_or(Refusal::RoomUnknown),
         Action::Expire { .. } => facts.room.map(|_| RuleId::RetentionEnds).ok_or(Refusal::RoomUnknown),
         Action::EraseUnsaid { .. } if actor == PersonId::SYSTEM => Ok(RuleId::RetentionEnds),

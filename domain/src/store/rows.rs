@@ -47,6 +47,8 @@ impl Table {
                 | Self::Moved
                 | Self::Epoch
                 | Self::Cluster
+                | Self::OfficeState
+                | Self::Cut
                 | Self::Thread
                 | Self::Reply
                 | Self::Mentioned
@@ -188,6 +190,10 @@ tables! {
     Reminder = 84,
     /// meta: site -> what the company has set for the office there.
     Office = 85,
+    /// One row, in a shard with a home: its lease, and its newest cut.
+    OfficeState = 88,
+    /// index of an `office_alone` -> since when the office was alone, and where its `office_back` is.
+    Cut = 89,
 }
 
 /// Rows as they were after the last change that was committed.

@@ -2,10 +2,17 @@
 
 use std::time::Duration;
 
-use hansard_domain::{ShardId, meta::MetaView};
+use hansard_domain::{
+    ShardId,
+    meta::{MetaView, ShardPlace},
+};
+use hansard_proto::convert::timestamp_s;
 
 use super::bootstrap::unless_expired;
-use crate::{member::ClusterMember, shard::name_of};
+use crate::{
+    member::ClusterMember,
+    shard::{Standing, name_of},
+};
 
 /// How often readiness is looked at.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);
@@ -21,7 +28,9 @@ pub(crate) async fn run(node: &ClusterMember) {
             if std::mem::take(&mut unchecked) {
                 tell_purpose(node, &view);
             }
-            node.lifecycle.health.set_ready(readiness(node, &view).map_err(|why| unless_expired(node, why)));
+            let standing = node.host.standing();
+            node.lifecycle.health.set_remark(remark(standing));
+            node.lifecycle.health.set_ready(readiness(node, &view, standing).map_err(|why| unless_expired(node, why)));
         }
         tokio::time::sleep(PERIOD).await;
     }
@@ -40,10 +49,24 @@ fn tell_purpose(node: &ClusterMember, view: &MetaView) {
     }
 }
 
-/// Whether all replicas can do their work, or what the first lacks that cannot.
-fn readiness(node: &ClusterMember, view: &MetaView) -> Result<(), String> {
-    let placed = view.shards.iter().filter(|place| place.voters.contains(&node.local.id)).map(|place| place.shard);
-    placed.chain([ShardId::META]).try_for_each(|shard| {
+/// What a node that is ready says of its office.
+fn remark(standing: Option<Standing>) -> String {
+    let Some(Standing::Alone { since_us, left }) = standing else { return String::new() };
+    let since = timestamp_s(since_us / 1_000_000);
+    format!("its office is alone since {since}, and its lease runs for another {} s", left.as_secs())
+}
+
+/// Whether all replicas can do their work, or what the first lacks that cannot. An office that is alone has work for
+/// the shards that are at home in it, and for no others.
+fn readiness(node: &ClusterMember, view: &MetaView, standing: Option<Standing>) -> Result<(), String> {
+    let is_alone = match standing {
+        Some(Standing::Over { .. }) => return Err("meta does not answer, and its office's lease is over".to_owned()),
+        standing => matches!(standing, Some(Standing::Alone { .. })),
+    };
+    let is_home = |place: &ShardPlace| place.home.as_ref().is_some_and(|home| home.site == node.local.site);
+    let counts = |place: &&ShardPlace| place.voters.contains(&node.local.id) && (!is_alone || is_home(place));
+    let placed = view.shards.iter().filter(counts).map(|place| place.shard);
+    placed.chain((!is_alone).then_some(ShardId::META)).try_for_each(|shard| {
         let lacks = |what: &str| Err(format!("shard {} ({shard}) {what}", name_of(view, shard)));
         match node.host.replica(shard) {
             None => lacks("is placed here, and is not open yet"),

@@ -157,6 +157,11 @@ impl NodeRegistry {
         heard.is_some_and(|heard| heard.elapsed() <= time)
     }
 
+    /// How long ago a node was last heard from; `None` if it has not been since this process began.
+    pub(crate) fn silent_for(&self, id: u64) -> Option<Duration> {
+        self.nodes.lock().get(&id).and_then(|one| one.heard).map(|heard| heard.elapsed())
+    }
+
     /// A node's identity, if it reported that itself.
     pub(crate) fn self_reported(&self, id: u64) -> Option<NodeInfo> {
         self.nodes.lock().get(&id).filter(|one| one.own).map(|one| one.info.clone())

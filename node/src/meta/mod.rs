@@ -3,6 +3,7 @@
 
 mod commands;
 pub(crate) mod expiry;
+pub(crate) mod lease;
 pub(crate) mod levels;
 mod proposing;
 pub(crate) mod time;

@@ -16,6 +16,7 @@ use prometheus_client::{
 
 use crate::{counters::Counters, placement::leaders, raft::service::Stores, state::Node};
 
+mod office;
 mod peers;
 mod shards;
 pub(crate) mod workers;
@@ -114,6 +115,7 @@ impl Collector for NodeState {
             durations(&mut encoder, name, help, took)?;
         }
         peers::encode(&node.member, &mut encoder)?;
+        office::encode(&node.member, &mut encoder)?;
         workers::encode(&node, &mut encoder)?;
         workers::searches(&node, &mut encoder)?;
         shards::encode(&node, state_bytes, &mut encoder)

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt};
 
-use hansard_domain::ShardId;
+use hansard_domain::{ShardId, office};
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
     metrics::gauge::ConstGauge,
@@ -28,7 +28,7 @@ pub(super) fn led(node: &Node) -> usize {
 /// A figure of a replica; none where it says nothing.
 type Reading = fn(&Node, &Replica) -> Option<i64>;
 
-const READINGS: [(&str, &str, Reading); 8] = [
+const READINGS: [(&str, &str, Reading); 10] = [
     ("node_shard_term", "The shard's Raft term", |_, replica| Some(replica.leadership().borrow().term as i64)),
     ("node_shard_leads", "Whether this node leads the shard", |_, replica| Some(i64::from(replica.is_leader()))),
     ("node_shard_applied_index", "The newest entry applied", |_, replica| Some(replica.status().applied_index as i64)),
@@ -55,6 +55,18 @@ const READINGS: [(&str, &str, Reading); 8] = [
             replica.is_leader().then(|| since_us.map_or(0, behind_us) / 1_000_000)
         },
     ),
+    (
+        "node_shard_alone",
+        "Whether the record of a shard with a home says that its office is alone; told by the leader",
+        |node, replica| {
+            node.member.host.get(replica.id()).filter(|_| replica.is_leader())?.standing()?;
+            office::state(&replica.rows()).ok().map(|state| i64::from(state.is_alone()))
+        },
+    ),
+    ("node_shard_waiting_acks", "Answers that wait for a copy outside the shard's home", |node, replica| {
+        let shard = node.member.host.get(replica.id())?;
+        shard.standing().map(|_| shard.waiting_answers() as i64)
+    }),
 ];
 
 pub(super) fn encode(node: &Node, state_bytes: u64, encoder: &mut DescriptorEncoder<'_>) -> Result<(), fmt::Error> {

@@ -9,6 +9,7 @@ mod bounds;
 mod calls;
 mod claims;
 mod coordination;
+mod cut_off;
 mod digest;
 mod drain_io;
 mod edge;

@@ -10,6 +10,9 @@ use crate::shard::{ProposeError, ReadError};
 /// The retry delay for a full disk: short enough to notice freed space soon, long enough to avoid a retry storm.
 const STORAGE_RETRY: Duration = Duration::from_secs(1);
 
+/// The retry delay while an office is cut off, where every client with something to say asks again and again.
+const CUT_RETRY: Duration = Duration::from_secs(2);
+
 /// Nothing was done here; the leader may do it.
 pub(super) fn not_leader(leader: Option<u64>) -> Status {
     elsewhere("this node does not lead the shard; nothing was done", leader)
@@ -40,6 +43,13 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         }
         ProposeError::StorageFull => {
             status::retryable(Code::ResourceExhausted, reason::STORAGE_FULL, error.to_string(), STORAGE_RETRY)
+        }
+        // This code, because with it all clients and routers of all releases take "nothing was done, ask again".
+        ProposeError::LeaseOver => {
+            status::retryable(Code::ResourceExhausted, reason::LEASE_OVER, error.to_string(), CUT_RETRY)
+        }
+        ProposeError::MetaUnheard => {
+            status::retryable(Code::ResourceExhausted, reason::META_UNHEARD, error.to_string(), CUT_RETRY)
         }
         // It is about to hand over: a retry finds the next leader.
         ProposeError::WrongClock(_) => elsewhere(&error.to_string(), None),

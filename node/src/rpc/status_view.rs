@@ -13,7 +13,7 @@ use hansard_proto::{
     rpc::Status,
 };
 
-use super::{reply, shard_size};
+use super::{cut_off, reply, shard_size};
 use crate::{
     member::{ReplicaReport, info_of},
     meta::levels,
@@ -68,6 +68,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         level_since_us: view.raised_us,
         for_load_tests: view.for_load_tests,
         offices: office::all(view),
+        cut_off: cut_off::offices(&node.member, view),
         upgrade_waits_for: levels::waits_for(&node.member, view),
         doubted_time: node.member.clocks.disbelieved().map(|found| wire::DoubtedTime {
             said_us: found.said_us,

@@ -69,8 +69,16 @@ pub(super) struct Expiry {
 
 impl ShardHandle {
     /// Returns the revision and the legal holds that this node knows, after bringing the shard up to that revision.
-    /// Returns `None` if the shard already has a newer one.
+    /// Returns `None` if the shard already has a newer one. Fails while this node does not hear `meta`, where a hold may
+    /// have been placed.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
+        if !self.guard.lease.hears_meta() {
+            return Err(ProposeError::MetaUnheard);
+        }
+        self.known_holds().await
+    }
+
+    async fn known_holds(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
         let found = self.people().meta().and_then(|meta| meta.map_or(Ok((0, Vec::new())), |meta| holds(&meta)));
         let (revision, held) = found.map_err(unreadable)?;
         let heeded = keeping::heeded_holds(&self.rows()).map_err(unreadable)?;
@@ -86,7 +94,8 @@ impl ShardHandle {
     /// # Errors
     /// Without an outcome. Saying it again changes nothing.
     pub async fn follow_holds(&self) -> Result<(), ProposeError> {
-        self.held().await.map(drop)
+        self.known_holds().await?;
+        self.copied().await
     }
 
     /// Erases the requested messages that no legal hold or minimum retention protects. Reports what was erased and what
@@ -135,7 +144,7 @@ impl ShardHandle {
             let mut found = self.read(look).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
             found.gone += unsaid;
             if found.seqs.is_empty() {
-                return Ok(Ok(found));
+                return self.copied().await.map(|()| Ok(found));
             }
             let content =
                 Content { gone: Some(seqs_text(&found.seqs)), reason: Some(ground.clone()), ..Content::default() };
@@ -226,6 +235,10 @@ impl ShardHandle {
         if waits {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
+            // A cut may have begun since the holds were read.
+            if !self.guard.lease.hears_meta() {
+                return None;
+            }
             // The progress is recorded so that a later leader does not scan from the start.
             let through = (done > before.done && self.level() >= EXPIRED_THROUGH).then(|| done.to_string());
             let content = Content { gone: Some(seqs_text(&seqs)), through, ..Content::default() };

@@ -30,6 +30,12 @@ pub enum ProposeError {
     /// about to lead.
     #[error("{0}; another node is to lead the shard")]
     WrongClock(WrongClock),
+    /// Nothing was done: the shard's office has not heard `meta` for as long as its lease runs. Come back when it does.
+    #[error("the room's office has been cut off for longer than it may go on alone; it takes nothing until it is back")]
+    LeaseOver,
+    /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
+    #[error("nothing is erased while the room's office is cut off, since a hold may have been placed elsewhere")]
+    MetaUnheard,
     /// A rule refused the command for good, and has a note for the requester.
     #[error("{refusal}: {note}")]
     Told {

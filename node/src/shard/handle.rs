@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures_util::{StreamExt, stream};
-use hansard_domain::level::FIRST;
 use hansard_domain::limits::MAX_BATCH_COMMANDS;
 use hansard_domain::{
     Action, Command, Content, Facts, LoadedFacts, Outcome, PersonId, Refusal, RequestId, RoomId, RuleId, Salt, Sealed,
@@ -17,8 +16,8 @@ use hansard_storage::{Store, StoreError};
 
 use super::{
     batch::{Permitted, Seams},
-    erasure::Expiry,
     error::{MembershipError, ProposeError, ReadError},
+    home_guard::HomeGuard,
     pacer::Pacer,
     people::People,
     permit_cache::PermitCache,
@@ -43,7 +42,8 @@ pub struct ShardHandle {
     proposals: Proposals<Permitted>,
     seams: Seams,
     store: Store,
-    refusals: Arc<Mutex<Refusals>>,
+    pub(super) guard: Arc<HomeGuard>,
+    pub(super) refusals: Arc<Mutex<Refusals>>,
     permits: Arc<PermitCache>,
     people: People,
     pub(super) rules: Arc<Rules>,
@@ -62,22 +62,36 @@ impl Deref for ShardHandle {
 }
 
 impl ShardHandle {
-    #[expect(clippy::disallowed_methods, reason = "the jobs `shard-sweep` and `rule-enforcement`")]
+    #[expect(clippy::disallowed_methods, reason = "the jobs `shard-sweep`, `rule-enforcement`, `cuts` and `beyond`")]
     pub(super) fn start(
-        replica: Replica,
+        guard: Arc<HomeGuard>,
         seams: Seams,
         store: Store,
         pacer: Arc<Pacer>,
         rules: Arc<Rules>,
     ) -> ShardHandle {
-        let proposals = Proposals::start(&replica, seams.clone(), pacer);
+        let replica = guard.replica.clone();
+        let proposals = Proposals::start(&replica, seams.clone(), pacer, Some(guard.clone()));
         let people = People::new(store.clone());
         let (refusals, permits, room_policy) = (Arc::default(), Arc::default(), Arc::default());
         let dice = Arc::default();
-        let handle =
-            ShardHandle { replica, proposals, seams, store, refusals, permits, people, rules, room_policy, dice };
+        let handle = ShardHandle {
+            replica,
+            proposals,
+            seams,
+            store,
+            guard,
+            refusals,
+            permits,
+            people,
+            rules,
+            room_policy,
+            dice,
+        };
         tokio::spawn(handle.clone().sweep());
         tokio::spawn(handle.clone().enforce_rule_book());
+        tokio::spawn(handle.clone().record_cuts());
+        tokio::spawn(handle.guard.clone().release_answers());
         handle
     }
 
@@ -88,7 +102,8 @@ impl ShardHandle {
         A: FnOnce(Result<Outcome, ProposeError>) + Send + 'static,
     {
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
-        let Some(permit) = self.ready().ok().and_then(|()| self.cached_permit(epoch, &request)) else {
+        let admitted = self.ready().and_then(|()| self.guard.admits());
+        let Some(permit) = admitted.ok().and_then(|()| self.cached_permit(epoch, &request)) else {
             return Err((request, answer));
         };
         let permits = self.permits.clone();
@@ -110,6 +125,9 @@ impl ShardHandle {
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
     pub async fn submit(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
+        if let Err(error) = self.guard.admits() {
+            return self.first_answer_or(&request, error).await;
+        }
         let content = Content::decode(&request.content).ok().filter(|content| !content.is_released());
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;
@@ -144,7 +162,7 @@ impl ShardHandle {
             Err(refusal) => {
                 let seen = read::first_answer(&rows, &unstamped(&request)).map_err(unreadable)?;
                 match seen {
-                    Some(first @ Outcome::Committed { .. }) => Ok(first),
+                    Some(first @ Outcome::Committed { .. }) => self.copied().await.map(|()| first),
                     Some(Outcome::Refused(first)) => self.refuse(&request, first).await,
                     None if check(self.store.level(), actor, &action, &content).is_err() => {
                         self.refuse(&request, refusal).await
@@ -350,7 +368,7 @@ impl ShardHandle {
         }
     }
 
-    async fn record_or_lose(&self, report: RefusalReport) {
+    pub(super) async fn record_or_lose(&self, report: RefusalReport) {
         if let Err(error) = self.record(self.draw(), report).await {
             tracing::warn!(%error, count = report.count, "counted refusals were not recorded");
         }
@@ -361,6 +379,7 @@ impl ShardHandle {
     pub(super) async fn refuse(&self, request: &ProposeRequest, refusal: Refusal) -> Result<Outcome, ProposeError> {
         if self.note(request.actor, request.action.room(), refusal).await? == Verdict::Counted {
             self.read_index().await.map_err(unconfirmed)?;
+            self.copied().await?;
         }
         Ok(Outcome::Refused(refusal))
     }
@@ -389,30 +408,9 @@ impl ShardHandle {
                 self.read_index().await.map_err(unconfirmed)?;
                 // What was under way before is applied by now.
                 let first = read::first_answer(&self.rows(), &unstamped(&request)).map_err(unreadable)?;
+                self.copied().await?;
                 Ok(first.unwrap_or(Outcome::Refused(refusal)))
             }
-        }
-    }
-
-    /// Runs periodic work until the shard stops: feature level barriers, refusal counts whose minute is over, expiry,
-    /// and the cleanup after old read marks.
-    async fn sweep(self) {
-        let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
-        loop {
-            tokio::select! {
-                () = tokio::time::sleep(SWEEP_PERIOD) => {}
-                changed = leadership.changed() => if changed.is_err() { return } else { continue },
-            }
-            if self.store.level() > brought && self.leads().serving {
-                brought = self.bring_level().await.unwrap_or(brought);
-            }
-            let due = self.refusals.lock().expect("no holder panics").due(self.seams.now_us());
-            for report in due {
-                // A leader that is lost loses its counts with it; those recorded one by one are kept.
-                self.record_or_lose(report).await;
-            }
-            self.expire(&mut expiry).await;
-            self.forget_marks().await;
         }
     }
 
@@ -430,25 +428,6 @@ impl ShardHandle {
 
     pub(super) fn people(&self) -> &People {
         &self.people
-    }
-
-    /// Commits the barrier for the current feature level if the shard has had no write since the level rose. An empty
-    /// shard needs none, as it starts at that level. Returns the level reached, or `None` on failure.
-    async fn bring_level(&self) -> Option<u64> {
-        let level = self.store.level();
-        let there = read::level(&self.rows()).ok()?;
-        if there.is_some_and(|there| there < level) {
-            let barrier = ProposeRequest {
-                actor: PersonId::SYSTEM,
-                operator: false,
-                request: self.draw(),
-                action: Action::RaiseLevel { level },
-                content: bytes::Bytes::new(),
-            };
-            let barrier = Permitted::new(barrier, level, RuleId::ClusterKeepsItself.number());
-            self.proposals.propose(barrier, self.patience()).await.ok()?;
-        }
-        Some(level)
     }
 }
 

@@ -15,9 +15,11 @@ use tokio::time::Instant;
 use super::batch::Seams;
 use super::error::{HostError, MembershipError};
 use super::handle::ShardHandle;
+use super::home_guard::HomeGuard;
 use super::lag;
 use super::meta::MetaShard;
 use super::names::Names;
+use super::office_lease::OfficeLease;
 use super::pacer::Pacer;
 use super::readers::Readers;
 use super::replica::{Consensus, Replica};
@@ -61,6 +63,7 @@ pub struct ShardHost {
     readers: Arc<Readers>,
     timings: Arc<Timings>,
     rules: Arc<Rules>,
+    lease: Arc<OfficeLease>,
     shards: Mutex<BTreeMap<ShardId, Hosted>>,
     /// Replicas may not take part until [`ShardHost::admit`].
     holds: AtomicBool,
@@ -101,6 +104,7 @@ impl ShardHost {
         seams.tuning.config("check").map_err(|error| HostError::Tuning(error.to_string()))?;
         let transfers = Transfers::new(seams.tuning.snapshot_bytes_per_second, seams.tuning.snapshot_keep);
         let rules = Rules::new(seams.store.clone());
+        let lease = Arc::new(OfficeLease::new(seams.local.clone(), seams.clocks.clock().clone()));
         Ok(Arc::new(ShardHost {
             seams,
             pacer: Arc::default(),
@@ -108,6 +112,7 @@ impl ShardHost {
             readers: Readers::start(),
             timings: Arc::default(),
             rules,
+            lease,
             shards: Mutex::default(),
             holds: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
@@ -299,6 +304,11 @@ impl ShardHost {
         &self.rules
     }
 
+    /// What this node has heard of meta, for the leases of offices.
+    pub(crate) fn lease(&self) -> &OfficeLease {
+        &self.lease
+    }
+
     /// The shards that keep the log above its size limit, each with the last index that it must purge.
     pub(super) fn log_beyond(&self) -> Vec<(ShardId, u64)> {
         self.seams.store.log_beyond(self.seams.tuning.log_bytes)
@@ -377,10 +387,12 @@ impl ShardHost {
         let seams = Seams { clocks: clocks.clone(), entropy: entropy.clone() };
         Ok(if shard == ShardId::META {
             tokio::spawn(self.rules.clone().follow(view.clone()));
+            self.lease.follow(view.clone());
             Hosted::Meta(MetaShard::start(replica, seams, view))
         } else {
             let (store, pacer, rules) = (self.seams.store.clone(), self.pacer.clone(), self.rules.clone());
-            Hosted::Rooms(ShardHandle::start(replica, seams, store, pacer, rules))
+            let guard = HomeGuard::new(replica, self.lease.clone(), peers.detector().clone());
+            Hosted::Rooms(ShardHandle::start(guard, seams, store, pacer, rules))
         })
     }
 

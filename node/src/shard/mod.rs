@@ -8,7 +8,9 @@
 //! with the same request id.
 
 mod batch;
+mod beyond;
 mod containment;
+pub(crate) mod cuts;
 pub(crate) mod disk_scrub;
 mod enforcement;
 mod erasure;
@@ -16,6 +18,7 @@ mod error;
 mod files;
 mod freshness;
 mod handle;
+mod home_guard;
 mod host;
 mod lag;
 mod leadership;
@@ -26,6 +29,7 @@ mod meta;
 mod min_retention;
 mod names;
 mod observers;
+mod office_lease;
 mod pacer;
 mod people;
 mod permit_cache;
@@ -43,6 +47,7 @@ mod room_policy;
 mod rules;
 mod screening;
 mod succession;
+mod sweep;
 mod withheld;
 
 pub use erasure::ErasureTarget;
@@ -53,6 +58,7 @@ pub use host::{HostSeams, ShardHost};
 pub use leadership::Leadership;
 pub use meta::MetaShard;
 pub(crate) use names::name_of;
+pub use office_lease::Standing;
 pub use replica::{Replica, ReplicaStatus};
 pub use request::{ProposeRequest, RefusalReport};
 pub(crate) use room_policy::leaving;

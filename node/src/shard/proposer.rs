@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use super::{
     batch::{Item, Seams},
     error::ProposeError,
+    home_guard::HomeGuard,
     leadership::Leadership,
     pacer::{Pacer, UnderWay},
     queue::{Handle, Queue, Waiting, queue},
@@ -31,6 +32,7 @@ use crate::raft::{
 const IN_FLIGHT: usize = 3;
 /// Nothing was done. There may be room again a few entries later.
 const OVERLOADED: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(100) };
+const LEASE_ENDED: ProposeError = ProposeError::Unknown { reason: "the lease of the shard's office is over" };
 
 /// A handle to a shard's proposer.
 pub(super) struct Proposals<T: Item>(Arc<Handle<T>>);
@@ -42,15 +44,21 @@ impl<T: Item> Clone for Proposals<T> {
 }
 
 impl<T: Item> Proposals<T> {
-    /// Starts the proposer of `replica`; it ends with its last handle.
+    /// Starts the proposer of `replica`; it ends with its last handle. Meta has no `guard`.
     #[expect(clippy::disallowed_methods, reason = "ends with the replica")]
-    pub(super) fn start(replica: &Replica, seams: Seams, pacer: Arc<Pacer>) -> Proposals<T> {
+    pub(super) fn start(
+        replica: &Replica,
+        seams: Seams,
+        pacer: Arc<Pacer>,
+        guard: Option<Arc<HomeGuard>>,
+    ) -> Proposals<T> {
         let (handle, queue) = queue();
         let proposer = Proposer {
             group: replica.inner.group.clone(),
             leadership: replica.leadership(),
             seams,
             pacer,
+            guard,
             patience: replica.inner.tuning.propose_timeout,
             in_flight: Arc::new(Semaphore::new(IN_FLIGHT)),
             gate: replica.inner.gate.clone(),
@@ -87,6 +95,7 @@ struct Proposer {
     leadership: watch::Receiver<Leadership>,
     seams: Seams,
     pacer: Arc<Pacer>,
+    guard: Option<Arc<HomeGuard>>,
     patience: Duration,
     in_flight: Arc<Semaphore>,
     /// Each entry holds a read lock until it finishes, so the write lock quiesces the shard.
@@ -144,6 +153,13 @@ impl Proposer {
             Ok(stamp_us) => stamp_us,
             Err(wrong) => return answer_all::<T>(answers, &ProposeError::WrongClock(wrong)),
         };
+        // After the stamp, so that no entry is dated later than the end of its lease.
+        match self.guard.as_ref().map_or(Ok(()), |guard| guard.may_propose()) {
+            Ok(()) => {}
+            // Some of them may be repeats of what was committed, which only the rows can tell.
+            Err(ProposeError::LeaseOver) => return answer_all::<T>(answers, &LEASE_ENDED),
+            Err(error) => return answer_all::<T>(answers, &error),
+        }
         let entry = Proposal { spans, ..T::entry(items, stamp_us, &self.seams) };
         let begun = Instant::now();
         let (responder, result) = OneshotResponder::<Types, _>::new_pair();
@@ -151,11 +167,15 @@ impl Proposer {
             answer_all::<T>(answers, &ProposeError::NotLeader { leader: None });
             return;
         }
-        let (patience, timings) = (self.patience, self.timings.clone());
+        let (patience, timings, guard) = (self.patience, self.timings.clone(), self.guard.clone());
         let finish = async move {
-            finish::<T>(result, answers, patience).await;
+            let applied = finish::<T>(result, answers, patience).await;
             timings.commits.note(begun.elapsed());
+            // The next entry need not wait for a copy of this one.
             drop((pass, under_way));
+            if let Some(applied) = applied {
+                applied.answer(guard.as_deref()).await;
+            }
         };
         tokio::spawn(finish);
     }
@@ -181,31 +201,51 @@ fn gather<T: Item>(taken: Vec<Waiting<T>>) -> Gathered<T> {
     Gathered { items, answers, spans }
 }
 
-/// Answers a batch when its entry is applied, or unknown when it takes too long. Returns only when the entry is done
-/// with.
+/// An entry that is applied, and who waits for its outcomes.
+struct AppliedEntry<T: Item> {
+    index: u64,
+    outcomes: Vec<T::Outcome>,
+    answers: Vec<Responder<T::Outcome>>,
+}
+
+impl<T: Item> AppliedEntry<T> {
+    /// Gives the answers, once the entry has the copy that the shard's home asks for.
+    async fn answer(self, guard: Option<&HomeGuard>) {
+        let AppliedEntry { index, outcomes, answers } = self;
+        assert!(outcomes.len() >= answers.len(), "each command has one outcome");
+        if let Some(guard) = guard
+            && let Err(error) = guard.copied(index, answers.len()).await
+        {
+            return answer_all::<T>(answers, &error);
+        }
+        for (answer, outcome) in answers.into_iter().zip(outcomes) {
+            answer.send(Ok(outcome));
+        }
+    }
+}
+
+/// Waits until an entry is applied. If it is not, or takes too long, its batch is told so here. Returns only when the
+/// entry is done with.
 async fn finish<T: Item>(
     result: impl Future<Output = Result<ClientWriteResult<Types>, impl Sized>>,
     answers: Vec<Responder<T::Outcome>>,
     patience: Duration,
-) {
+) -> Option<AppliedEntry<T>> {
     let mut result = std::pin::pin!(result);
     let Ok(result) = tokio::time::timeout(patience, &mut result).await else {
         answer_all::<T>(answers, &ProposeError::Unknown { reason: "no commit in time" });
         // Its place stays taken, so that a leader without a quorum does not pile up entries.
         let _ = result.await;
-        return;
+        return None;
     };
     match result {
         Ok(Ok(response)) => {
-            let outcomes = T::outcomes(response.data);
-            assert!(outcomes.len() >= answers.len(), "each command has one outcome");
-            for (answer, outcome) in answers.into_iter().zip(outcomes) {
-                answer.send(Ok(outcome));
-            }
+            return Some(AppliedEntry { index: response.log_id.index, outcomes: T::outcomes(response.data), answers });
         }
         Ok(Err(error)) => answer_all::<T>(answers, &propose_error(&error)),
         Err(_) => answer_all::<T>(answers, &ProposeError::Unknown { reason: "the shard stopped" }),
     }
+    None
 }
 
 fn propose_error(error: &ClientWriteError<Types>) -> ProposeError {

@@ -117,6 +117,7 @@ impl ShardHandle {
         let request = RequestId::derive_release(request);
         if let Some(Decided { request: first, time_us, .. }) = held.decided {
             let repeated = Outcome::Committed { seq: held.seq, time_us, repeated: true };
+            self.copied().await?;
             return Ok(if first == request { repeated } else { Outcome::Refused(Refusal::ReviewDecided) });
         }
         if self.people().has_gone(held.writer).map_err(unreadable)? {

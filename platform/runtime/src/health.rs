@@ -44,6 +44,8 @@ struct Flags {
     draining: AtomicBool,
     /// Why it is not ready, as it was last told.
     lacks: Mutex<String>,
+    /// What `/readyz` says beside "ok".
+    remark: Mutex<String>,
     jobs: OnceLock<Vec<Job>>,
 }
 
@@ -56,6 +58,7 @@ impl Health {
             live: AtomicBool::new(true),
             draining: AtomicBool::new(false),
             lacks: Mutex::new("it has just begun".to_owned()),
+            remark: Mutex::default(),
             jobs: OnceLock::new(),
         };
         Self { flags: Arc::new(flags), changed: Arc::default() }
@@ -84,6 +87,11 @@ impl Health {
             }
             *lacks = why;
         }
+    }
+
+    /// What `/readyz` adds while this process is ready, such as that its office is alone; empty for nothing.
+    pub fn set_remark(&self, remark: String) {
+        *self.flags.remark.lock().unwrap_or_else(PoisonError::into_inner) = remark;
     }
 
     /// Whether this process is worth keeping; `false` asks the orchestrator for a restart.
@@ -216,7 +224,10 @@ fn router(health: Health, metrics: Metrics) -> Router {
         get(move |State(health): State<Health>| async move { answer(of(&health)).into_response() })
     };
     let ready = get(async |State(health): State<Health>| match health.lacks() {
-        None => (StatusCode::OK, "ok\n".to_owned()),
+        None => match health.flags.remark.lock().unwrap_or_else(PoisonError::into_inner).as_str() {
+            "" => (StatusCode::OK, "ok\n".to_owned()),
+            remark => (StatusCode::OK, format!("ok: {remark}\n")),
+        },
         Some(why) => (StatusCode::SERVICE_UNAVAILABLE, format!("no: {why}\n")),
     });
     let metrics = get(move |headers: HeaderMap| async move {

@@ -8,7 +8,7 @@ use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::cluster::v1::operate::Command;
 use hansard_proto::cluster::v1::{
-    MoveShard, NodeStatus, Operate, ReadStatus, ReplicaProgress, RevokeTokenId, ShardStatus, Status,
+    CutOffice, MoveShard, NodeStatus, Operate, ReadStatus, ReplicaProgress, RevokeTokenId, ShardStatus, Status,
 };
 use hansard_proto::convert::bytes;
 use hansard_proto::fields;
@@ -57,6 +57,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         upgrade_waits_for: view.upgrade_waits_for,
         for_load_tests: view.for_load_tests,
         offices: view.offices,
+        cut_off: view.cut_off.into_iter().map(shown_cut).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {
             clocks: Some(wire::timestamp(doubted.said_us)),
             believed: Some(wire::timestamp(doubted.believed_us)),
@@ -293,6 +294,12 @@ fn shown_shard(shard: &ShardStatus) -> v1::Shard {
         form: shard.form,
         observers: shard.observers.clone(),
     }
+}
+
+fn shown_cut(office: CutOffice) -> v1::CutOffice {
+    let CutOffice { site, alone, since_us, lease_left_s } = office;
+    let span = |seconds| prost_types::Duration { seconds: i64::try_from(seconds).unwrap_or(i64::MAX), nanos: 0 };
+    v1::CutOffice { site, alone, since: wire::optional_timestamp(since_us), lease_left: lease_left_s.map(span) }
 }
 
 fn shown_replica(replica: &ReplicaProgress) -> v1::Replica {

@@ -4,6 +4,7 @@ pub(super) mod accounts;
 mod audit;
 mod backlog;
 pub(super) mod contacts;
+mod cuts;
 mod looks;
 mod messages;
 mod name_history;

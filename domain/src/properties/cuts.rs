@@ -1,0 +1,32 @@
+//! The golden file of the formats of leases and cuts: see `golden`.
+
+// Promise rolling-upgrades.
+
+use super::golden::{golden, rows_of};
+use crate::base::ids::PersonId;
+use crate::level::OFFICES;
+use crate::model::content::Content;
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::testkit::{World, command};
+
+#[test]
+fn a_lease_a_cut_that_is_over_and_one_that_lasts() {
+    let (mut world, mut lines) = (World::empty(), Vec::new());
+    let why = Content { reason: Some("meta does not answer".into()), ..Content::default() };
+    let (heard_us, revision) = (1_699_999_999_000_000, 7);
+    let actions = [
+        (Action::NoteLease { heard_us, alone_s: 28_800, revision }, Content::default()),
+        (Action::OfficeAlone { since_us: heard_us, revision }, why.clone()),
+        (Action::OfficeBack { revision: 9 }, Content::default()),
+        (Action::OfficeAlone { since_us: heard_us, revision: 9 }, why),
+    ];
+    for (n, (action, content)) in (70..).zip(actions) {
+        let commands = vec![Command { level: OFFICES, ..command(n, PersonId::SYSTEM, action, &content) }];
+        lines.push((action.number().to_string(), Batch { commands: commands.clone() }.encode().to_vec()));
+        assert!(matches!(world.apply(commands)[0], Outcome::Committed { .. }), "{action:?}");
+    }
+    lines.extend(rows_of(&world.rows));
+    golden("level3_cuts.hex", &lines);
+}

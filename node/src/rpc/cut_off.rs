@@ -1,0 +1,43 @@
+//! Which offices are cut off, as this node sees it, for the cluster's status.
+
+use std::time::Duration;
+
+use hansard_domain::{meta::MetaView, office::silence};
+use hansard_proto::cluster::v1 as wire;
+
+use crate::{member::ClusterMember, shard::Standing};
+
+/// Its own office if that is alone, and else those of which no node answers. An office that is alone hears no other,
+/// which says nothing about them.
+pub(super) fn offices(node: &ClusterMember, view: &MetaView) -> Vec<wire::CutOffice> {
+    let own = |since_us, left| {
+        let site = node.local.site.clone();
+        vec![wire::CutOffice { site, alone: true, since_us, lease_left_s: Some(seconds(left)) }]
+    };
+    match node.host.standing() {
+        Some(Standing::Alone { since_us, left }) => return own(since_us, left),
+        Some(Standing::Over { since_us }) => return own(since_us, Duration::ZERO),
+        _ if node.host.lease().is_silent() => return Vec::new(),
+        _ => {}
+    }
+    let others = view.offices.iter().filter(|(site, _)| **site != node.local.site);
+    let unheard = others.filter_map(|(site, office)| {
+        let nodes = view.living().filter(|row| row.info.site == *site);
+        let silent_for = nodes.map(|row| node.registry.silent_for(row.info.id)).collect::<Vec<_>>();
+        let shortest = silent_for.iter().flatten().min().copied();
+        let is_cut = !silent_for.is_empty()
+            && shortest.unwrap_or_else(|| node.lifecycle.started.elapsed()) >= silence(office.alone_s);
+        is_cut.then(|| wire::CutOffice {
+            site: site.clone(),
+            alone: false,
+            since_us: shortest.map_or(0, |time| node.seams.clock.now_us() - time.as_micros() as i64),
+            lease_left_s: shortest.map(|time| seconds(Duration::from_secs(office.alone_s).saturating_sub(time))),
+        })
+    });
+    unheard.collect()
+}
+
+/// Rounded up, so that 0 says that the lease is over.
+fn seconds(time: Duration) -> u64 {
+    time.as_secs() + u64::from(time.subsec_nanos() > 0)
+}

@@ -1,0 +1,47 @@
+//! When a shard went on alone in its office. The list names no person and no room, so reading it is not recorded as a
+//! look.
+
+use hansard_domain::{
+    Content,
+    meta::accounts::audit::{self as keeping, Grant},
+    office, read,
+};
+use hansard_proto::{convert::timestamp, fields, rpc::Status, v1};
+use hansard_storage::ShardRows;
+
+use super::{Read, ReadContext, next_token};
+use crate::{
+    rpc::{audit, people::replica, reply},
+    shard::name_of,
+};
+
+impl Read for v1::ListCutsRequest {
+    async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListCutsResponse, Status> {
+        let (size, after) = (fields::page_size(self.page_size)? as usize, fields::page_token::<u64>(&self.page_token)?);
+        let (who, now_us) = (cx.who.person, cx.node.member.seams.clock.now_us());
+        let scopes = move |rows: &ShardRows| keeping::scopes(rows, who, &self.case, now_us, Grant::Reading);
+        if replica(cx.node)?.read_applied(scopes).await.map_err(reply::reading)?.is_empty() {
+            audit::check_officer(cx.node, cx.who).await?;
+        }
+        let shard = cx.shard()?.id();
+        let shard_name = name_of(cx.view, shard);
+        cx.rows(move |rows| {
+            let (found, mut cuts) = (office::cuts(rows, after, size)?, Vec::new());
+            for cut in found.items {
+                let content = read::record(rows, shard, cut.index, 1, 1)?.pop().and_then(|entry| entry.content());
+                cuts.push(v1::Cut {
+                    shard: shard.to_string(),
+                    shard_name: shard_name.clone(),
+                    alone_index: cut.index.to_string(),
+                    back_index: cut.back.map(|back| back.index.to_string()).unwrap_or_default(),
+                    since: Some(timestamp(cut.since_us)),
+                    back: cut.back.map(|back| timestamp(back.time_us)),
+                    reason: content.and_then(|bytes| Content::decode(&bytes).ok()?.reason).unwrap_or_default(),
+                });
+            }
+            let next_page_token = next_token(&cuts, found.more, |cut| cut.alone_index.clone());
+            Ok(v1::ListCutsResponse { cuts, next_page_token })
+        })
+        .await
+    }
+}

@@ -1,0 +1,257 @@
+//! The leader of a shard with a home records when its office is alone and when it is back, and notes for later leaders
+//! when `meta` was last heard.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use hansard_domain::office::{OfficeState, silence};
+use hansard_domain::{Action, Content, RuleId};
+use hansard_proto::convert::timestamp_s;
+use hansard_runtime::{Clock, Moment};
+
+use super::handle::ShardHandle;
+use super::home_guard::{Outside, Terms};
+use super::host::ShardHost;
+use super::office_lease::{Standing, between, micros};
+
+/// How often a shard with a home looks how it stands.
+pub(crate) const PERIOD: Duration = Duration::from_millis(200);
+/// How often any other shard looks whether it has got one.
+const WITHOUT_HOME: Duration = Duration::from_secs(1);
+/// The shortest time between two `office_back`, so that a line that comes and goes does not fill the record.
+const FLAPPING: Duration = Duration::from_secs(60);
+/// The longest time between two notes of the lease while `meta` answers. If all nodes of an office restart as a cut
+/// begins, the lease ends this much too soon.
+const NOTE_EVERY: Duration = Duration::from_secs(60);
+
+/// Follows how far the members outside the home are behind, in time.
+struct CopyLag {
+    term: u64,
+    /// They are waited for to have what was applied here at this moment.
+    awaited: (u64, Moment),
+    /// The last moment of which they have everything; `None` before the first of this term.
+    complete: Option<Moment>,
+}
+
+impl CopyLag {
+    fn new(term: u64, applied: u64, now: Moment) -> Self {
+        Self { term, awaited: (applied, now), complete: None }
+    }
+
+    fn look(&mut self, outside: Outside, applied: u64, now: Moment) {
+        if outside.is_heard && outside.index >= self.awaited.0 {
+            (self.complete, self.awaited) = (Some(self.awaited.1), (applied, now));
+        }
+    }
+
+    /// Since how long ago they are waited for, and whether they have ever had what this leader waited for.
+    fn lag(&self, clock: &dyn Clock) -> (Duration, bool) {
+        (self.complete.unwrap_or(self.awaited.1).uptime_elapsed(clock), self.complete.is_some())
+    }
+}
+
+/// What the leader goes by.
+#[derive(Clone, Copy)]
+struct Signs {
+    now_us: i64,
+    /// How long ago this node has heard `meta`.
+    meta_age: Option<Duration>,
+    meta_is_silent: bool,
+    /// See [`CopyLag::lag`].
+    copy: (Duration, bool),
+}
+
+/// What is to be committed now, each with its reason if it takes one.
+fn due(terms: &Terms, signs: Signs) -> Vec<(Action, Option<String>)> {
+    let Terms { alone_s, beyond, revision, state, .. } = *terms;
+    let Signs { now_us, meta_age, meta_is_silent, copy: (copy_lag, has_caught_up) } = signs;
+    let (silence, mut due) = (silence(alone_s), Vec::new());
+    let heard_us = meta_age.map(|age| now_us.saturating_sub(micros(age)));
+    let is_news = |heard_us: &i64| match meta_is_silent {
+        true => between(state.heard_us, *heard_us) >= PERIOD,
+        false => apart(state.heard_us, *heard_us) >= NOTE_EVERY.min(Duration::from_secs(alone_s) / 4),
+    };
+    if let Some(heard_us) = heard_us.filter(|heard_us| state.alone_s != alone_s || is_news(heard_us)) {
+        due.push((Action::NoteLease { heard_us, alone_s, revision }, None));
+    }
+    let lacks_copy = beyond && copy_lag >= silence;
+    if state.is_alone() {
+        // Half of the silence, so that a line which is just too slow does not make it alone again at once.
+        let hears_meta = meta_age.is_some_and(|age| age < silence / 2);
+        let has_copy = !beyond || (has_caught_up && copy_lag < silence / 2);
+        if hears_meta && has_copy && apart(state.last_back_us, now_us) >= FLAPPING {
+            due.push((Action::OfficeBack { revision }, None));
+        }
+    } else if meta_is_silent || lacks_copy {
+        let meta_us = if meta_is_silent { heard_us.unwrap_or(state.heard_us) } else { now_us };
+        let since_us = if beyond { meta_us.min(now_us.saturating_sub(micros(copy_lag))) } else { meta_us };
+        let why = if meta_is_silent { "meta does not answer" } else { "no copy outside keeps up" };
+        let reason = format!("{} is alone since {}: {why}", terms.site, timestamp_s(since_us / 1_000_000));
+        due.push((Action::OfficeAlone { since_us, revision }, Some(reason)));
+    }
+    due
+}
+
+/// What is to be committed in a shard that has no home any more.
+fn due_without_home(state: OfficeState, revision: u64) -> Vec<(Action, Option<String>)> {
+    let back = state.is_alone().then_some(Action::OfficeBack { revision });
+    let note = (state.alone_s > 0).then_some(Action::NoteLease { heard_us: 0, alone_s: 0, revision });
+    back.into_iter().chain(note).map(|action| (action, None)).collect()
+}
+
+fn apart(one_us: i64, other_us: i64) -> Duration {
+    Duration::from_micros(one_us.abs_diff(other_us))
+}
+
+impl ShardHandle {
+    /// How the lease of this shard stands on this node, leader or not; `None` if the shard has no home.
+    pub fn standing(&self) -> Option<Standing> {
+        self.guard.standing()
+    }
+
+    /// How many answers wait for a copy outside the home.
+    pub(crate) fn waiting_answers(&self) -> usize {
+        self.guard.pending.count()
+    }
+
+    /// Keeps the record and the rows up with how the office stands, whenever this replica leads. Runs until the shard
+    /// stops.
+    pub(super) async fn record_cuts(self) {
+        let (mut leadership, mut copies) = (self.leadership(), None);
+        loop {
+            let leads = *leadership.borrow_and_update();
+            let terms = if leads.serving { self.guard.terms() } else { Ok(None) };
+            let pause = if matches!(terms, Ok(Some(_))) { PERIOD } else { WITHOUT_HOME };
+            copies.take_if(|copies: &mut CopyLag| copies.term != leads.term || pause != PERIOD);
+            let due = match terms {
+                Ok(Some(terms)) if self.guard.may_propose().is_ok() => {
+                    due(&terms, self.signs(&terms, leads.term, &mut copies))
+                }
+                Ok(None) if leads.serving && !self.guard.is_bare() => {
+                    due_without_home(self.guard.state().unwrap_or_default(), self.guard.lease.view().revision)
+                }
+                _ => Vec::new(),
+            };
+            // The rows say what has become of it. Its answer may wait for a copy that never comes.
+            let _ = tokio::time::timeout(WITHOUT_HOME.min(pause * 2), join_all(due.into_iter().map(|it| self.say(it))))
+                .await;
+            tokio::select! {
+                biased;
+                changed = leadership.changed() => if changed.is_err() { return },
+                () = tokio::time::sleep(pause) => {}
+            }
+        }
+    }
+
+    fn signs(&self, terms: &Terms, term: u64, copies: &mut Option<CopyLag>) -> Signs {
+        let (lease, applied) = (&self.guard.lease, self.progress().applied().borrow().1);
+        let now = Moment::now(lease.clock());
+        let copies = copies.get_or_insert_with(|| CopyLag::new(term, applied, now));
+        copies.look(self.guard.outside(&terms.site).unwrap_or_default(), applied, now);
+        Signs {
+            // Before the age, so that a pause between the two makes the confirmation older, never newer.
+            now_us: self.now_us(),
+            meta_age: lease.age(),
+            meta_is_silent: lease.is_silent_for(silence(terms.alone_s)),
+            copy: copies.lag(lease.clock()),
+        }
+    }
+
+    async fn say(&self, (action, reason): (Action, Option<String>)) {
+        match (&action, &reason) {
+            (_, Some(reason)) => tracing::warn!(shard = %self.id(), reason, "acks count the office's quorum"),
+            (Action::OfficeBack { .. }, _) => tracing::info!(shard = %self.id(), "the office is back"),
+            _ => {}
+        }
+        let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::ClusterKeepsItself);
+        // What fails is due again at the next look.
+        let _ = self.put_own(item).await;
+    }
+}
+
+impl ShardHost {
+    /// How this node's office stands, by the longest lease that the node or one of the office's shards here knows of.
+    /// `None` if its site is no office.
+    pub fn standing(&self) -> Option<Standing> {
+        let (lease, view) = (self.lease(), self.lease().view());
+        let own = lease.standing(view.offices.get(lease.site())?.alone_s, false, || None);
+        if own == Standing::Connected {
+            return Some(own);
+        }
+        let of_shards = view.shards_at(lease.site()).filter_map(|place| self.get(place.shard)?.standing());
+        of_shards.chain([own]).max_by_key(|standing| match *standing {
+            Standing::Over { since_us } => (0, since_us),
+            Standing::Starting => (1, 0),
+            Standing::Alone { left, .. } => (2, micros(left)),
+            Standing::Connected => (3, 0),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::office::Cut;
+    use hansard_runtime::clock::ManualClock;
+
+    use super::*;
+
+    const SECOND: i64 = 1_000_000;
+    const NOW: i64 = 1_700_000_000 * SECOND;
+    const WELL: Signs =
+        Signs { now_us: NOW, meta_age: Some(Duration::ZERO), meta_is_silent: false, copy: (Duration::ZERO, true) };
+    const NOTED: OfficeState =
+        OfficeState { heard_us: NOW - 20 * SECOND, alone_s: 3_600, revision: 7, last_back_us: 0, cut: None };
+
+    fn actions(beyond: bool, state: OfficeState, signs: Signs) -> Vec<Action> {
+        let terms = Terms { site: "bangalore".into(), alone_s: 3_600, beyond, revision: 7, state };
+        due(&terms, signs).into_iter().map(|(action, _)| action).collect()
+    }
+
+    fn note(heard_us: i64) -> Action {
+        Action::NoteLease { heard_us, alone_s: 3_600, revision: 7 }
+    }
+
+    #[test]
+    fn an_office_is_alone_when_meta_is_silent_or_the_copy_that_acks_wait_for() {
+        let (ten, since_us) = (Duration::from_secs(10), NOW - 10 * SECOND);
+        let alone = Action::OfficeAlone { since_us, revision: 7 };
+        assert_eq!(actions(true, NOTED, WELL), []);
+        assert_eq!(actions(true, OfficeState::default(), WELL), [note(NOW)]);
+        let no_copy = Signs { copy: (ten, true), ..WELL };
+        assert_eq!((actions(true, NOTED, no_copy), actions(false, NOTED, no_copy)), (vec![alone], vec![]));
+        let no_meta = Signs { meta_age: Some(ten), meta_is_silent: true, ..WELL };
+        assert_eq!(actions(true, NOTED, no_meta), [note(since_us), alone]);
+        let restarted = Signs { meta_age: None, ..no_meta };
+        let by_the_rows = Action::OfficeAlone { since_us: NOTED.heard_us, revision: 7 };
+        assert_eq!(actions(true, NOTED, restarted), [by_the_rows], "who has heard nothing notes nothing");
+    }
+
+    #[test]
+    fn it_is_back_when_both_answer_and_at_most_once_a_minute() {
+        let cut = Cut { index: 1, noted_us: NOW, since_us: NOW, revision: 7, back: None };
+        let alone = OfficeState { cut: Some(cut), ..NOTED };
+        assert_eq!(actions(true, alone, WELL), [Action::OfficeBack { revision: 7 }]);
+        assert_eq!(actions(true, alone, Signs { copy: (Duration::ZERO, false), ..WELL }), [], "a new leader");
+        assert_eq!(actions(true, alone, Signs { meta_age: None, ..WELL }), []);
+        assert_eq!(actions(true, OfficeState { last_back_us: NOW - 59 * SECOND, ..alone }, WELL), []);
+        let gone: Vec<Action> = due_without_home(alone, 9).into_iter().map(|(action, _)| action).collect();
+        assert_eq!(
+            gone,
+            [Action::OfficeBack { revision: 9 }, Action::NoteLease { heard_us: 0, alone_s: 0, revision: 9 }]
+        );
+    }
+
+    #[test]
+    fn a_copy_that_answers_and_falls_behind_lags_as_one_does_that_is_silent() {
+        let clock = ManualClock::new(NOW);
+        let mut copies = CopyLag::new(1, 10, Moment::now(&clock));
+        let mut second = |index, is_heard, applied| {
+            clock.advance(SECOND);
+            copies.look(Outside { index, is_heard }, applied, Moment::now(&clock));
+            copies.lag(&clock).0.as_secs()
+        };
+        assert_eq!([second(10, true, 20), second(20, true, 30)], [1, 1]);
+        assert_eq!([second(21, true, 40), second(22, true, 50), second(50, true, 50)], [2, 3, 3]);
+        assert_eq!([second(50, true, 50), second(50, false, 50), second(50, false, 50)], [1, 2, 3]);
+    }
+}

@@ -1,0 +1,163 @@
+//! What a home asks of a shard's leader: it proposes only while the lease runs, and answers only for what has a copy
+//! outside. A shard without a home passes both at once.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use hansard_domain::office::{self, OfficeState};
+use hansard_domain::read;
+use openraft::async_runtime::watch::WatchReceiver;
+
+use super::beyond::PendingAnswers;
+use super::error::ProposeError;
+use super::office_lease::{Inherited, OfficeLease, Standing};
+use super::replica::Replica;
+use crate::raft::Detector;
+use crate::sync::Mutex;
+
+/// After so long the copies that answers wait for have arrived, if the line is up.
+const BEHIND: ProposeError = ProposeError::Overloaded { retry_after: Duration::from_millis(250) };
+
+/// One for each replica of a shard of rooms.
+pub(super) struct HomeGuard {
+    pub(super) replica: Replica,
+    pub(super) lease: Arc<OfficeLease>,
+    pub(super) pending: PendingAnswers,
+    detector: Arc<Detector>,
+    /// The term in which this replica, as leader, has found nothing of a home in its rows; only a leader puts it there.
+    bare_in: AtomicU64,
+    /// The shard had a home when that was last looked at. Atomic because every send reads it.
+    has_home: AtomicBool,
+    inherited: Mutex<Option<Inherited>>,
+}
+
+/// What holds for a shard with a home, at a moment.
+pub(super) struct Terms {
+    pub(super) site: String,
+    pub(super) alone_s: u64,
+    pub(super) beyond: bool,
+    /// The revision of `meta` by which that is so.
+    pub(super) revision: u64,
+    pub(super) state: OfficeState,
+}
+
+/// What the leader knows of the members outside the home.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Outside {
+    /// Up to this index one of them has the log on its disk.
+    pub(super) index: u64,
+    /// The node of one of them gives signs of life.
+    pub(super) is_heard: bool,
+}
+
+impl HomeGuard {
+    pub(super) fn new(replica: Replica, lease: Arc<OfficeLease>, detector: Arc<Detector>) -> Arc<Self> {
+        let (pending, bare_in, has_home, inherited) = Default::default();
+        Arc::new(Self { replica, lease, pending, detector, bare_in, has_home, inherited })
+    }
+
+    /// The shard's terms; `None` if it has no home.
+    ///
+    /// # Errors
+    /// This node is fenced, or its rows cannot be read.
+    pub(super) fn terms(&self) -> Result<Option<Terms>, ProposeError> {
+        let (view, leads) = (self.lease.view(), self.replica.leads());
+        if self.lease.is_fenced(&view) {
+            return Err(ProposeError::LeaseOver);
+        }
+        let home = view.place(self.replica.id()).and_then(|place| place.home.as_ref());
+        let office = home.and_then(|home| view.offices.get(&home.site));
+        if office.is_none() && self.is_bare() {
+            return Ok(None);
+        }
+        let state = self.state()?;
+        let is_bare = leads.serving && office.is_none() && state.alone_s == 0 && !state.is_alone();
+        self.bare_in.store(if is_bare { leads.term } else { 0 }, Ordering::Relaxed);
+        // A node that was down before a cut knows less of meta than the leaders before it did, and can't learn more.
+        let rows_are_newer = state.alone_s > 0 && state.revision > view.revision;
+        if rows_are_newer {
+            self.lease.require(state.alone_s);
+        }
+        let (alone_s, revision) = match rows_are_newer && !self.lease.hears_meta() {
+            true => (state.alone_s, state.revision),
+            false => (office.map_or(0, |office| office.alone_s), view.revision),
+        };
+        self.has_home.store(alone_s > 0, Ordering::Relaxed);
+        Ok((alone_s > 0).then(|| Terms {
+            site: home.map_or(self.lease.site(), |home| home.site.as_str()).to_owned(),
+            alone_s,
+            beyond: office.is_none_or(|office| office.beyond),
+            revision,
+            state,
+        }))
+    }
+
+    /// Whether the rows are known to say nothing of a home, without reading them.
+    pub(super) fn is_bare(&self) -> bool {
+        let leads = self.replica.leads();
+        leads.serving && self.bare_in.load(Ordering::Relaxed) == leads.term
+    }
+
+    pub(super) fn state(&self) -> Result<OfficeState, ProposeError> {
+        office::state(&self.replica.rows()).map_err(|_| ProposeError::Unknown { reason: "rows cannot be read" })
+    }
+
+    /// How the shard's lease stands on this node; `None` if it has no home.
+    pub(super) fn standing(&self) -> Option<Standing> {
+        match self.terms() {
+            Ok(terms) => terms.map(|terms| self.standing_by(&terms)),
+            Err(_) => Some(Standing::Over { since_us: 0 }),
+        }
+    }
+
+    pub(super) fn standing_by(&self, terms: &Terms) -> Standing {
+        let Terms { alone_s, state, .. } = terms;
+        self.lease.standing(*alone_s, state.is_alone(), || {
+            let last_us = read::last_us(&self.replica.rows()).ok().filter(|_| state.alone_s > 0)?;
+            Inherited::age(&mut self.inherited.lock(), self.lease.clock(), (state.heard_us, last_us), *alone_s)
+        })
+    }
+
+    /// Whether an entry may be proposed now.
+    pub(super) fn may_propose(&self) -> Result<(), ProposeError> {
+        match self.standing() {
+            None | Some(Standing::Connected | Standing::Alone { .. }) => Ok(()),
+            Some(Standing::Starting) => Err(ProposeError::NotLeader { leader: None }),
+            Some(Standing::Over { .. }) => Err(ProposeError::LeaseOver),
+        }
+    }
+
+    /// Whether a person's request is taken. It is cheap while all is well, and the proposer looks again.
+    pub(super) fn admits(&self) -> Result<(), ProposeError> {
+        if !self.has_home.load(Ordering::Relaxed) {
+            return Ok(());
+        }
+        if self.pending.is_full() {
+            return Err(BEHIND);
+        }
+        if self.lease.hears_meta() { Ok(()) } else { self.may_propose() }
+    }
+
+    /// Up to which index of the log writers may be answered; `None` if this replica can't tell any more.
+    pub(super) fn copied_index(&self) -> Option<u64> {
+        match self.terms().ok()? {
+            Some(terms) if terms.beyond && !terms.state.is_alone() => Some(self.outside(&terms.site)?.index),
+            _ => Some(u64::MAX),
+        }
+    }
+
+    /// Looks at the members outside a site, voters or not, this one included. `None` if this replica does not lead.
+    pub(super) fn outside(&self, site: &str) -> Option<Outside> {
+        let group = &self.replica.inner.group;
+        let members = group.server_metrics().borrow_watched().membership_config.clone();
+        let data = group.data_metrics();
+        let data = data.borrow_watched();
+        let (matched, mut outside) = (data.replication.as_ref()?, Outside::default());
+        for (id, _) in members.nodes().filter(|(_, member)| member.site != site) {
+            outside.index = outside.index.max(matched.get(id).and_then(Option::as_ref).map_or(0, |at| at.index));
+            outside.is_heard |= id == group.node_id() || !self.detector.lost(*id);
+        }
+        Some(outside)
+    }
+}

@@ -1,0 +1,54 @@
+//! The periodic work of a shard of rooms.
+
+use hansard_domain::level::FIRST;
+use hansard_domain::{Action, PersonId, RuleId, read};
+
+use super::{
+    batch::Permitted,
+    erasure::Expiry,
+    handle::{SWEEP_PERIOD, ShardHandle},
+    request::ProposeRequest,
+};
+
+impl ShardHandle {
+    /// Runs periodic work until the shard stops: feature level barriers, refusal counts whose minute is over, expiry,
+    /// and the cleanup after old read marks.
+    pub(super) async fn sweep(self) {
+        let (mut leadership, mut brought, mut expiry) = (self.leadership(), FIRST, Expiry::default());
+        loop {
+            tokio::select! {
+                () = tokio::time::sleep(SWEEP_PERIOD) => {}
+                changed = leadership.changed() => if changed.is_err() { return } else { continue },
+            }
+            if self.level() > brought && self.leads().serving {
+                brought = self.bring_level().await.unwrap_or(brought);
+            }
+            let due = self.refusals.lock().expect("no holder panics").due(self.now_us());
+            for report in due {
+                // A leader that is lost loses its counts with it; those recorded one by one are kept.
+                self.record_or_lose(report).await;
+            }
+            self.expire(&mut expiry).await;
+            self.forget_marks().await;
+        }
+    }
+
+    /// Commits the barrier for the current feature level if the shard has had no write since the level rose. An empty
+    /// shard needs none, as it starts at that level. Returns the level reached, or `None` on failure.
+    async fn bring_level(&self) -> Option<u64> {
+        let level = self.level();
+        let there = read::level(&self.rows()).ok()?;
+        if there.is_some_and(|there| there < level) {
+            let barrier = ProposeRequest {
+                actor: PersonId::SYSTEM,
+                operator: false,
+                request: self.draw(),
+                action: Action::RaiseLevel { level },
+                content: bytes::Bytes::new(),
+            };
+            let barrier = Permitted::new(barrier, level, RuleId::ClusterKeepsItself.number());
+            self.put_own(barrier).await.ok()?;
+        }
+        Some(level)
+    }
+}
