@@ -42,6 +42,7 @@ LOWER_BOUNDS = {
     "DirectoryNotRead": ("> 5", "> 0"),
 }
 WRONG_KEYS = ("env", "AWS_ACCESS_KEY_ID=wrong", "AWS_SECRET_ACCESS_KEY=wrong")
+DENVER = {"site": "denver", "form": "HOME_FORM_NEAR", "alone": "12s", "noCopies": True}
 
 
 class Month(Watch):
@@ -249,6 +250,10 @@ class Month(Watch):
 
     def lose_processes(self) -> None:
         """One after the other, until nothing is left."""
+        # A lease without shards moves no replica, and is over soon after Denver's node is the last one.
+        asked = self.offices.call("ClusterService/SetOffice", requestId=os.urandom(16).hex(), office=DENVER)
+        self.offices.tokens["cid"] = self.offices.issue("cid", "--role", "operator")
+        self.offices.call("AccountService/ConfirmAct", "cid", requestId=os.urandom(16).hex(), id=asked["act"]["id"])
         self.passed_over.add("ShardLeaderChanges")
         self.process["bangalore"].kill()
         for room in self.rooms * 2:
@@ -275,7 +280,8 @@ class Month(Watch):
             self.process[name].kill()
         self.expect(
             "no quorum is left",
-            "NodeDown ShardWithoutLeader ShardsNotLed NotReady RoutersNotReady RouterDirectoryStale",
+            "NodeDown ShardWithoutLeader ShardsNotLed NotReady RoutersNotReady RouterDirectoryStale "
+            "OfficeAlone LeaseEnds",
             maybe="UpstreamFailures ReplicaBehind",
         )
         self.offices.stop()

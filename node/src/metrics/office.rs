@@ -1,10 +1,10 @@
-//! Metrics of this node's office and its lease. A cluster without offices has none of them.
+//! Metrics of this node's office and its lease. A node that is in no office has no samples of them.
 
 use std::fmt;
 
 use prometheus_client::{
     encoding::{DescriptorEncoder, EncodeMetric},
-    metrics::gauge::ConstGauge,
+    metrics::{MetricType, gauge::ConstGauge},
 };
 
 use crate::{member::ClusterMember, shard::Standing};
@@ -18,16 +18,15 @@ pub(super) fn encode(node: &ClusterMember, encoder: &mut DescriptorEncoder<'_>) 
     };
     let alone = standing.map(|_| f64::from(u8::from(left.is_some())));
     let lease = node.view().and_then(|view| view.offices.get(&node.local.site).map(|office| office.alone_s as f64));
-    let unheard = node.host.lease().age().map(|age| age.as_secs_f64());
     for (name, help, value) in [
         ("node_office_alone", "Whether this node's office gets no answer from meta", alone),
         ("node_office_lease_seconds", "For how long this node's office may go on alone", lease),
         ("node_office_lease_left_seconds", "How much of that is left, while it is alone", left),
-        ("node_meta_unheard_seconds", "How long ago this node's lease was renewed", unheard),
     ] {
-        let Some(value) = value else { continue };
-        let gauge = ConstGauge::new(value);
-        gauge.encode(encoder.encode_descriptor(name, help, None, gauge.metric_type())?)?;
+        let mut samples = encoder.encode_descriptor(name, help, None, MetricType::Gauge)?;
+        if let Some(value) = value {
+            ConstGauge::new(value).encode(samples.encode_family(&[("site", node.local.site.clone())])?)?;
+        }
     }
     Ok(())
 }

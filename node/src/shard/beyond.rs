@@ -12,6 +12,7 @@ use tokio::sync::{Notify, oneshot};
 use super::error::ProposeError;
 use super::handle::{ShardHandle, unreadable, unstamped};
 use super::home_guard::HomeGuard;
+use super::lag;
 use super::request::ProposeRequest;
 use crate::sync::Mutex;
 
@@ -122,7 +123,8 @@ impl ShardHandle {
     /// The outcome is unknown.
     pub(crate) async fn copied(&self) -> Result<(), ProposeError> {
         // Rows are committed before the progress is published, so the end of the log is the safe bound.
-        self.guard.copied(super::lag::last_index(&self.inner.group), 1).await
+        let applied = self.progress().applied().borrow().1;
+        self.guard.copied(lag::last_index(&self.inner.group).max(applied), 1).await
     }
 
     /// Answers a request that is not admitted: after the lease a repeated one still gets its first answer.

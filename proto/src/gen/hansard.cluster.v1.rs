@@ -5670,6 +5670,9 @@ pub struct Status {
     /// What most clocks say, if it is not believed.
     #[prost(message, optional, tag = "8")]
     pub doubted_time: ::core::option::Option<DoubtedTime>,
+    /// The offices that are cut off, as this node sees it.
+    #[prost(message, repeated, tag = "12")]
+    pub cut_off: ::prost::alloc::vec::Vec<CutOffice>,
     /// The cluster was founded for load tests.
     #[prost(bool, tag = "9")]
     pub for_load_tests: bool,
@@ -5685,6 +5688,32 @@ impl ::prost::Name for Status {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Status".into()
+    }
+}
+/// See hansard.v1.CutOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CutOffice {
+    /// Its site.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// This node is in it.
+    #[prost(bool, tag = "2")]
+    pub alone: bool,
+    /// Since when there is no answer, microseconds UTC; 0 if that is not known.
+    #[prost(int64, tag = "3")]
+    pub since_us: i64,
+    /// For how long its lease still runs, seconds, rounded up; absent if that is not known.
+    #[prost(uint64, optional, tag = "4")]
+    pub lease_left_s: ::core::option::Option<u64>,
+}
+impl ::prost::Name for CutOffice {
+    const NAME: &'static str = "CutOffice";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.CutOffice".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.CutOffice".into()
     }
 }
 /// See hansard.v1.DoubtedTime.

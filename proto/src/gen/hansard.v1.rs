@@ -11986,6 +11986,84 @@ impl ::prost::Name for DecideReviewResponse {
         "/hansard.v1.DecideReviewResponse".into()
     }
 }
+/// See ListCuts.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ListCutsRequest {
+    /// At most 1,000; 100 if not said.
+    #[prost(int32, tag = "1")]
+    pub page_size: i32,
+    /// From the page before; empty for the first.
+    #[prost(string, tag = "2")]
+    pub page_token: ::prost::alloc::string::String,
+    /// For auditors: the number of a case in which they have a scope. Records officers need none.
+    #[prost(string, tag = "3")]
+    pub case: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListCutsRequest {
+    const NAME: &'static str = "ListCutsRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListCutsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListCutsRequest".into()
+    }
+}
+/// The part of a shard's record from an `office_alone` to its `office_back`.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Cut {
+    /// The shard's id.
+    #[prost(string, tag = "1")]
+    pub shard: ::prost::alloc::string::String,
+    /// Its short name.
+    #[prost(string, tag = "2")]
+    pub shard_name: ::prost::alloc::string::String,
+    /// The index of `office_alone` in the shard's record, decimal.
+    #[prost(string, tag = "3")]
+    pub alone_index: ::prost::alloc::string::String,
+    /// That of `office_back`; empty while the cut lasts.
+    #[prost(string, tag = "4")]
+    pub back_index: ::prost::alloc::string::String,
+    /// Since when there was no answer from outside.
+    #[prost(message, optional, tag = "5")]
+    pub since: ::core::option::Option<::prost_types::Timestamp>,
+    /// The time of `office_back`; absent while the cut lasts.
+    #[prost(message, optional, tag = "6")]
+    pub back: ::core::option::Option<::prost_types::Timestamp>,
+    /// What `office_alone` says: which office it was, and who did not answer.
+    #[prost(string, tag = "7")]
+    pub reason: ::prost::alloc::string::String,
+}
+impl ::prost::Name for Cut {
+    const NAME: &'static str = "Cut";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Cut".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Cut".into()
+    }
+}
+/// See ListCuts.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ListCutsResponse {
+    /// A page of cuts, shard by shard, oldest first.
+    #[prost(message, repeated, tag = "1")]
+    pub cuts: ::prost::alloc::vec::Vec<Cut>,
+    /// For the next page; empty on the last.
+    #[prost(string, tag = "2")]
+    pub next_page_token: ::prost::alloc::string::String,
+}
+impl ::prost::Name for ListCutsResponse {
+    const NAME: &'static str = "ListCutsResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ListCutsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ListCutsResponse".into()
+    }
+}
 /// See ListQuarantine.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ListQuarantineRequest {
@@ -12903,6 +12981,31 @@ pub mod audit_service_client {
                 .insert(GrpcMethod::new("hansard.v1.AuditService", "ListQuarantine"));
             self.inner.unary(req, path, codec).await
         }
+        /// For records officers and auditors: when shards went on alone in their offices, as ranges of their records.
+        pub async fn list_cuts(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ListCutsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCutsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.AuditService/ListCuts",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.AuditService", "ListCuts"));
+            self.inner.unary(req, path, codec).await
+        }
         /// For records officers: releases a file that no scanner can look into, to those who see its message. One in which something was found stays closed.
         pub async fn release_file(
             &mut self,
@@ -13463,6 +13566,14 @@ pub mod audit_service_server {
             request: tonic::Request<super::ListQuarantineRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListQuarantineResponse>,
+            tonic::Status,
+        >;
+        /// For records officers and auditors: when shards went on alone in their offices, as ranges of their records.
+        async fn list_cuts(
+            &self,
+            request: tonic::Request<super::ListCutsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ListCutsResponse>,
             tonic::Status,
         >;
         /// For records officers: releases a file that no scanner can look into, to those who see its message. One in which something was found stays closed.
@@ -14469,6 +14580,51 @@ pub mod audit_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListQuarantineSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.AuditService/ListCuts" => {
+                    #[allow(non_camel_case_types)]
+                    struct ListCutsSvc<T: AuditService>(pub Arc<T>);
+                    impl<
+                        T: AuditService,
+                    > tonic::server::UnaryService<super::ListCutsRequest>
+                    for ListCutsSvc<T> {
+                        type Response = super::ListCutsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ListCutsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as AuditService>::list_cuts(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ListCutsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -17107,6 +17263,9 @@ pub struct GetClusterStatusResponse {
     /// What the clocks say, if it is not believed.
     #[prost(message, optional, tag = "8")]
     pub doubted_time: ::core::option::Option<DoubtedTime>,
+    /// The offices that are cut off, as the answering node sees it.
+    #[prost(message, repeated, tag = "12")]
+    pub cut_off: ::prost::alloc::vec::Vec<CutOffice>,
     /// The cluster was founded for load tests. That never changes.
     #[prost(bool, tag = "9")]
     pub for_load_tests: bool,
@@ -17146,6 +17305,32 @@ impl ::prost::Name for DoubtedTime {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.DoubtedTime".into()
+    }
+}
+/// An office that is cut off.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct CutOffice {
+    /// Its site.
+    #[prost(string, tag = "1")]
+    pub site: ::prost::alloc::string::String,
+    /// The answering node is in it, so that it is known to be alone. From outside nobody can tell that from an office that is down.
+    #[prost(bool, tag = "2")]
+    pub alone: bool,
+    /// Since when there is no answer; absent if that is not known.
+    #[prost(message, optional, tag = "3")]
+    pub since: ::core::option::Option<::prost_types::Timestamp>,
+    /// For how long its lease still runs, zero if it is over; absent if that is not known. From outside it is an estimate.
+    #[prost(message, optional, tag = "4")]
+    pub lease_left: ::core::option::Option<::prost_types::Duration>,
+}
+impl ::prost::Name for CutOffice {
+    const NAME: &'static str = "CutOffice";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.CutOffice".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.CutOffice".into()
     }
 }
 /// See JoinNode.

@@ -275,6 +275,10 @@ impl Unary for v1::ListQuarantineRequest {
     type Response = v1::ListQuarantineResponse;
     const PATH: &'static str = "hansard.v1.AuditService/ListQuarantine";
 }
+impl Unary for v1::ListCutsRequest {
+    type Response = v1::ListCutsResponse;
+    const PATH: &'static str = "hansard.v1.AuditService/ListCuts";
+}
 impl Unary for v1::ReleaseFileRequest {
     type Response = v1::ReleaseFileResponse;
     const PATH: &'static str = "hansard.v1.AuditService/ReleaseFile";

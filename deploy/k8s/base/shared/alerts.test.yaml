@@ -553,3 +553,23 @@ tests:
       - expr: ALERTS{alertstate="firing",alertname!~"HansardNo.*"}
         eval_time: 45m
         exp_samples: [{labels: 'ALERTS{alertname="HansardFileStoreAway",alertstate="firing",severity="page"}', value: 1}]
+  # Bangalore is cut off with a lease of 20 minutes. Denver hears meta, and has lost the copy of a shard. Boston is well.
+  - interval: 1m
+    input_series:
+      - {series: 'hansard_build_info{instance="n1",process="node",name="n1",site="denver"}', values: '1x30'}
+      - {series: 'hansard_node_office_alone{instance="n0",site="bangalore"}', values: '0x4 1x25'}
+      - {series: 'hansard_node_office_alone{instance="n1",site="denver"}', values: '0x30'}
+      - {series: 'hansard_node_office_alone{instance="n2",site="boston"}', values: '0x30'}
+      - {series: 'hansard_node_office_lease_seconds{instance="n0",site="bangalore"}', values: '1200x30'}
+      - {series: 'hansard_node_office_lease_left_seconds{instance="n0",site="bangalore"}', values: '_x5 1200-60x20 0x4'}
+      - {series: 'hansard_node_shard_alone{instance="n1",shard="aa"}', values: '0x4 1x25'}
+    promql_expr_test:
+      - expr: count by (alertname, site) (ALERTS{alertname=~"HansardOfficeAlone|HansardLeaseEnds",alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{alertname="HansardOfficeAlone",site="bangalore"}', value: 1}
+          - {labels: '{alertname="HansardOfficeAlone",site="denver"}', value: 1}
+      - expr: count by (site) (ALERTS{alertname="HansardLeaseEnds",alertstate="firing"})
+        eval_time: 28m
+        exp_samples:
+          - {labels: '{site="bangalore"}', value: 1}
