@@ -4,6 +4,8 @@
 
 #[path = "cluster/harness.rs"]
 mod harness;
+#[path = "cluster/line.rs"]
+mod line;
 #[path = "cluster/link.rs"]
 mod link;
 #[path = "cluster/router.rs"]
@@ -15,6 +17,8 @@ mod accounts;
 mod addresses;
 #[path = "cluster/clocks.rs"]
 mod clocks;
+#[path = "cluster/cut_off.rs"]
+mod cut_off;
 #[path = "cluster/drain_turns.rs"]
 mod drain_turns;
 #[path = "cluster/feeds.rs"]

@@ -4,17 +4,15 @@ use std::time::Duration;
 
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::lookup::listing::Listing;
+use crate::meta::Office;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
 
-/// The longest time without an answer after which an office counts as alone. Elections and restarts take less.
-const LONGEST_SILENCE: Duration = Duration::from_secs(10);
-
 /// For how long an office with a lease of so many seconds may get no answer before it counts as alone.
 pub fn silence(alone_s: u64) -> Duration {
-    LONGEST_SILENCE.min(Duration::from_secs(alone_s) / 4)
+    Office::new(alone_s).alone_after()
 }
 
 /// What the next leader must know, though it may have just started and hear nobody outside.

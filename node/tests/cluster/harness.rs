@@ -67,6 +67,16 @@ impl Cluster {
 
     /// The same, with a change of each node's configuration.
     pub(crate) async fn start_with(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
+        let mut cluster = Self::planned(count, change);
+        for at in 0..count {
+            cluster.restart(at).await;
+        }
+        cluster.ready().await;
+        cluster
+    }
+
+    /// Such nodes, of which none runs yet.
+    pub(crate) fn planned(count: usize, change: impl Fn(&mut NodeConfig)) -> Self {
         let addresses: Vec<String> = (0..count).map(|_| free_address()).collect();
         let mut cluster = Self { configs: Vec::new(), nodes: Vec::new(), dirs: Vec::new() };
         for (at, address) in addresses.iter().enumerate() {
@@ -76,10 +86,6 @@ impl Cluster {
             cluster.nodes.push(None);
         }
         cluster.configs.iter_mut().for_each(change);
-        for at in 0..count {
-            cluster.restart(at).await;
-        }
-        cluster.ready().await;
         cluster
     }
 

@@ -1,0 +1,220 @@
+//! An office is cut off: its acks, its lease, and what its record says.
+
+use std::{sync::Arc, time::Duration};
+
+use hansard_domain::{
+    Action, Content, HoldId, PersonId, RequestId, RoomId, ShardId, Visibility,
+    meta::{
+        Form, OfficePlan, SiteName,
+        accounts::{
+            AccountAction, Attribute, Attributes, Deed,
+            audit::{AuditAction, Extent},
+        },
+    },
+};
+use hansard_node::{Seams, run};
+use hansard_proto::{
+    cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
+    convert::bytes,
+    methods::Unary,
+    reason,
+    rpc::Status,
+    status, v1,
+};
+use hansard_runtime::Clock;
+use prost::Message;
+use tokio::{sync::watch, time::Instant};
+
+use crate::{
+    accounts::change,
+    harness::{Cluster, eventually, seams},
+    line::{Line, Sleeper},
+    people::resolve,
+    router::{PATIENCE, Router, draw, operator, principal, text},
+};
+
+const ALICE: PersonId = PersonId::from_bytes([1; 16]);
+/// Boston's nodes.
+const HOME: [usize; 2] = [0, 3];
+const LEASE_S: i64 = 3_600;
+
+/// Four nodes, of which Boston's two are the home of a room.
+struct Company {
+    cluster: Cluster,
+    router: Arc<Router>,
+    is_cut: watch::Sender<bool>,
+    clock: Arc<Sleeper>,
+    officer: PersonId,
+    shard: ShardId,
+    room: RoomId,
+}
+
+impl Company {
+    async fn start() -> Self {
+        let cluster = Cluster::planned(4, |_| {});
+        let (router, is_cut) = (Arc::new(Router::new(&cluster)), watch::Sender::new(false));
+        let (officer, shard, room) = (ALICE, ShardId::META, RoomId::default());
+        let mut it = Self { cluster, router, is_cut, clock: Arc::default(), officer, shard, room };
+        for at in 0..4 {
+            it.run(at).await;
+        }
+        it.cluster.ready().await;
+        let second = it.enroll_operator("ben").await;
+        it.officer = it.enroll_operator("ann").await;
+        let (site, alone_s) = (SiteName::new("boston").unwrap(), LEASE_S as u64);
+        let plan = OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond: true, copies: false };
+        let asked = it.change(AccountAction::AskAct(Deed::SetOffice(plan))).await;
+        change(&it.router, operator(second), &AccountAction::ConfirmAct(asked.act)).await.unwrap();
+        let home = HOME.map(|at| it.cluster.id(at));
+        let is_home = |shard: &wire::ShardStatus| {
+            let has_come = home.iter().all(|id| shard.voters.contains(id)) && home.contains(&shard.leader);
+            shard.home == "boston" && has_come && shard.learners.is_empty()
+        };
+        let at_home = |at| it.status(at).shards.into_iter().find(is_home);
+        eventually("a shard is at home", || HOME.into_iter().all(|at| at_home(at).is_some())).await;
+        let place = it.status(0).shards.into_iter().find(|shard| shard.home == "boston").unwrap();
+        it.shard = ShardId::from_slice(&place.shard).unwrap();
+        while it.room == RoomId::default() || it.router.shard_of(it.room).await != it.shard {
+            it.room = RoomId::from_bytes(draw());
+        }
+        let create = Action::CreateRoom { room: it.room, visibility: Visibility::Public, peer: None };
+        let name = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
+        it.router.propose(ALICE, RequestId::from_bytes(draw()), create, name).await.unwrap();
+        it
+    }
+
+    async fn run(&mut self, at: usize) {
+        let far = (0..4).filter(|other| HOME.contains(other) != HOME.contains(&at));
+        let line = Line { across: far.map(|far| self.cluster.address(far)).collect(), is_cut: self.is_cut.subscribe() };
+        let seams = Seams { transport: Arc::new(line), clock: self.clock.clone(), ..seams() };
+        self.cluster.nodes[at] = Some(run(self.cluster.configs[at].clone(), seams).await.unwrap());
+    }
+
+    async fn enroll_operator(&self, subject: &str) -> PersonId {
+        let person = PersonId::from_slice(&resolve(&self.router, subject).await.person).unwrap();
+        let mut changes = Attributes::default();
+        changes.set_number(Attribute::Claimed, Some(self.clock.now_us() / 1_000_000));
+        let note = AccountAction::ChangeAccount { person, revision: 0, changes };
+        change(&self.router, operator(person), &note).await.unwrap();
+        person
+    }
+
+    async fn change(&self, action: AccountAction) -> wire::MetaChanged {
+        change(&self.router, operator(self.officer), &action).await.unwrap()
+    }
+
+    fn status(&self, at: usize) -> wire::Status {
+        self.cluster.nodes[at].as_ref().unwrap().inspector().report().unwrap().cluster.unwrap()
+    }
+
+    /// Sends the message with this number until its outcome is known, and returns its seq.
+    fn say(&self, number: u8) -> impl Future<Output = Result<u64, Status>> + use<> {
+        let (router, send) = (self.router.clone(), Action::SendMessage { room: self.room });
+        async move { Ok(router.propose(ALICE, RequestId::from_bytes([number; 16]), send, text("hello")).await?.seq) }
+    }
+
+    async fn cuts(&self, who: Option<wire::Principal>) -> Result<Vec<v1::Cut>, Status> {
+        let (method, request_id) = (v1::ListCutsRequest::PATH.to_owned(), draw().to_vec().into());
+        let read = wire::Read { method, request_id, ..wire::Read::default() };
+        match self.router.call(self.shard, who, Call::Read(read)).await? {
+            Outcome::Response(page) => Ok(v1::ListCutsResponse::decode(page).unwrap().cuts),
+            other => panic!("no cuts: {other:?}"),
+        }
+    }
+
+    async fn is_alone(&self) -> bool {
+        self.cuts(operator(self.officer)).await.unwrap().last().is_some_and(|cut| cut.back.is_none())
+    }
+
+    async fn erase(&self, seq: u64) -> Result<wire::ErasedContents, Status> {
+        let (room, request_id, ground) = (bytes(self.room), draw().to_vec().into(), "GDPR 17".into());
+        let erase = wire::EraseContents { room, seqs: vec![seq], ground, request_id, ..Default::default() };
+        match self.router.call(self.shard, operator(self.officer), Call::EraseContents(erase)).await? {
+            Outcome::Erased(erased) => Ok(erased),
+            other => panic!("no erasure: {other:?}"),
+        }
+    }
+
+    /// The newest seq that a colleague reads.
+    async fn head(&self) -> u64 {
+        let read = wire::ReadHistory { room: bytes(self.room), ..Default::default() };
+        match self.router.call(self.shard, principal(ALICE), Call::ReadHistory(read)).await.unwrap() {
+            Outcome::History(page) => page.head_seq,
+            other => panic!("no page: {other:?}"),
+        }
+    }
+}
+
+async fn until<T>(what: &str, mut there: impl AsyncFnMut() -> Option<T>) -> T {
+    let late = Instant::now() + 2 * PATIENCE;
+    loop {
+        if let Some(found) = there().await {
+            return found;
+        }
+        assert!(Instant::now() < late, "it has not come to pass that {what}");
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
+}
+
+fn assert_not_for_good(refused: &Status, why: &str) {
+    assert!(status::has_reason(refused, why) && status::retry_after(refused).is_some(), "{refused:?}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back() {
+    let mut it = Company::start().await;
+    until("the office is in touch", async || (!it.is_alone().await).then_some(())).await;
+    assert_eq!(it.say(2).await.unwrap(), 2);
+
+    // More entries than the proposer has slots are committed and read, and none is acked, be it repeated.
+    it.is_cut.send_replace(true);
+    let mut sends = Vec::new();
+    for seq in 3..=7 {
+        sends.push((seq, tokio::spawn(it.say(seq))));
+        until("a colleague reads it", async || (it.head().await == u64::from(seq)).then_some(())).await;
+    }
+    sends.push((3, tokio::spawn(it.say(3))));
+    it.head().await;
+    let is_acked = sends.iter().any(|(_, send)| send.is_finished());
+    assert!(!is_acked || it.is_alone().await, "an ack without a copy, and the record does not say so");
+    it.clock.sleep(10);
+    for (seq, send) in sends {
+        assert_eq!(send.await.unwrap().unwrap(), u64::from(seq));
+        assert!(it.is_alone().await);
+    }
+    let alone = async || it.cluster.probe(0, "/readyz").await.starts_with("ok: its office is alone").then_some(());
+    until("the node says that it is alone", alone).await;
+    assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
+
+    // The others place a hold, of which the office can't know.
+    let case = || "2026-14".to_owned();
+    it.change(AccountAction::Audit(AuditAction::SaveCase { number: case(), title: case(), closed: false })).await;
+    let (hold, extent) = (HoldId::from_bytes(draw()), Extent { rooms: vec![it.room], ..Extent::default() });
+    it.change(AccountAction::Audit(AuditAction::PlaceHold { hold, case: case(), reason: case(), extent })).await;
+    assert_not_for_good(&it.erase(2).await.unwrap_err(), reason::META_UNHEARD);
+
+    // All of the office is down for half of the lease, and goes on for the other half.
+    for at in HOME {
+        it.cluster.kill(at).await;
+    }
+    it.clock.sleep(LEASE_S / 2);
+    for at in HOME {
+        it.run(at).await;
+    }
+    assert_eq!(it.say(8).await.unwrap(), 8);
+    it.clock.sleep(LEASE_S / 2);
+    assert_not_for_good(&it.say(9).await.unwrap_err(), reason::LEASE_OVER);
+    assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "what was committed keeps its answer");
+    let over = async || it.cluster.probe(0, "/readyz").await.contains("lease is over").then_some(());
+    until("the node says that the lease is over", over).await;
+
+    it.is_cut.send_replace(false);
+    assert_eq!(until("the request is taken", async || it.say(9).await.ok()).await, 9);
+    let erased = until("erasures go on", async || it.erase(2).await.ok()).await;
+    assert_eq!((erased.erased, erased.held_seqs), (0, vec![2]));
+    until("the record says that it is back", async || (!it.is_alone().await).then_some(())).await;
+    let cut = it.cuts(operator(it.officer)).await.unwrap().pop().unwrap();
+    assert!(cut.reason.starts_with("boston is alone since 20"), "{cut:?}");
+    assert!(status::has_reason(&it.cuts(principal(ALICE)).await.unwrap_err(), "NOT_RECORDS_OFFICER"));
+    it.cluster.shutdown().await;
+}

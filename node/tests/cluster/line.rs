@@ -1,0 +1,66 @@
+//! A line between one site and the others that a test cuts, and a clock of all nodes that it puts forward.
+
+use std::{
+    io,
+    sync::atomic::{AtomicI64, Ordering},
+};
+
+use hansard_runtime::{
+    Clock, SystemClock,
+    net::{BoxFuture, BoxIo, Listener, TcpTransport, Transport},
+};
+use tokio::sync::watch;
+
+/// One node's network. Its connections to `across` break when the line is cut, and none is made until it is up.
+pub(crate) struct Line {
+    pub(crate) across: Vec<String>,
+    pub(crate) is_cut: watch::Receiver<bool>,
+}
+
+impl Transport for Line {
+    fn connect(&self, address: &str) -> BoxFuture<'static, io::Result<BoxIo>> {
+        let connecting = TcpTransport.connect(address);
+        if !self.across.iter().any(|far| far == address) {
+            return connecting;
+        }
+        let mut is_cut = self.is_cut.clone();
+        Box::pin(async move {
+            if *is_cut.borrow() {
+                return Err(io::ErrorKind::HostUnreachable.into());
+            }
+            let (mut far, (mut line, near)) = (connecting.await?, tokio::io::duplex(64 << 10));
+            tokio::spawn(async move {
+                tokio::select! {
+                    biased;
+                    _ = is_cut.wait_for(|is_cut| *is_cut) => {}
+                    _ = tokio::io::copy_bidirectional(&mut line, &mut far) => {}
+                }
+            });
+            Ok(Box::new(near) as BoxIo)
+        })
+    }
+
+    fn listen(&self, address: &str) -> BoxFuture<'static, io::Result<Box<dyn Listener>>> {
+        TcpTransport.listen(address)
+    }
+}
+
+/// The system's clocks, on a machine that has slept for a while.
+#[derive(Default)]
+pub(crate) struct Sleeper(AtomicI64);
+
+impl Sleeper {
+    pub(crate) fn sleep(&self, seconds: i64) {
+        self.0.fetch_add(seconds * 1_000_000, Ordering::SeqCst);
+    }
+}
+
+impl Clock for Sleeper {
+    fn now_us(&self) -> i64 {
+        SystemClock.now_us() + self.0.load(Ordering::SeqCst)
+    }
+
+    fn uptime_us(&self) -> i64 {
+        SystemClock.uptime_us() + self.0.load(Ordering::SeqCst)
+    }
+}
