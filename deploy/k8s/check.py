@@ -272,7 +272,8 @@ def check_certificates(documents):
         spec = certificate["spec"]
         if spec.get("isCA") and spec["privateKey"].get("rotationPolicy") != "Never":
             yield f"Certificate {name}: an authority needs rotationPolicy Never, else its renewal parts nodes and routers"
-        if not spec.get("isCA") and spec["dnsNames"] != [f"{name.split('-')[1]}.hansard.internal"]:
+        roles = [dns for dns in spec.get("dnsNames", []) if not dns.endswith(".office.hansard.internal")]
+        if not spec.get("isCA") and roles != [f"{name.split('-')[1]}.hansard.internal"]:
             yield f"Certificate {name}: has the names {spec['dnsNames']}"
 
 
