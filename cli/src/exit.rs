@@ -53,7 +53,9 @@ impl Exit {
             return failure.exit;
         }
         match error.downcast_ref::<RecordError>() {
-            Some(RecordError::Refused { .. } | RecordError::Restored { .. }) => return Self::Refused,
+            Some(RecordError::Refused { .. } | RecordError::Restored { .. } | RecordError::Rescued { .. }) => {
+                return Self::Refused;
+            }
             Some(RecordError::Unreachable { .. }) => return Self::Unreachable,
             _ => {}
         }

@@ -1,14 +1,15 @@
 //! Calls about the cluster. All but the status ask for the role "operator".
 
 use hansard_proto::v1::{
-    DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
+    Act, DecommissionNodeRequest, DecommissionNodeResponse, GetClusterStatusRequest, GetClusterStatusResponse,
     JoinNodeRequest, JoinNodeResponse, MeasureClusterRequest, MeasureClusterResponse, MoveReplicaRequest,
-    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, RevokeTokenRequest,
-    RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse, TransferLeaderRequest, TransferLeaderResponse,
-    UpgradeClusterRequest, UpgradeClusterResponse, revoke_token_request::Target,
+    MoveReplicaResponse, Office, RebalanceShardRequest, RebalanceShardResponse, Rescue, RescueOfficeRequest,
+    RescueOfficeResponse, RevokeTokenRequest, RevokeTokenResponse, SetOfficeRequest, SetOfficeResponse,
+    TransferLeaderRequest, TransferLeaderResponse, UpgradeClusterRequest, UpgradeClusterResponse,
+    revoke_token_request::Target,
 };
 
-use crate::{Client, ClientError};
+use crate::{Client, ClientError, rooms::required};
 
 impl Client {
     /// Nodes, shards, and who leads what.
@@ -66,6 +67,16 @@ impl Client {
     pub async fn set_office(&self, office: Office) -> Result<SetOfficeResponse, ClientError> {
         let request = SetOfficeRequest { request_id: self.request_id().to_string(), office: Some(office) };
         self.call("hansard.v1.ClusterService/SetOffice", &request, Some(&request.request_id)).await
+    }
+
+    /// For operators: asks that the shards of an office that is lost go on from their copies outside; with `gone`,
+    /// without waiting for its lease. It waits for a second operator.
+    pub async fn ask_to_rescue(&self, office: &str, gone: bool) -> Result<Act, ClientError> {
+        let rescue = Some(Rescue { office: office.to_owned(), gone });
+        let request = RescueOfficeRequest { request_id: self.request_id().to_string(), rescue };
+        let response: RescueOfficeResponse =
+            self.call("hansard.v1.ClusterService/RescueOffice", &request, Some(&request.request_id)).await?;
+        required(response.act, "act")
     }
 
     /// Raises the cluster's feature level to the newest that all nodes can serve: earlier releases cannot serve its

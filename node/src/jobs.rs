@@ -17,7 +17,7 @@ use crate::{
     incarnations::exchange,
     links::directory,
     meta::{expiry, lease, levels, time},
-    placement::{balance, controller, hosting, replica_reports},
+    placement::{balance, controller, hosting, replica_reports, rescue},
     raft::{Tuning, abandoned_snapshots, detector},
     shard::{SWEEP_PERIOD, cuts, disk_scrub, log_bound},
     state::Node,
@@ -99,6 +99,12 @@ const TABLE: &[Row] = &[
                 async move { controller::run(&node.member, &node.routers.directory, &node.placement.move_lock).await },
             )
         }),
+    },
+    Row {
+        name: "rescue",
+        purpose: "counts the wait of an office's rescue, and chooses its shards' heirs while this node leads meta",
+        period: |_| Some(rescue::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { rescue::run(&node.member, &node.placement.rescues).await })),
     },
     Row {
         name: "leader-balance",

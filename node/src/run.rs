@@ -352,7 +352,11 @@ fn assemble(
     let binding = Binding::new(store.clone(), handshake);
     let registry = NodeRegistry::new(config.election + OUT_OF_REACH);
     let checkpoints = Checkpoints::new(Keys::new(store.clone(), &*seams.entropy)?);
-    let placement = Placement { hosting: Hosting::new(config.keep_moved), move_lock: tokio::sync::Mutex::default() };
+    let placement = Placement {
+        hosting: Hosting::new(config.keep_moved),
+        rescues: Default::default(),
+        move_lock: tokio::sync::Mutex::default(),
+    };
     let counters = metrics::register_counters(metrics);
     let throttles = Throttles::default();
     let lifecycle = Lifecycle {

@@ -35,6 +35,8 @@ mod looks;
 mod people;
 #[path = "cluster/placement.rs"]
 mod placement;
+#[path = "cluster/rescue.rs"]
+mod rescue;
 #[path = "cluster/roles.rs"]
 mod roles;
 #[path = "cluster/status.rs"]

@@ -93,6 +93,7 @@ macro_rules! with_methods {
             TransferLeaderRequest: Any, Small, Router;
             MoveReplicaRequest: Any, Small, Router;
             RebalanceShardRequest: Any, Small, Router;
+            RescueOfficeRequest: Any, Small, Router;
             SetOfficeRequest: Any, Small, Router;
             UpgradeClusterRequest: Any, Small, Router;
             RevokeTokenRequest: Any, Small, Router;

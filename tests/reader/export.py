@@ -169,6 +169,10 @@ class Ledger:
             case "placement_set" | "replicas_set":
                 shard = take(16).hex()
                 self.voters[shard] = nodes()
+            case "shard_rescued":
+                take(count())
+                shard = take(16).hex()
+                self.voters[shard] = [int.from_bytes(take(8), "big")]
             case "node_key_set":
                 node, key = int.from_bytes(take(8), "big"), take(32)
                 if node in self.keys:

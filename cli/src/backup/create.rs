@@ -91,6 +91,11 @@ impl BackupJob<'_> {
             let advice = "give each cluster a place of its own; one that was restored is another cluster";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
+        // A backup of before a rescue may have entries that were given up, and no log goes on from those.
+        let is_before = |(shard, term): (&ShardId, &u64)| newest.shard(*shard).is_ok_and(|copy| copy.term < *term);
+        if self.record.rescued().await?.iter().any(is_before) {
+            return self.full(cluster, &ErasureBaseline::Unknown, None).await;
+        }
         let baseline = ErasureBaseline::Until(&newest);
         if full {
             return self.full(cluster, &baseline, Some(&newest)).await;

@@ -399,6 +399,9 @@ pub(crate) enum ClusterCommand {
     /// Set an office.
     #[command(subcommand)]
     Office(OfficeCommand),
+    /// Ask for the shards of an office that is lost to go on from their copies outside; another operator says yes. Its
+    /// nodes never come back, and what only they had is given up.
+    Rescue(super::rescue::RescueArgs),
     /// Raise the feature level to the newest that all nodes can serve: earlier releases cannot be started on this data
     /// again.
     Upgrade,

@@ -73,6 +73,7 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Clu
             };
             (text, [("shards".to_owned(), shards.into())].into_iter().collect())
         }
+        ClusterCommand::Rescue(args) => return super::rescue::run(&client, options, args).await,
         ClusterCommand::Upgrade => {
             let response = client.upgrade_cluster().await?;
             let level = client.cluster_status().await?.level;
@@ -149,6 +150,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     if !status.upgrade_waits_for.is_empty() {
         print::line(&format!("the next level waits: {}", render::printable(&status.upgrade_waits_for)))?;
     }
+    status.rescues.iter().try_for_each(|rescue| print::line(&super::rescue::line(rescue)))?;
     if let Some(doubted) = &status.doubted_time {
         let time = |at: Option<&Timestamp>| at.map_or_else(String::new, ToString::to_string);
         let hours = doubted.left.as_ref().map_or(0, |left| left.seconds / 3_600);

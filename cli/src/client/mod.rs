@@ -16,6 +16,7 @@ mod operator;
 mod people;
 mod policy;
 mod rehearse;
+mod rescue;
 mod room_args;
 mod rooms;
 mod saved;

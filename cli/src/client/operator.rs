@@ -201,7 +201,10 @@ pub(super) async fn show(client: &hansard_client::Client, options: &ConnectArgs,
             Some(Deed::BelieveTime(clocks)) => {
                 format!("believe the clocks, which said {}", time(clocks.time.as_ref().map(|at| at.seconds)))
             }
-            None => act.set_office.as_ref().map(super::offices::words).unwrap_or_default(),
+            None => match &act.rescue {
+                Some(rescue) => super::rescue::words(rescue),
+                None => act.set_office.as_ref().map(super::offices::words).unwrap_or_default(),
+            },
         };
         let (asked, alone_at) = (act.asked.as_ref(), act.alone_at.as_ref().map(|at| at.seconds));
         let state = match act.state() {

@@ -43,6 +43,7 @@ pub(super) fn check(path: &Path, keys: Option<&Keyring>, known: &TrustedState) -
             rows,
             known: own.or_else(|| known.of_shard(*shard).first().copied()),
             same: true,
+            trusted: known,
             restored: Vec::new(),
             report: &mut report,
             random: RandomState::new(),
@@ -70,6 +71,7 @@ struct Record<'a> {
     shard: ShardId,
     rows: &'a OfflineRows,
     known: Option<Checkpoint>,
+    trusted: &'a TrustedState,
     /// Whether the record's prefix has the root of the trusted checkpoint.
     same: bool,
     /// Where it goes on after restores.
@@ -139,14 +141,9 @@ impl Record<'_> {
 
     /// Judges by what is known from elsewhere, of this record or of the one that it goes on from after a restore.
     fn judge(&mut self, known: &Checkpoint, size: u64) {
-        let from = self.restored.iter().find(|statement| statement.cluster == known.origin.cluster);
-        let (shard, lost) = (self.shard, from.map_or(0, |statement| restored::lost(statement, known)));
-        if lost > 0 {
-            let what = format!(
-                "shard {shard}: the last {lost} of {} entries that you know were lost by the restore",
-                known.size
-            );
-            self.report.signed.push(what);
+        let from = restored::ending(&self.restored, known, self.trusted);
+        if let Some(told) = from.and_then(|statement| restored::lost(statement, known)) {
+            self.report.signed.push(format!("shard {}: {told}", self.shard));
         } else if from.is_none() && known.origin != self.origin {
             // Checkpoints of another cluster are reported once, for all shards together.
         } else if !self.same {

@@ -231,7 +231,12 @@ impl Export<'_> {
         let (shard, signed) = (*shard, *signed);
         let (origin, whole) = (Origin { cluster: self.cluster, shard }, self.manifest.is_whole());
         let end = signed.map_or(checked.entries, |signed| signed.size);
-        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin) {
+        // A copy that goes into what a rescue gave up is of another branch; its checkpoint tells of that below.
+        let is_given_up = |before: &Checkpoint| {
+            restored::ending(&checked.restored, before, self.known).is_some_and(|ending| ending.size < before.size)
+        };
+        let given_up: Vec<u64> = self.known.of_shard(shard).into_iter().filter(is_given_up).map(|it| it.size).collect();
+        for copy in self.known.copies.iter().filter(|copy| copy.origin == origin && !given_up.contains(&copy.size)) {
             let exported = ExportedRecord {
                 origin,
                 end,
@@ -246,12 +251,10 @@ impl Export<'_> {
         }
         let mut is_told = false;
         for before in self.known.of_shard(shard) {
-            let restored = checked.restored.iter().find(|statement| statement.cluster == before.origin.cluster);
-            let lost = restored.map_or(0, |statement| restored::lost(statement, &before));
-            if lost > 0 {
-                let told = format!("the last {lost} of {} entries that you know were lost by the restore", before.size);
+            let restored = restored::ending(&checked.restored, &before, self.known);
+            if let Some(told) = restored.and_then(|statement| restored::lost(statement, &before)) {
                 self.report.signed.push(format!("shard {shard}: {told}"));
-                break;
+                continue;
             }
             if restored.is_none() && before.origin != origin {
                 continue;

@@ -4,7 +4,9 @@ use chrono::DateTime;
 use hansard_domain::meta::MetaAction;
 use hansard_domain::restored::Statement;
 use hansard_domain::{Content, Header, Kind, ShardId};
-use hansard_evidence::Checkpoint;
+use hansard_evidence::{Checkpoint, node_name};
+
+use super::trusted::TrustedState;
 
 /// What an entry says of a restore, if it is one of a record that goes on.
 pub(super) fn statement(header: &Header, content: &[u8]) -> Option<Statement> {
@@ -31,7 +33,21 @@ pub(super) fn describe(shard: ShardId, statement: &Statement) -> String {
     )
 }
 
-/// How many entries of an earlier checkpoint the restore has lost.
-pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> u64 {
-    before.size.saturating_sub(statement.size)
+/// The restore or rescue that ended the branch of the record which a trusted checkpoint is of, if one did. After a
+/// rescue the cluster is the same, and the branch is that of the voters who were lost.
+pub(super) fn ending<'a>(
+    statements: &'a [Statement],
+    before: &Checkpoint,
+    known: &TrustedState,
+) -> Option<&'a Statement> {
+    let signed = |node: &u64| known.is_signed_by(before, &node_name(before.origin.cluster, *node));
+    let mut ours = statements.iter().filter(|statement| statement.cluster == before.origin.cluster);
+    ours.find(|statement| statement.lost_voters().is_none_or(|lost| lost.iter().any(signed)))
+}
+
+/// What a restore or a rescue has lost of an earlier checkpoint, if anything.
+pub(super) fn lost(statement: &Statement, before: &Checkpoint) -> Option<String> {
+    let lost = before.size.checked_sub(statement.size).filter(|lost| *lost > 0)?;
+    let by = if statement.lost_voters().is_some() { "rescue" } else { "restore" };
+    Some(format!("the last {lost} of {} entries that you know were lost by the {by}", before.size))
 }

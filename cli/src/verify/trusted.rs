@@ -36,6 +36,8 @@ pub(super) struct TrustedState {
     pub(super) history: History,
     /// All checkpoints.
     checkpoints: Vec<Checkpoint>,
+    /// The names of the nodes whose signatures stand under them.
+    signers: Vec<(Checkpoint, String)>,
     /// Records of which each entry is known.
     pub(super) copies: Vec<RecordCopy>,
     /// For each record, the newest entry other than housekeeping that `hansard audit watch` has seen.
@@ -51,9 +53,15 @@ impl TrustedState {
         known
     }
 
+    /// Whether a checkpoint came with the signature of the node of this name.
+    pub(super) fn is_signed_by(&self, checkpoint: &Checkpoint, name: &str) -> bool {
+        self.signers.iter().any(|(signed, by)| signed == checkpoint && by == name)
+    }
+
     fn merge(&mut self, other: Self) {
         self.history.merge(&other.history);
         self.checkpoints.extend(other.checkpoints);
+        self.signers.extend(other.signers);
         self.copies.extend(other.copies);
         self.watched.extend(other.watched);
     }
@@ -62,8 +70,12 @@ impl TrustedState {
     pub(super) fn learn(&mut self, text: &str) -> Result<()> {
         learn(text, &mut self.history)?;
         // Keys have no checkpoint.
-        let note = Note::parse(&format!("{}\n", text.trim_end())).ok();
-        self.checkpoints.extend(note.and_then(|note| Checkpoint::parse(&note.text).ok()));
+        if let Ok(note) = Note::parse(&format!("{}\n", text.trim_end()))
+            && let Ok(checkpoint) = Checkpoint::parse(&note.text)
+        {
+            self.checkpoints.push(checkpoint);
+            self.signers.extend(note.signatures.into_iter().map(|line| (checkpoint, line.name)));
+        }
         Ok(())
     }
 }
@@ -154,7 +166,10 @@ fn file(path: &Path, known: &mut TrustedState) -> Result<()> {
         }
         if let Ok(kept) = serde_json::from_str::<super::watch::State>(&text) {
             known.history.merge(&kept.history);
-            known.checkpoints.extend(kept.history.checkpoints());
+            for checkpoint in kept.history.checkpoints() {
+                known.checkpoints.push(checkpoint);
+                known.signers.extend(kept.history.signers(&checkpoint.origin).into_iter().map(|by| (checkpoint, by)));
+            }
             known.watched.extend(kept.watched());
             return Ok(());
         }

@@ -281,7 +281,11 @@ async fn compare_shard(record: &Record, watch: &Watch, shard: ShardId, seen: u64
     let before = locked(&watch.history).newest(&signed.origin).map_or(0, |known| known.size);
     let proof =
         if before <= signed.size { consistency_proof(record, shard, before, signed.size).await? } else { Vec::new() };
-    let voters = locked(&watch.ledger).voters(shard);
+    let voters = {
+        let ledger = locked(&watch.ledger);
+        locked(&watch.history).follow_rescue(&signed.origin, &ledger);
+        ledger.voters(shard)
+    };
     let accepted = locked(&watch.history).accept(&note, &voters, &proof);
     match accepted {
         Ok(_) => Ok(None),

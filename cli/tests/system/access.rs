@@ -72,6 +72,7 @@ const CALLS: &[(&str, &str)] = &[
     ("ClusterService/TransferLeader", r#"{"shard":"0","toNode":"9"}"#),
     ("ClusterService/MoveReplica", r#"{"shard":"0","fromNode":"8","toNode":"9"}"#),
     ("ClusterService/RebalanceShard", r#"{"shard":"0"}"#),
+    ("ClusterService/RescueOffice", r#"{"rescue":{"office":"nowhere"}}"#),
     ("ClusterService/SetOffice", r#"{"office":{"site":"nowhere","alone":"60s"}}"#),
     ("ClusterService/UpgradeCluster", r#"{}"#),
     ("ClusterService/RevokeToken", r#"{"person":"BOB"}"#),

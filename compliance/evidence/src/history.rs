@@ -7,7 +7,8 @@ use hansard_domain::tree::Hash;
 use serde::{Deserialize, Serialize};
 
 use crate::checkpoint::{Checkpoint, Origin};
-use crate::key::Verifier;
+use crate::key::{Verifier, node_name};
+use crate::ledger::Ledger;
 use crate::note::{Note, NoteError};
 use crate::proof::is_consistent;
 
@@ -91,6 +92,23 @@ impl History {
     pub fn newest(&self, origin: &Origin) -> Option<Checkpoint> {
         let note = Note::parse(self.checkpoints.get(&name(origin))?).ok()?;
         Checkpoint::parse(&note.text).ok()
+    }
+
+    /// The names of the nodes that have signed the newest checkpoint of a record.
+    pub fn signers(&self, origin: &Origin) -> Vec<String> {
+        let note = self.checkpoints.get(&name(origin)).and_then(|note| Note::parse(note).ok());
+        note.into_iter().flat_map(|note| note.signatures).map(|line| line.name).collect()
+    }
+
+    /// Learns the keys of a shard's new voters from the record of `meta`, if that says that those who signed what is
+    /// remembered were lost with their office: they can't vouch for their successors. Neither can an heir that signed
+    /// alone.
+    pub fn follow_rescue(&mut self, origin: &Origin, ledger: &Ledger) {
+        let Some(lost) = ledger.lost_voters(origin.shard) else { return };
+        let signers = self.signers(origin);
+        if signers.len() == 1 || lost.iter().any(|node| signers.contains(&node_name(origin.cluster, *node))) {
+            ledger.voters(origin.shard).iter().for_each(|key| self.trust(key));
+        }
     }
 
     /// What is remembered of one record, with all keys.
@@ -196,7 +214,7 @@ impl History {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::key::{Signer, node_name};
+    use crate::key::Signer;
     use crate::proof::{consistency, range_hash};
     use hansard_domain::tree::{Frontier, leaf_hash};
     use hansard_domain::{ClusterId, ShardId};

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use hansard_domain::meta::rescue::RescueAction;
 use hansard_domain::meta::{MetaAction, NodeKey};
 use hansard_domain::{ClusterId, CodecError, Kind, NodeId, ShardId};
 
@@ -18,6 +19,8 @@ pub struct Ledger {
     /// All that a node has had, the last one being in force.
     keys: BTreeMap<NodeId, Vec<NodeKey>>,
     voters: BTreeMap<ShardId, Vec<NodeId>>,
+    /// The voters that rescues of a shard have gone on without.
+    lost: BTreeMap<ShardId, Vec<NodeId>>,
 }
 
 /// Why a signature does not count, or an entry can't be believed.
@@ -75,6 +78,7 @@ impl Ledger {
                 | Kind::ReplicasSet
                 | Kind::NodeKeySet
                 | Kind::Restored
+                | Kind::ShardRescued
         )
     }
 
@@ -94,6 +98,10 @@ impl Ledger {
                 self.cluster = Some(cluster);
                 self.voters.values_mut().for_each(|voters| *voters = vec![node.id]);
                 self.names.insert(node.id, node.name);
+            }
+            MetaAction::Rescue(RescueAction::HandOver { shard, heir, .. }) => {
+                self.voters.insert(shard, vec![heir.node]);
+                self.lost.entry(shard).or_default().extend(heir.lost);
             }
             MetaAction::RegisterNode(node) => drop(self.names.insert(node.id, node.name)),
             MetaAction::SetPlacement { shard, voters, .. } | MetaAction::SetReplicas { shard, voters, .. } => {
@@ -125,6 +133,11 @@ impl Ledger {
     /// All shards of the cluster.
     pub fn shards(&self) -> impl Iterator<Item = ShardId> {
         self.voters.keys().copied()
+    }
+
+    /// The voters of a shard that were lost with their office; `None` if it was never rescued.
+    pub fn lost_voters(&self, shard: ShardId) -> Option<&[NodeId]> {
+        self.lost.get(&shard).map(Vec::as_slice)
     }
 
     /// What people call a node.

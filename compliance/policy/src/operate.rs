@@ -78,6 +78,7 @@ fn person_may(principal: &Principal, action: &MetaAction) -> Result<RuleId, Refu
         | MetaAction::MoveRoom { .. }
         | MetaAction::SetNodeKey { .. }
         | MetaAction::NoteTime(_)
+        | MetaAction::Rescue(_)
         | MetaAction::Restore { .. } => Err(Refusal::NotAllowed),
         MetaAction::Account(action) => may_keep(principal, action),
         MetaAction::Book(action) => may_rule(principal, action),

@@ -16,13 +16,16 @@
 //!
 //! Whoever holds a checkpoint of the old record that is longer than `size` can prove what is gone, and that this entry
 //! admits it.
+//!
+//! A shard that is rescued from a lost office says the same. The cluster keeps its id then, and the source is
+//! `rescue without nodes [17 42] of bangalore, said to be gone`.
 
 use std::fmt;
 use std::str::FromStr;
 
-use crate::base::ids::ClusterId;
+use crate::base::ids::{ClusterId, NodeId};
 use crate::crypto::tree::Hash;
-use crate::limits::MAX_REASON_BYTES;
+use crate::limits::{MAX_OFFICE_BYTES, MAX_REASON_BYTES, MAX_VOTERS};
 
 const TITLE: &str = "hansard restored record 1";
 
@@ -54,6 +57,23 @@ pub struct StatementError;
 /// Whether a text can be a name or a source: one line, not empty, not too long.
 pub fn fits(text: &str) -> bool {
     !text.trim().is_empty() && text.len() <= MAX_STATEMENT_TEXT_BYTES && !text.chars().any(char::is_control)
+}
+
+const RESCUE: &str = "rescue without nodes [";
+
+/// The source of a shard that goes on without these voters, which were lost with an office.
+pub fn rescue_source(office: &str, gone: bool, lost: &[NodeId]) -> String {
+    let lost: Vec<String> = lost.iter().map(NodeId::to_string).collect();
+    format!("{RESCUE}{}] of {office}, {}", lost.join(" "), if gone { "said to be gone" } else { "after its lease" })
+}
+
+impl Statement {
+    /// The voters that were lost, if this is the statement of a rescue. Both branches of the record are of one cluster
+    /// then, and only their signatures tell a checkpoint of what was given up from a later one.
+    pub fn lost_voters(&self) -> Option<Vec<NodeId>> {
+        let (lost, _) = self.source.strip_prefix(RESCUE)?.split_once(']')?;
+        lost.split_whitespace().map(|node| node.parse().ok()).collect()
+    }
 }
 
 impl fmt::Display for Statement {
@@ -105,6 +125,8 @@ fn hash(hex: &str) -> Option<Hash> {
 
 /// Title, keys and numbers take less than 300 bytes beside the three texts.
 const _: () = assert!(300 + 3 * MAX_STATEMENT_TEXT_BYTES <= MAX_REASON_BYTES);
+/// A rescue's names two people by ids of 32 digits, and nodes by up to 20.
+const _: () = assert!(300 + 2 * 32 + 50 + 21 * MAX_VOTERS + MAX_OFFICE_BYTES <= MAX_REASON_BYTES);
 
 #[cfg(test)]
 mod tests {

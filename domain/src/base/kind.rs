@@ -214,6 +214,10 @@ kinds! {
     LeastSet = 123, "least_set";
     /// Content is to be erased that must still be kept.
     ErasureAsked = 124, "erasure_asked";
+    /// The wait of an office's rescue is over.
+    RescueBegun = 155, "rescue_begun";
+    /// A shard of a lost office goes on from a copy outside.
+    ShardRescued = 156, "shard_rescued";
     /// An operator has said where a shard is led or votes.
     PlacementOrdered = 125, "placement_ordered";
     /// A shard has new voters or new observers.

@@ -246,6 +246,14 @@ refusals! {
     OwnerGone = 133, "OWNER_GONE", PermissionDenied, "the owner of this bot has left: it can go on posting, and reads nothing until an operator gives it another owner by `hansard people owner`";
     /// What somebody has sent long ago is for auditors.
     LongAgo = 134, "LONG_AGO", PermissionDenied, "one operator sees where somebody has sent something within the last day: for more have a scope given that names the person, which takes a case and a second person (`hansard audit scope give`)";
+    /// meta: an office that lives is not rescued.
+    OfficeAnswers = 155, "OFFICE_ANSWERS", FailedPrecondition, "most of this office's nodes answer, so it is not lost: decommission those that are";
+    /// meta: no such office, or not in this state.
+    NothingToRescue = 156, "NOTHING_TO_RESCUE", FailedPrecondition, "no node is at this site, or it is being rescued already: see `hansard cluster status`";
+    /// meta: the cluster can't go on without the office.
+    TooLittleOutside = 157, "TOO_LITTLE_OUTSIDE", FailedPrecondition, "most voters of meta are in this office, or a shard has no copy outside it: recover the cluster, or restore a backup";
+    /// meta: no wait makes a rescue safe.
+    NoLease = 158, "NO_LEASE", FailedPrecondition, "a shard has its majority at this site without being at home there, so no lease stops it: make sure that the site is gone, and say so with --gone";
     /// The person has saved as many messages of the room as anybody can.
     TooManySaved = 135, "TOO_MANY_SAVED", ResourceExhausted, "you have saved 200 messages of this room: take one off your list first";
     /// meta: a site lacks the nodes for what is asked of it.

@@ -5,6 +5,7 @@ use std::borrow::Cow;
 use super::accounts::Cx;
 use super::command::{MetaAction, MetaCommand};
 use super::outcome::MetaOutcome;
+use super::rescue::{self, RescueAction};
 use super::rows::{ClusterRow, encode_cluster};
 use super::view::MetaView;
 use super::{accounts, book, brake, nodes, orders, people, places, restore};
@@ -131,6 +132,8 @@ fn effect(
             restored
         }
         MetaAction::OrderPlacement { shard, order } => orders::apply(stage, view, *shard, *order),
+        MetaAction::Rescue(_) if command.actor != PersonId::SYSTEM => Err(Refusal::NotAllowed),
+        MetaAction::Rescue(action) => rescue::apply(stage, view, action),
         MetaAction::NoteTime(_) => unreachable!("that makes no entry"),
     };
     let changes_view = match &command.action {
@@ -178,6 +181,10 @@ fn record(
         MetaAction::SetPlacement { shard, epoch, .. } | MetaAction::SetReplicas { shard, epoch, .. } => {
             (header.subject_shard, header.epoch) = (Some(*shard), Some(*epoch));
         }
+        MetaAction::Rescue(RescueAction::HandOver { shard, heir, .. }) => {
+            (header.subject_shard, header.node) = (Some(*shard), Some(heir.node));
+        }
+        MetaAction::Rescue(RescueAction::Begin { .. }) => {}
         MetaAction::OrderPlacement { shard, .. } => header.subject_shard = Some(*shard),
         MetaAction::MoveRoom { room, epoch, .. } => (header.room, header.epoch) = (Some(*room), Some(*epoch)),
         MetaAction::RaiseLevel(level) => header.epoch = Some(*level),

@@ -7,6 +7,7 @@ use super::accounts::audit::BelievedTime;
 use super::book::BookAction;
 use super::brake::BrakeAction;
 use super::orders::Order;
+use super::rescue::RescueAction;
 use super::rows::decode_observers;
 use super::view::{NodeInfo, NodeKey};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RequestId, RoomId, ShardId};
@@ -154,6 +155,8 @@ pub enum MetaAction {
     },
     /// Of the third feature level: what time the cluster believes that it is. That makes no entry.
     NoteTime(BelievedTime),
+    /// Likewise: a step of an office's rescue.
+    Rescue(RescueAction),
     /// Likewise: an operator says where a shard is led or votes.
     OrderPlacement {
         /// Which; the meta group included.
@@ -184,6 +187,7 @@ impl MetaAction {
             Self::Book(action) => action.kind(),
             Self::Brake(action) => action.kind(),
             Self::Restore { .. } => Kind::Restored,
+            Self::Rescue(action) => action.kind(),
             Self::NoteTime(_) => Kind::TimeNoted,
             Self::OrderPlacement { .. } => Kind::PlacementOrdered,
         }
@@ -195,6 +199,7 @@ impl MetaAction {
             Self::Account(action) => action.since(),
             Self::Book(_) | Self::Brake(_) => ACCOUNTS,
             Self::SetReplicas { .. } => OFFICES,
+            Self::Rescue(_) => OFFICES,
             Self::NoteTime(_) => BELIEVED_TIME,
             Self::OrderPlacement { .. } => PLACEMENT_ORDERS,
             _ => FIRST,
@@ -270,6 +275,7 @@ impl MetaAction {
                 encode_node(node, &mut out);
                 out.put_blob(statement.as_bytes());
             }
+            Self::Rescue(action) => action.encode(&mut out),
             Self::NoteTime(time) => time.put(&mut out),
             Self::OrderPlacement { shard, order } => {
                 out.put_array(shard.as_bytes());
@@ -331,6 +337,7 @@ impl MetaAction {
                 node: decode_node(r)?,
                 statement: r.text(MAX_REASON_BYTES)?.to_owned(),
             },
+            Kind::RescueBegun | Kind::ShardRescued => Self::Rescue(RescueAction::decode(kind, r)?),
             Kind::TimeNoted => Self::NoteTime(BelievedTime::read(r)?),
             Kind::PlacementOrdered => {
                 Self::OrderPlacement { shard: ShardId::from_bytes(r.array()?), order: Order::decode(r)? }

@@ -17,6 +17,7 @@ mod people;
 mod places;
 mod read;
 mod replay;
+pub mod rescue;
 mod restore;
 mod revocation;
 mod rows;

@@ -90,6 +90,13 @@ pub(super) fn decommission(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeI
     }
 }
 
+/// A node was lost with its office. What it has is moved away, as from any node that is decommissioned.
+pub(super) fn fence(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) {
+    if let Some(node) = view.nodes.get(&id).cloned() {
+        put(stage, view, Node { state: NodeState::Decommissioning, ..node });
+    }
+}
+
 pub(super) fn retire(stage: &mut Stage<'_>, view: &mut MetaView, id: NodeId) -> Result<(), Refusal> {
     if view.places().any(|place| place.has_replica(id)) {
         return Err(Refusal::NodeInUse);

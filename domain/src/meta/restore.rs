@@ -31,6 +31,7 @@ pub(super) fn apply(
         places::replace(stage, view, ShardPlace { epoch: place.epoch + 1, ..ShardPlace::new(place.shard, &[info.id]) });
     }
     homes::forget(stage, view);
+    super::rescue::forget_all(stage, view);
     view.before.extend(view.cluster.replace(cluster));
     Ok(())
 }

@@ -139,6 +139,7 @@ fn load_view<R: Rows>(rows: &R) -> Result<MetaView, R::Error> {
     each(rows, Table::Epoch, |key, value| {
         view.people.insert(PersonId::from_bytes(id(key)), expect_intact(decode_epoch(value), Table::Epoch));
     })?;
+    super::rescue::load(rows, &mut view)?;
     view.notice = newest_notice(rows)?.map(|(version, notice)| NoticeHead::of(version, &notice));
     view.stopped = Arc::new(brake::load(rows)?);
     Ok(view)

@@ -7,6 +7,7 @@ use super::accounts::audit::Notice;
 use super::book::Book;
 use super::office::{Home, Office};
 use super::orders::Orders;
+use super::rescue::{Rescue, RescuedShard};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
 
@@ -175,6 +176,10 @@ pub struct MetaView {
     pub stopped: Arc<BTreeMap<PersonId, i64>>,
     /// What the company has set for its sites, by their names.
     pub offices: BTreeMap<String, Office>,
+    /// The newest rescue of each site that had one.
+    pub rescues: BTreeMap<String, Rescue>,
+    /// The newest rescue of each shard that had one.
+    pub rescued: BTreeMap<ShardId, RescuedShard>,
     /// Grows with every change of this view.
     pub revision: u64,
 }

@@ -269,7 +269,7 @@ fn can_change(place: &ShardPlace, up: Up) -> bool {
 /// Whether the shard's majority may be in an office that is cut off. That may last for days, and a step that can't be
 /// taken would hold up all others.
 fn is_cut_off(view: &MetaView, place: &ShardPlace, up: Up) -> bool {
-    !view.offices.is_empty() && !can_change(place, up)
+    (!view.offices.is_empty() && !can_change(place, up)) || view.awaits_rescue(place.shard)
 }
 
 /// Which leader should hand over to whom: to whom an operator has given the shard; from a node that is going away; to

@@ -6,6 +6,7 @@ mod determinism;
 mod golden;
 mod homes;
 mod requests;
+mod rescue;
 mod rules;
 mod sight;
 mod third_level;

@@ -194,6 +194,10 @@ tables! {
     OfficeState = 88,
     /// index of an `office_alone` -> since when the office was alone, and where its `office_back` is.
     Cut = 89,
+    /// meta: site -> its newest rescue.
+    Rescue = 94,
+    /// meta: shard -> the copy that it went on from at its newest rescue.
+    RescuedShard = 95,
 }
 
 /// Rows as they were after the last change that was committed.

@@ -153,22 +153,25 @@ impl ShardFeed {
     pub(crate) fn page(&self, lag: &Lag, turn: &Turn, page: Option<Page>) -> Progress {
         let mut state = self.state.lock();
         let Some((head, subscription)) = state.find(lag) else { return Progress::Settled };
-        let Some(page) = page else {
+        let Some(mut page) = page else {
             let gone = state.take(lag);
             if let Some(gone) = gone {
                 self.end(&lag.room, &gone, room_unknown());
             }
             return Progress::Settled;
         };
-        let after = turn.after.unwrap_or(page.head);
-        if !subscription.started {
+        let asked = turn.after.unwrap_or(page.head);
+        // A room skips seqs after a rescue. A feed has no holes, so it begins anew beyond them, and the router's followers
+        // learn of the gap from storage.
+        let after = page.entries.first().map_or(asked, |first| first.seq - 1);
+        let dense = page.entries.iter().zip(after + 1..).take_while(|(entry, seq)| entry.seq == *seq).count();
+        page.entries.truncate(dense);
+        if !subscription.started || after != asked {
             subscription.started = true;
             subscription.link.outbox.subscribed(lag.room, after);
         }
         subscription.cursor = Some(after);
         if let Some(newest) = page.entries.last().map(|entry| entry.seq) {
-            let dense = page.entries.iter().zip(after + 1..).all(|(entry, seq)| entry.seq == seq);
-            assert!(dense, "a room's entries have no holes in storage");
             if subscription.link.outbox.entries(lag.room, page.entries).is_err() {
                 return Progress::Full;
             }

@@ -96,10 +96,10 @@ impl ClusterMember {
         self.registry.self_reported(id).or_else(placed).or_else(|| self.registry.get(id))
     }
 
-    /// Whether the locally applied state shows a node as decommissioned, which is permanent.
+    /// Whether the locally applied state shows a node as decommissioned or as fenced by a rescue, which is permanent.
     pub(crate) fn has_retired(&self, id: u64) -> bool {
-        let state = self.view().and_then(|view| view.nodes.get(&id).map(|row| row.state));
-        state == Some(NodeState::Decommissioned)
+        let is_gone = |view: &MetaView| view.nodes.get(&id).is_some_and(|row| row.state == NodeState::Decommissioned);
+        self.view().is_some_and(|view| is_gone(&view) || view.is_fenced(id))
     }
 
     /// Records a node's own report of its identity and address. Returns false if it is this node or a copy of another,

@@ -60,7 +60,7 @@ fn placement(view: &MetaView) -> Placement {
     };
     let moved =
         view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });
-    let present = view.nodes.values().filter(|row| row.state != hansard_domain::meta::NodeState::Decommissioned);
+    let present = view.living().filter(|row| !view.is_fenced(row.info.id));
     Placement {
         nodes: present.map(node).collect(),
         shards: view.shards.iter().map(shard).collect(),

@@ -96,6 +96,9 @@ async fn reconcile(node: &ClusterMember, hosting: &Hosting, routers: &Routers, v
         if !place.has_replica(node.local.id) {
             continue;
         }
+        if view.awaits_heir(shard) {
+            continue;
+        }
         match node.host.start(shard).await {
             Ok(replica) => found_group(node, view, place, &replica).await,
             Err(error) => tracing::error!(%shard, %error, "a replica cannot be opened"),

@@ -8,6 +8,7 @@ mod leaders;
 pub(crate) mod membership;
 mod meta_voters;
 pub(crate) mod replica_reports;
+pub(crate) mod rescue;
 mod steps;
 
 pub(crate) use controller::{move_replica, transfer_leader};
@@ -17,6 +18,7 @@ pub(crate) use leaders::leaders;
 /// A node's state for carrying placement out.
 pub(crate) struct Placement {
     pub(crate) hosting: Hosting,
+    pub(crate) rescues: rescue::Rescues,
     /// Held while replicas are moved, so that an operator and the controller do not undo each other's steps.
     pub(crate) move_lock: tokio::sync::Mutex<()>,
 }

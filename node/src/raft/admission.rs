@@ -12,12 +12,14 @@ use super::types::{LogId, log_id};
 pub struct Admission {
     admitted: Arc<AtomicBool>,
     log: ShardLog,
+    /// The term in which the shard went on after its last rescue, or 0.
+    rescued_term: u64,
 }
 
 impl Admission {
     /// Creates the admission of the replica with this log. It starts out not admitted.
-    pub fn new(log: ShardLog) -> Admission {
-        Admission { admitted: Arc::default(), log }
+    pub fn new(log: ShardLog, rescued_term: u64) -> Admission {
+        Admission { admitted: Arc::default(), log, rescued_term }
     }
 
     /// Admits or suspends the replica. A suspended replica only serves reads of what it has.
@@ -32,9 +34,11 @@ impl Admission {
     }
 
     /// Whether the replica may stand for election. It may not while its log is behind that of the replica it replaced
-    /// on this node.
+    /// on this node, nor while its log ends before a rescue, and so names voters that are none any more.
     pub(super) fn may_stand(&self) -> bool {
-        self.is_admitted() && self.log.floor().is_none()
+        self.is_admitted()
+            && self.log.floor().is_none()
+            && self.log.bounds().last.map_or(0, |(term, _)| term) >= self.rescued_term
     }
 
     /// This replica denies its vote to a candidate whose log ends before this entry. `None` once its own log reaches

@@ -11,8 +11,8 @@ use hansard_domain::meta::{MetaAction, MetaBatch, MetaCommand, MetaOutcome};
 use hansard_domain::restored::Statement;
 use hansard_domain::tree::Hash;
 use hansard_domain::{
-    Action, Batch, ClusterId, Command, Content, Cursor, HoldId, Outcome, PersonId, RequestId, RoomId, Rows, RuleId,
-    Salt, Sealed, ShardId, Table, read,
+    Action, Batch, ClusterId, Command, Content, Cursor, HoldId, Outcome, PersonId, RequestId, RoomId, RuleId, Salt,
+    Sealed, ShardId, Table, read,
 };
 use hansard_runtime::Entropy;
 use hansard_storage::{AppliedMark, ShardRows, ShardStore, StoreError, Vote, put_in_place};
@@ -26,17 +26,7 @@ use crate::raft::{
     Decoded, Machine, Member, Outcomes, encode_stored,
     types::{Membership, StoredMembership, log_id},
 };
-
-/// An upper bound of the entries that one room takes per second. A whole cluster manages a third of it.
-const ENTRIES_A_SECOND: u64 = 100_000;
-
-/// The allowance for clock skew and requests in flight, in seconds.
-const SLACK_S: u64 = 60;
-
-/// After a restore, a room's seqs resume at the seconds since the start of 2026 times this. It is ten times what a room
-/// can take, so a later restore starts above every seq issued after this one.
-const SEQS_A_SECOND: u64 = 1_000_000;
-const FIRST_SECOND: u64 = 1_767_225_600;
+use crate::shard::resume::{SLACK_S, ids, resumes};
 
 /// Routers take a token for one of before its end if it was issued up to so many seconds later: people come back at
 /// once.
@@ -86,25 +76,6 @@ pub enum Contents {
     /// Texts that were held and never posted, by their numbers in the shard's queue. An item whose leaf differs from
     /// the one given here is another text, which reused the number after an earlier restore.
     Unsaid(ShardId, BTreeMap<u64, Hash>),
-}
-
-/// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`. `drawn`
-/// is a random offset that separates two restores made at the same moment.
-fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
-    let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
-    let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
-    let by_head = kept + (seconds(lost_us) + SLACK_S).saturating_mul(ENTRIES_A_SECOND);
-    by_time.max(by_head) + 1 + drawn % SEQS_A_SECOND
-}
-
-/// All keys of a table whose keys are ids.
-fn ids(rows: &impl Rows<Error = StoreError>, table: Table) -> Result<Vec<[u8; 16]>, StoreError> {
-    let mut found = Vec::new();
-    rows.scan(table, &[], &[0xff; 17], false, &mut |key, _| {
-        found.extend(<[u8; 16]>::try_from(key));
-        true
-    })?;
-    Ok(found)
 }
 
 /// Those of these texts that are still held here.
@@ -167,7 +138,7 @@ struct Settling<'a> {
     entropy: &'a dyn Entropy,
     /// The cluster's id until now.
     before: ClusterId,
-    /// See [`next_seq`].
+    /// See [`resumes`].
     drawn: u64,
 }
 
@@ -233,12 +204,8 @@ impl Settling<'_> {
         let (until_us, statement) = self.statement(&machine);
         let rows = store.rows();
         let mut actions = vec![(Action::Restore {}, Content { reason: Some(statement), ..Content::default() })];
-        for room in ids(&rows, Table::Room)?.into_iter().map(RoomId::from_bytes) {
-            if let Some(kept) = read::room_head(&rows, room)? {
-                let seq = next_seq(kept, self.told.now_us, self.told.now_us - until_us, self.drawn);
-                actions.push((Action::Resume { room, kept, seq }, Content::default()));
-            }
-        }
+        let resumed = resumes(&rows, self.told.now_us, until_us, self.drawn)?;
+        actions.extend(resumed.into_iter().map(|action| (action, Content::default())));
         actions.append(&mut self.erasures(store.id(), &rows)?);
         // Workers keep state of their own, such as files, from another point in time, so they start over. Backup
         // workers keep their cursors and go on reporting erasures.
@@ -330,24 +297,5 @@ impl Settling<'_> {
             }),
             _ => None,
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    // Promise backups-restore.
-    #[test]
-    fn rooms_go_on_beyond_all_that_can_have_been_given_out() {
-        let (second, day) = (1_000_000, 86_400 * 1_000_000);
-        let now = FIRST_SECOND as i64 * second + 365 * day;
-        let most = u64::MAX - u64::MAX % SEQS_A_SECOND - 1;
-        let first = next_seq(50, now, 30 * day, most);
-        assert!(next_seq(90, now + 2 * second, 0, 0) > first + ENTRIES_A_SECOND, "restored again, to a later moment");
-        assert_ne!(next_seq(50, now, day, 7), next_seq(50, now, day, 8), "restored twice at one moment");
-        // Of a clock that was ahead, or where this machine's is behind.
-        assert!(next_seq(first, 0, day, 0) > first + 86_400 * ENTRIES_A_SECOND);
-        assert!(next_seq(0, now + 100 * 365 * day, 0, most) < 1 << 53, "numbers that JSON's readers keep");
     }
 }

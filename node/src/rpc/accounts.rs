@@ -9,6 +9,7 @@ use hansard_domain::{
         self as domain, MetaAction, MetaCommand, MetaOutcome,
         accounts::{self, AccountAction, CredentialKind, NotesKind, audit::AuditAction},
         book::BookAction,
+        rescue::OFFICE_ANSWERS,
     },
     read::Listing,
 };
@@ -27,7 +28,7 @@ use super::{
     refusals, reply,
     visibility::Visibility,
 };
-use crate::{error::invalid, meta, state::Node};
+use crate::{error::invalid, meta, placement::rescue, state::Node};
 
 /// The most index chunks, of thousands of words each, that one search scans for people visible to the caller.
 const PARTS: usize = 8;
@@ -62,7 +63,11 @@ pub(super) async fn change(
             return Err(status::from_refusal(refusal));
         }
     };
-    let rule = permit.rule().number();
+    let rule = if rescue::is_of_living_office(&node.member, &replica, &action).await.map_err(reply::reading)? {
+        OFFICE_ANSWERS
+    } else {
+        permit.rule().number()
+    };
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),

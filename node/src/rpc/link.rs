@@ -24,6 +24,7 @@ use crate::{
     fanout::{self, StoredRooms},
     links::Link,
     outbox::{Outbox, Permit},
+    placement::rescue,
     shard::ProposeError,
     state::Node,
 };
@@ -64,6 +65,13 @@ pub(super) async fn serve(
     outbox: &Arc<Outbox>,
 ) {
     let view = rooms_are_known(node).await;
+    if view.as_ref().is_some_and(|view| view.is_site_fenced(&hello.site)) {
+        return tracing::debug!(
+            router = hello.router,
+            site = hello.site,
+            "a router of a rescued office was turned away"
+        );
+    }
     let before = view.iter().flat_map(|view| &view.before);
     let welcome = wire::LinkWelcome {
         node: Some(node.member.local.clone().into()),
@@ -80,12 +88,13 @@ pub(super) async fn serve(
     let rooms = Arc::new(StoredRooms(node.member.host.clone()));
     let pump = tokio::spawn(fanout::pump(node.routers.fanout.clone(), link.feed.clone(), rooms));
     let mut reader = Reader { node, link: link.clone(), bounds: Bounds::new() };
-    let closed = outbox.closed();
-    tokio::pin!(closed);
+    let (closed, fenced) = (outbox.closed(), rescue::until_fenced(&node.member, &hello.site));
+    tokio::pin!(closed, fenced);
     loop {
         let request = tokio::select! {
             request = requests.message() => request,
             () = &mut closed => break,
+            () = &mut fenced => break,
         };
         let taken = match request {
             Ok(Some(request)) => {

@@ -19,7 +19,7 @@ use crate::{
     discovery::{greeting, key_check},
     drain_turns, incarnations,
     meta::levels,
-    placement::{membership, replica_reports},
+    placement::{membership, replica_reports, rescue},
     raft::service,
     shard::{ProposeError, ReadError},
     state::Node,
@@ -273,6 +273,16 @@ impl PeerService for Peer {
         let request = request.into_inner();
         self.0.member.binding.admit(&request.cluster)?;
         Ok(Response::new(incarnations::answer(&self.0.member, &self.0.incarnations, request).await?))
+    }
+
+    async fn fence_shards(
+        &self,
+        request: Request<wire::FenceShardsRequest>,
+    ) -> Result<Response<wire::FenceShardsResponse>, Status> {
+        self.admit(&request)?;
+        let request = request.into_inner();
+        self.0.member.binding.admit(&request.cluster)?;
+        rescue::fence(&self.0.member, request).await.map(Response::new)
     }
 
     async fn sign_records(

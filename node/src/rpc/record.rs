@@ -73,6 +73,7 @@ impl RecordService for Record {
             shard: bytes(place.shard),
             nodes: place.voters.clone(),
             leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
+            rescued_term: view.rescued.get(&place.shard).map_or(0, |rescued| rescued.heir.term),
         });
         Ok(Response::new(wire::ListReplicasResponse {
             cluster: node.member.binding.to_wire(),

@@ -67,6 +67,7 @@ fn known(node: &Arc<Node>, view: &MetaView) -> wire::Status {
         level: levels::number(view.level()),
         level_since_us: view.raised_us,
         for_load_tests: view.for_load_tests,
+        rescues: node.placement.rescues.status(&node.member, view),
         offices: office::all(view),
         cut_off: cut_off::offices(&node.member, view),
         upgrade_waits_for: levels::waits_for(&node.member, view),

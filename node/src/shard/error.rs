@@ -151,6 +151,14 @@ pub enum HostError {
         /// What is wrong.
         reason: String,
     },
+    /// The shard is being rescued, and its replica can't run yet.
+    #[error("shard {shard} is being rescued: {why}")]
+    Rescue {
+        /// The shard.
+        shard: ShardId,
+        /// What it waits for.
+        why: String,
+    },
     /// The configured consensus timing is invalid.
     #[error("consensus timing: {0}; the election timeout must exceed twice the heartbeat")]
     Tuning(String),

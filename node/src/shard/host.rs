@@ -56,7 +56,7 @@ pub struct HostSeams {
 
 /// The replicas of this node. One for each process.
 pub struct ShardHost {
-    seams: HostSeams,
+    pub(super) seams: HostSeams,
     /// Shared by the shards of rooms. Meta has its own pacer, so that it never waits for them.
     pacer: Arc<Pacer>,
     transfers: Arc<Transfers>,
@@ -68,7 +68,9 @@ pub struct ShardHost {
     /// Replicas may not take part until [`ShardHost::admit`].
     holds: AtomicBool,
     /// One start or stop at a time: each opens or closes a store.
-    changing: tokio::sync::Mutex<()>,
+    pub(super) changing: tokio::sync::Mutex<()>,
+    /// For each shard that ran here, a channel that closes when its state machine has ended.
+    pub(super) machines: Mutex<BTreeMap<ShardId, watch::Receiver<Arc<MetaView>>>>,
     changed: watch::Sender<u64>,
     stopping: watch::Sender<bool>,
 }
@@ -116,6 +118,7 @@ impl ShardHost {
             shards: Mutex::default(),
             holds: AtomicBool::new(false),
             changing: tokio::sync::Mutex::default(),
+            machines: Mutex::default(),
             changed: watch::Sender::new(0),
             stopping: watch::Sender::new(false),
         }))
@@ -160,7 +163,11 @@ impl ShardHost {
                 tracing::info!(opened, of = shards.len(), "opening the shards that are stored here");
                 told = Instant::now();
             }
-            self.open(*shard).await?;
+            match self.open(*shard).await {
+                // It is opened when its rescue has come so far.
+                Ok(_) | Err(HostError::Rescue { .. }) => {}
+                Err(error) => return Err(error),
+            }
         }
         Ok(())
     }
@@ -352,8 +359,8 @@ impl ShardHost {
         if *self.stopping.borrow() {
             return Err(HostError::ShuttingDown);
         }
-        let store = blocking(|| self.seams.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
-        let hosted = self.join(shard, store).await?;
+        let (store, rescued_term) = self.open_store(shard).await?;
+        let hosted = self.join(shard, store, rescued_term).await?;
         {
             let mut shards = self.shards.lock().expect("no holder panics");
             hosted.replica().admission().set(!self.holds.load(Ordering::Relaxed));
@@ -365,16 +372,17 @@ impl ShardHost {
 
     /// Starts this node's part in the shard's group.
     #[expect(clippy::disallowed_methods, reason = "the job `rule-book`")]
-    async fn join(&self, shard: ShardId, store: ShardStore) -> Result<Hosted, HostError> {
+    async fn join(&self, shard: ShardId, store: ShardStore, rescued_term: u64) -> Result<Hosted, HostError> {
         let HostSeams { local, peers, clocks, entropy, sink, tuning, .. } = &self.seams;
         let config = tuning.config(&shard.to_string()).map_err(|error| HostError::Tuning(error.to_string()))?;
         let progress = Arc::new(Progress::new(self.timings.clone()));
         let (view_told, view) = watch::channel(Arc::new(MetaView::default()));
+        self.machines.lock().expect("no holder panics").insert(shard, view.clone());
         let loaded = blocking(|| StateMachine::load(store.clone(), view_told, sink.clone(), progress.clone(), tuning));
         let machine = loaded.map_err(|source| HostError::State { shard, source })?;
         let log = LogStore::new(store.log(), tuning.append_bytes);
         let (transfers, window) = (self.transfers.of_shard(store.log()), tuning.appends_in_flight);
-        let admission = Admission::new(store.log());
+        let admission = Admission::new(store.log(), rescued_term);
         let within = tuning.request_timeout;
         let network = Network::new(shard, peers.clone(), transfers, window, within, admission.clone());
         let heard = network.heard();
@@ -396,7 +404,7 @@ impl ShardHost {
         })
     }
 
-    async fn close(&self, shard: ShardId) {
+    pub(super) async fn close(&self, shard: ShardId) {
         let hosted = self.shards.lock().expect("no holder panics").remove(&shard);
         self.end(shard, hosted).await;
     }

@@ -42,12 +42,14 @@ pub mod refusals;
 mod replica;
 mod request;
 mod responder;
+pub(crate) mod resume;
 mod retention;
 mod room_policy;
 mod rules;
 mod screening;
 mod succession;
 mod sweep;
+mod takeover;
 mod withheld;
 
 pub use erasure::ErasureTarget;

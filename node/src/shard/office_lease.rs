@@ -132,7 +132,7 @@ impl OfficeLease {
     /// Whether the cluster has given this node's office up, which is for good.
     pub(super) fn is_fenced(&self, view: &MetaView) -> bool {
         let is_gone = || view.nodes.get(&self.local.id).is_some_and(|node| node.state == NodeState::Decommissioned);
-        !view.offices.is_empty() && is_gone()
+        (!view.offices.is_empty() && is_gone()) || view.is_fenced(self.local.id)
     }
 
     /// How a lease of `alone_s` stands. `is_recorded` says that a shard's record calls the office alone already, and

@@ -92,6 +92,7 @@ fn act_words(act: Deed) -> String {
         | Deed::PutUpBook { .. }
         | Deed::BelieveTime { .. }
         | Deed::SetOffice(_)
+        | Deed::Rescue { .. }
         | Deed::EndTokens(_) => String::new(),
     }
 }

@@ -156,6 +156,10 @@ pub fn act(number: u64, act: Act) -> v1::Act {
         id: number.to_string(),
         what: Some(v1::Deed { deed: deed(act.deed) }),
         set_office: if let Deed::SetOffice(plan) = &act.deed { Some(super::office::planned(plan)) } else { None },
+        rescue: match act.deed {
+            Deed::Rescue { site, gone } => Some(v1::Rescue { office: site.as_str().to_owned(), gone }),
+            _ => None,
+        },
         asked_by: named(act.asked_by),
         asked: optional_timestamp(act.asked_us),
         alone_at: optional_timestamp(act.alone_us),
@@ -171,7 +175,7 @@ pub fn act(number: u64, act: Act) -> v1::Act {
 /// `None` for a deed that has a field of the act to itself.
 fn deed(deed: Deed) -> Option<v1::deed::Deed> {
     Some(match deed {
-        Deed::SetOffice(_) => return None,
+        Deed::SetOffice(_) | Deed::Rescue { .. } => return None,
         Deed::SetOperator { person, operator } => {
             v1::deed::Deed::SetOperator(v1::SetOperator { person: person.to_string(), operator })
         }

@@ -56,6 +56,7 @@ pub fn shown(view: Status, unconfirmed: bool) -> v1::GetClusterStatusResponse {
         level_since: (view.level_since_us != 0).then(|| wire::timestamp(view.level_since_us)),
         upgrade_waits_for: view.upgrade_waits_for,
         for_load_tests: view.for_load_tests,
+        rescues: view.rescues.into_iter().map(super::rescue::shown).collect(),
         offices: view.offices,
         cut_off: view.cut_off.into_iter().map(shown_cut).collect(),
         doubted_time: view.doubted_time.map(|doubted| v1::DoubtedTime {

@@ -8,7 +8,7 @@ use hansard_router_base::refuse::Fault;
 use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
     account, audit, audit_reads, backlog, changes, checkpoints, cluster, collect, erasure, lists, messages, operators,
-    people, policy, proofs, quarantine, rehearsal, retention, reviews, rooms, search,
+    people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews, rooms, search,
 };
 
 macro_rules! serve {
@@ -133,6 +133,7 @@ handlers! {
     TransferLeaderRequest => cluster::transfer_leader,
     MoveReplicaRequest => cluster::move_replica,
     RebalanceShardRequest => cluster::rebalance,
+    RescueOfficeRequest => rescue::ask,
     SetOfficeRequest => cluster::set_office,
     UpgradeClusterRequest => cluster::upgrade,
     RevokeTokenRequest => cluster::revoke_token,

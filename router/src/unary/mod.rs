@@ -20,6 +20,7 @@ mod policy;
 mod proofs;
 mod quarantine;
 mod rehearsal;
+mod rescue;
 mod retention;
 mod reviews;
 mod rooms;

@@ -39,6 +39,14 @@ pub enum RecordError {
         /// The one that is there now.
         found: String,
     },
+    /// A shard goes on from a copy outside its office.
+    #[error(
+        "shard {shard} was rescued from a lost office, and what was read of it last may be given up: start this again"
+    )]
+    Rescued {
+        /// The shard.
+        shard: ShardId,
+    },
     /// What came is not what the record can hold.
     #[error("the record of shard {shard} is not to be read at entry {index}: {why}")]
     Broken {

@@ -99,6 +99,14 @@ impl Record {
         Ok(self.shared.look().await?.cluster)
     }
 
+    /// The shards that were rescued from a lost office, each with the term of its log in which it went on.
+    ///
+    /// # Errors
+    /// No node answers, or the certificate is refused.
+    pub async fn rescued(&self) -> Result<std::collections::BTreeMap<ShardId, u64>, RecordError> {
+        Ok(self.shared.look().await?.rescued)
+    }
+
     /// All shards, that of the cluster itself included.
     ///
     /// # Errors

@@ -20,6 +20,8 @@ pub(crate) struct NodeLocation {
 pub(crate) struct ShardLocations {
     /// The cluster's id, as text.
     pub(crate) cluster: String,
+    /// The shards that were rescued, and the terms in which they went on.
+    pub(crate) rescued: BTreeMap<ShardId, u64>,
     nodes: BTreeMap<u64, NodeLocation>,
     shards: BTreeMap<ShardId, (Vec<u64>, u64)>,
 }
@@ -28,12 +30,15 @@ impl From<wire::ListReplicasResponse> for ShardLocations {
     fn from(told: wire::ListReplicasResponse) -> Self {
         let nodes =
             told.nodes.into_iter().map(|node| (node.id, NodeLocation { site: node.site, address: node.address }));
+        let rescued = told.shards.iter().filter(|shard| shard.rescued_term > 0);
+        let rescued =
+            rescued.filter_map(|told| Some((ShardId::from_slice(&told.shard).ok()?, told.rescued_term))).collect();
         let shards = told.shards.into_iter().filter_map(|shard| {
             let id = ShardId::from_slice(&shard.shard).ok()?;
             Some((id, (shard.nodes, shard.leader)))
         });
         let cluster = ClusterId::from_slice(&told.cluster).map_or_else(|_| String::new(), |id| id.to_string());
-        Self { cluster, nodes: nodes.collect(), shards: shards.collect() }
+        Self { cluster, rescued, nodes: nodes.collect(), shards: shards.collect() }
     }
 }
 
@@ -41,12 +46,21 @@ impl ShardLocations {
     /// Takes over what a node has told.
     ///
     /// # Errors
-    /// It is of another cluster: what was read of the record so far may not be in this one, and its end may be earlier.
+    /// It is of another cluster, or a shard was rescued: what was read of the record so far may not be in this one, and
+    /// its end may be earlier.
     pub(crate) fn renew(&mut self, told: Self) -> Result<(), RecordError> {
         if !self.cluster.is_empty() && told.cluster != self.cluster {
             return Err(RecordError::Restored { known: self.cluster.clone(), found: told.cluster });
         }
-        *self = told;
+        if self.cluster.is_empty() {
+            *self = told;
+            return Ok(());
+        }
+        if let Some((shard, _)) = told.rescued.iter().find(|(shard, term)| self.rescued.get(shard) < Some(term)) {
+            return Err(RecordError::Rescued { shard: *shard });
+        }
+        // A node that is behind may not know of a rescue yet.
+        *self = Self { rescued: std::mem::take(&mut self.rescued), ..told };
         Ok(())
     }
 
@@ -116,9 +130,23 @@ mod tests {
     }
 
     #[test]
+    fn who_has_read_a_shard_before_its_rescue_does_not_go_on() {
+        let told = |rescued_term| {
+            let shards = vec![wire::ShardReplicas { shard: vec![7; 16].into(), rescued_term, ..Default::default() }];
+            ShardLocations::from(wire::ListReplicasResponse { cluster: vec![1; 16].into(), shards, nodes: Vec::new() })
+        };
+        let mut places = ShardLocations::default();
+        for term in [5, 0, 5] {
+            places.renew(told(term)).unwrap();
+        }
+        assert!(matches!(places.renew(told(9)), Err(RecordError::Rescued { .. })));
+    }
+
+    #[test]
     fn replicas_that_are_equally_good_take_turns() {
         let node = |id| wire::NodeInfo { id, address: format!("n{id}:1"), ..wire::NodeInfo::default() };
-        let shard = |byte| wire::ShardReplicas { shard: vec![byte; 16].into(), nodes: vec![1, 2, 3], leader: 0 };
+        let shard =
+            |byte| wire::ShardReplicas { shard: vec![byte; 16].into(), nodes: vec![1, 2, 3], ..Default::default() };
         let places = ShardLocations::from(wire::ListReplicasResponse {
             nodes: vec![node(1), node(2), node(3)],
             shards: (1..=48).map(shard).collect(),
@@ -143,6 +171,7 @@ mod tests {
             shard: vec![byte; 16].into(),
             nodes: nodes.to_vec(),
             leader,
+            ..Default::default()
         };
         let places = ShardLocations::from(wire::ListReplicasResponse {
             nodes: vec![node(1, "boston"), node(2, "denver"), node(3, "boston"), node(4, "denver")],

@@ -58,7 +58,11 @@ pub async fn run(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock
 }
 
 async fn follow(record: Record, name: &str, folder: &Path, clock: Arc<dyn Clock>) -> Result<(), SearchError> {
-    let cluster = record.cluster().await?;
+    let mut cluster = record.cluster().await?;
+    // An index of before a rescue may be beyond where a record goes on, so it is made anew like another cluster's.
+    for term in record.rescued().await?.values() {
+        cluster = format!("{cluster}+{term}");
+    }
     let index = Arc::new(block_in_place(|| Index::open(folder, &cluster))?);
     let indexer = Indexer { name: name.to_owned(), index: index.clone(), clock: clock.clone() };
     let answers = Arc::new(SearchService::new(record.clone(), index.clone()));

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use clap::Args;
 use hansard_domain::ShardId;
-use hansard_evidence::{Accepted, Checkpoint, History, Note, Origin, Refused, Verifier};
+use hansard_evidence::{Accepted, Checkpoint, History, Ledger, Note, Origin, Refused, Verifier};
 use hansard_objects::Location;
 use hansard_record::Record;
 use hansard_runtime::stop_signal;
@@ -142,15 +142,14 @@ impl Witness {
         for shard in shards {
             let entries = self.record.size(shard).await?;
             if let Some(note) = self.record.checkpoint(shard).await? {
-                let keys = ledger.voters(shard);
-                kept.insert(shard, self.take(shard, &note, &keys).await?);
+                kept.insert(shard, self.take(shard, &note, &ledger).await?);
             }
             silences.observe(shard, kept.get(&shard).copied().unwrap_or(0), entries);
         }
         Ok(kept)
     }
 
-    async fn take(&mut self, shard: ShardId, note: &str, keys: &[Verifier]) -> Result<u64> {
+    async fn take(&mut self, shard: ShardId, note: &str, ledger: &Ledger) -> Result<u64> {
         let Checkpoint { origin, size, .. } = Checkpoint::parse(&Note::parse(note)?.text)?;
         if origin.shard != shard {
             let what =
@@ -158,6 +157,8 @@ impl Witness {
             return Err(Failure::refused(what).into());
         }
         let mut history = self.destination.known(&origin).await?;
+        history.follow_rescue(&origin, ledger);
+        let keys = &ledger.voters(shard);
         let old = history.newest(&origin).map_or(0, |before| before.size);
         if old > size {
             // This happens briefly after a change of leader. It lasts if the cluster was put back to an earlier state.

@@ -207,7 +207,7 @@ impl AccountAction {
             {
                 ACCOUNTS_END
             }
-            Self::AskAct(Deed::SetOffice(_)) => OFFICES,
+            Self::AskAct(Deed::SetOffice(_) | Deed::Rescue { .. }) => OFFICES,
             Self::AskAct(Deed::BelieveTime { .. }) => BELIEVED_TIME,
             Self::AskAct(Deed::LockOut(_) | Deed::ChangeSignIns(_)) => SECOND_PEOPLE,
             Self::Audit(AuditAction::SetLeast { .. } | AuditAction::AskErasure { .. }) => LEAST_TIMES,

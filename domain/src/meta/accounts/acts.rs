@@ -10,7 +10,7 @@ use crate::base::ids::PersonId;
 use crate::base::kind::Kind;
 use crate::base::refusal::Refusal;
 use crate::limits::{ALONE_US, MAX_OPEN_ACTS, MAX_OPERATORS};
-use crate::meta::{book, homes, people as revocations};
+use crate::meta::{book, homes, people as revocations, rescue};
 use crate::rules::rule_id::RuleId;
 use crate::stage::Stage;
 use crate::store::dyn_rows::ReadFailed;
@@ -96,6 +96,10 @@ pub(super) fn ask(cx: &mut Cx<'_, '_>, asked_by: PersonId, deed: Deed) -> Checke
         if !book::can_be_put_up(cx.stage, version)? {
             return Ok(Err(Refusal::InvalidAction));
         }
+    } else if let Deed::Rescue { site, gone } = deed {
+        if let Err(refusal) = rescue::check(cx, site, gone) {
+            return Ok(Err(refusal));
+        }
     } else if let Deed::SetOffice(plan) = &deed {
         if let Err(refusal) = homes::check(cx.view, plan) {
             return Ok(Err(refusal));
@@ -163,8 +167,9 @@ pub(in crate::meta) fn enter(cx: &mut Cx<'_, '_>, deed: Deed) -> Checked {
         Deed::SetOperator { person, operator: false } | Deed::EndTokens(person) | Deed::LockOut(person) => Some(person),
         _ => None,
     };
-    // What the record's keepers do always asks for two people.
-    let (mut second, asker) = (deed.is_of_record(), voice(cx.stage, asked_by)?);
+    // What the record's keepers do always asks for two people, and so does what gives up a part of the record.
+    let mut second = deed.is_of_record() || matches!(deed, Deed::Rescue { .. });
+    let asker = voice(cx.stage, asked_by)?;
     // No clock that is ahead makes another operator's word too old.
     let surely_us = audit::surely(cx.stage, cx.time_us)?;
     for other in board.operators.iter().filter(|other| Some(**other) != loser) {
@@ -239,6 +244,7 @@ pub(super) fn end(cx: &mut Cx<'_, '_>, number: u64, yes: bool) -> Checked {
     let settled = match (act.deed.role(), act.deed) {
         (Some((person, role, holds)), _) if yes => give(cx, person, role, holds)?,
         (_, Deed::PutUpBook { version }) if yes => book::put_up(cx, version)?,
+        (_, Deed::Rescue { site, gone }) if yes => rescue::fence(cx, site, gone, act.asked_by)?,
         (_, Deed::SetOffice(plan)) if yes => {
             let time_us = audit::at_least(cx.stage, cx.time_us)?;
             homes::set(cx.stage, cx.view, &plan, time_us)

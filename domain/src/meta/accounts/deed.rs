@@ -4,7 +4,7 @@ use super::attributes::Attribute;
 use super::audit::{LeastTime, RetentionTarget};
 use crate::base::ids::{ErasureId, HoldId, PersonId, ScopeId};
 use crate::base::wire::{CodecError, Reader, Write};
-use crate::meta::OfficePlan;
+use crate::meta::{OfficePlan, SiteName};
 use crate::model::field::Field;
 
 /// What an act does.
@@ -64,6 +64,13 @@ pub enum Deed {
     ChangeSignIns(PersonId),
     /// Likewise: sets an office, and how many shards are at home there.
     SetOffice(OfficePlan),
+    /// Likewise: fences an office that is lost, and has its shards go on from the copies outside.
+    Rescue {
+        /// The office.
+        site: SiteName,
+        /// Both people say that it is gone, so nothing waits for its lease.
+        gone: bool,
+    },
 }
 
 impl Deed {
@@ -157,6 +164,11 @@ impl Deed {
                 out.put_u8(17);
                 directory.put(out);
             }
+            Self::Rescue { site, gone } => {
+                out.put_u8(19);
+                site.put(out);
+                gone.put(out);
+            }
             Self::SetOffice(plan) => {
                 out.put_u8(18);
                 plan.put(out);
@@ -188,6 +200,7 @@ impl Deed {
             16 => Ok(Self::LockOut(Field::read(r)?)),
             17 => Ok(Self::ChangeSignIns(Field::read(r)?)),
             18 => Ok(Self::SetOffice(Field::read(r)?)),
+            19 => Ok(Self::Rescue { site: Field::read(r)?, gone: Field::read(r)? }),
             _ => Err(r.malformed()),
         }
     }

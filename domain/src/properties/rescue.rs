@@ -1,0 +1,163 @@
+//! Two people rescue an office, and the cluster hands its shards over.
+
+use super::golden::{golden, rows_of};
+use crate::base::ids::{ClusterId, PersonId, RequestId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Salt;
+use crate::meta::accounts::{AccountAction, Deed, open_acts};
+use crate::meta::rescue::{Heir, OFFICE_ANSWERS, RescueAction};
+use crate::meta::{
+    Form, Meta, MetaAction, MetaBatch, MetaCommand, MetaOutcome, MetaView, NodeInfo, NodeState, OfficePlan, SiteName,
+};
+use crate::placement::{Step, next_step};
+use crate::rules::rule_id::RuleId;
+use crate::store::rows::MemRows;
+use crate::testkit::BOB;
+
+const HOME: ShardId = ShardId::from_bytes([1; 16]);
+const SPREAD: ShardId = ShardId::from_bytes([2; 16]);
+
+struct Company {
+    meta: Meta,
+    rows: MemRows,
+    rule: u16,
+    /// Each command so far.
+    lines: Vec<(String, Vec<u8>)>,
+}
+
+fn site(name: &str) -> SiteName {
+    SiteName::new(name).expect("a name")
+}
+
+fn node(id: u64) -> NodeInfo {
+    let site = if matches!(id, 1 | 2 | 9) { "bangalore" } else { "boston" };
+    NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
+}
+
+impl Company {
+    /// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, and no home yet.
+    fn new() -> Self {
+        let rows = MemRows::default();
+        let Ok(meta) = Meta::load(&rows);
+        let mut company = Self { meta, rows, rule: RuleId::OperatorsOperate.number(), lines: Vec::new() };
+        let (cluster, nodes) = (ClusterId::from_bytes([8; 16]), (1..=5).map(node).collect());
+        let shards = vec![(HOME, vec![1, 2, 3]), (SPREAD, vec![1, 3, 4])];
+        let found = MetaAction::Found { cluster, nodes, meta: vec![1, 3, 4], shards, for_load_tests: false };
+        assert_eq!(company.run(PersonId::SYSTEM, found), Ok(()));
+        company
+    }
+
+    fn with_leases(leases: &[u64]) -> Self {
+        let (mut company, site) = (Self::new(), site("bangalore"));
+        for &alone_s in leases {
+            let plan =
+                OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond: true, copies: false };
+            assert_eq!(company.act(Deed::SetOffice(plan)), Ok(()));
+        }
+        company
+    }
+
+    fn view(&self) -> &MetaView {
+        self.meta.view()
+    }
+
+    fn run(&mut self, actor: PersonId, action: MetaAction) -> Result<(), Refusal> {
+        let (n, name, rule) = (self.lines.len() as u8 + 1, format!("{:?}", action.kind()), self.rule);
+        let (request, salt) = (RequestId::from_bytes([n; 16]), Salt([n; 32]));
+        let commands = vec![MetaCommand { request, actor, stamp_us: n.into(), level: 3, rule, salt, action }];
+        let batch = MetaBatch { commands };
+        assert_eq!(MetaBatch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        self.lines.push((name, batch.encode().to_vec()));
+        let Ok(applied) = self.meta.apply(&self.rows, &[&batch]);
+        self.rows.commit(&applied.changes);
+        let Ok(again) = Meta::load(&self.rows);
+        assert_eq!(again.view(), self.view(), "rows say all");
+        if let MetaOutcome::Refused(refusal) = applied.outcomes[0] { Err(refusal) } else { Ok(()) }
+    }
+
+    /// The cluster asks, so that nobody needs an account. Returns the yes.
+    fn ask(&mut self, deed: Deed) -> Result<MetaAction, Refusal> {
+        self.run(PersonId::SYSTEM, MetaAction::Account(AccountAction::AskAct(deed)))?;
+        let Ok(open) = open_acts(&self.rows);
+        let (number, act) = open.last().expect("it waits");
+        assert!(!matches!(deed, Deed::Rescue { .. }) || act.alone_us == 0, "no rescue takes effect by itself");
+        Ok(MetaAction::Account(AccountAction::ConfirmAct(*number)))
+    }
+
+    fn act(&mut self, deed: Deed) -> Result<(), Refusal> {
+        let yes = self.ask(deed)?;
+        self.run(BOB, yes)
+    }
+
+    fn rescue(&mut self, office: &str, gone: bool) -> Result<(), Refusal> {
+        self.act(Deed::Rescue { site: site(office), gone })
+    }
+
+    fn begin(&mut self) -> Result<(), Refusal> {
+        let fenced_us = self.view().rescues["bangalore"].fenced_us;
+        self.run(PersonId::SYSTEM, MetaAction::Rescue(RescueAction::Begin { site: site("bangalore"), fenced_us }))
+    }
+
+    fn hand_over(&mut self, by: PersonId, node: u64) -> Result<(), Refusal> {
+        let heir = Heir { node, last: (2, 70), term: 1 << 32, lost: vec![1, 2] };
+        self.run(by, MetaAction::Rescue(RescueAction::HandOver { site: site("bangalore"), shard: HOME, heir }))
+    }
+}
+
+// Promise rescue-gives-up-little.
+#[test]
+fn a_rescue_is_refused_where_it_could_make_two_histories_or_none() {
+    let mut company = Company::new();
+    assert_eq!(company.rescue("bangalor", true), Err(Refusal::NothingToRescue));
+    assert_eq!(company.rescue("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
+    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NoLease), "without a home the shard never stops");
+    let yes = company.ask(Deed::Rescue { site: site("bangalore"), gone: true }).unwrap();
+    company.rule = OFFICE_ANSWERS;
+    assert_eq!(company.run(BOB, yes), Err(Refusal::OfficeAnswers), "it has come back since it was asked for");
+    assert!(company.view().rescues.is_empty() && !company.view().is_fenced(1));
+}
+
+// Promise rescue-gives-up-little.
+#[test]
+fn the_wait_is_for_the_longest_lease_unless_two_people_say_that_the_office_is_gone() {
+    let mut company = Company::with_leases(&[3_600, 8]);
+    assert_eq!(company.rescue("bangalore", false), Ok(()));
+    let rescue = company.view().rescues["bangalore"].clone();
+    assert_eq!((rescue.wait_ms, rescue.nodes, rescue.shards), (3_960_000, vec![1, 2], vec![HOME]));
+    assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Err(Refusal::NothingToRescue), "the wait is not over");
+    let step = next_step(company.view(), |_| true);
+    assert!(!matches!(step, Some(Step::MoveReplica { shard: HOME, .. })), "{step:?}");
+    assert_eq!(company.rescue("bangalore", false), Err(Refusal::NothingToRescue));
+    assert_eq!(company.rescue("bangalore", true), Ok(()));
+    let rescue = &company.view().rescues["bangalore"];
+    assert_eq!((rescue.wait_ms, rescue.gone), (0, true));
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
+    let mut company = Company::with_leases(&[8]);
+    company.lines.iter_mut().for_each(|(name, _)| name.clear());
+    assert_eq!((company.rescue("bangalore", false), company.begin()), (Ok(()), Ok(())));
+    assert!(company.view().awaits_heir(HOME) && !company.view().awaits_rescue(SPREAD));
+    assert_eq!(company.hand_over(BOB, 3), Err(Refusal::NotAllowed));
+    assert_eq!(company.hand_over(PersonId::SYSTEM, 2), Err(Refusal::NodeRetired));
+    assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Ok(()));
+    assert_eq!(company.hand_over(PersonId::SYSTEM, 4), Err(Refusal::NothingToRescue));
+    let (view, place) = (company.view(), company.view().place(HOME).unwrap());
+    assert_eq!((&place.voters[..], &place.home, view.awaits_heir(HOME)), (&[3][..], &None, false));
+    assert_eq!(view.nodes[&1].state, NodeState::Decommissioning);
+    let mut lines: Vec<_> = company.lines.iter().filter(|(name, _)| !name.is_empty()).cloned().collect();
+    lines.extend(rows_of(&company.rows).into_iter().filter(|(name, _)| name.starts_with("Rescue")));
+    golden("level3_rescue.hex", &lines);
+
+    assert!(company.view().is_site_fenced("bangalore"));
+    for action in [MetaAction::RegisterNode(node(9)), MetaAction::ActivateNode(9)] {
+        assert_eq!(company.run(PersonId::SYSTEM, action), Ok(()));
+    }
+    let view = company.view();
+    assert!(!view.is_site_fenced("bangalore") && view.is_fenced(1) && !view.is_fenced(9), "the office is built anew");
+    let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
+    assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
+    assert!(company.view().rescues.is_empty() && company.view().rescued.is_empty());
+}

@@ -1,0 +1,264 @@
+//! Carries rescues out. Every node counts the wait; the one that leads meta ends it and chooses the heirs. What is to
+//! be done follows from meta's state alone, so another leader goes on where this one stopped.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use futures_util::future::join_all;
+use hansard_domain::{
+    NodeId, ShardId,
+    limits::MAX_SHARDS,
+    meta::{
+        MetaAction, MetaView, Node as NodeRow, NodeState, SiteName,
+        accounts::{self, AccountAction, Deed},
+        rescue::{Heir, Rescue, RescueAction},
+    },
+};
+use hansard_proto::{cluster::v1 as wire, convert::bytes};
+use hansard_runtime::Moment;
+use tonic::Status;
+
+use super::controller::put;
+use crate::{
+    error::RunError,
+    member::ClusterMember,
+    shard::{MetaShard, ReadError, name_of},
+    sync::Mutex,
+};
+
+/// The interval between checks for rescues.
+pub(crate) const PERIOD: Duration = Duration::from_millis(300);
+
+/// How long a node may take to stop its replicas. It is asked again after that.
+const ANSWER: Duration = Duration::from_secs(10);
+
+/// How far the heir's term is above the newest that is known outside. An office that holds ten elections a second needs
+/// thirteen years for it.
+const TERMS_SKIPPED: u64 = 1 << 32;
+
+/// What this node has seen of the rescues that are under way, by site.
+#[derive(Default)]
+pub(crate) struct Rescues(Mutex<BTreeMap<String, Seen>>);
+
+struct Seen {
+    fenced_us: i64,
+    /// When this process first saw the fence, which was committed no later than that.
+    since: Moment,
+    /// Why the last step did not succeed; empty if it did, or if another node takes the steps.
+    obstacle: String,
+}
+
+impl Rescues {
+    /// How much of a rescue's wait is left, at most.
+    fn left(&self, node: &ClusterMember, site: &str, rescue: &Rescue) -> Duration {
+        let (clock, mut seen) = (&*node.seams.clock, self.0.lock());
+        if seen.get(site).is_none_or(|seen| seen.fenced_us != rescue.fenced_us) {
+            let first = Seen { fenced_us: rescue.fenced_us, since: Moment::now(clock), obstacle: String::new() };
+            seen.insert(site.to_owned(), first);
+        }
+        Duration::from_millis(rescue.wait_ms).saturating_sub(seen[site].since.uptime_elapsed(clock))
+    }
+
+    fn note(&self, site: &str, obstacle: String) {
+        if let Some(seen) = self.0.lock().get_mut(site).filter(|seen| seen.obstacle != obstacle) {
+            if !obstacle.is_empty() {
+                tracing::warn!(office = site, waits_for = obstacle, "a rescue cannot go on yet");
+            }
+            seen.obstacle = obstacle;
+        }
+    }
+
+    /// The rescues that are under way, and what each waits for.
+    pub(crate) fn status(&self, node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
+        let status = |(site, rescue): (&String, &Rescue)| {
+            let left = if rescue.begun { Duration::ZERO } else { self.left(node, site, rescue) };
+            let obstacle = self.0.lock().get(site).map(|seen| seen.obstacle.clone()).filter(|why| !why.is_empty());
+            let waits_for = match left.is_zero() {
+                true => obstacle.unwrap_or_else(|| "the nodes outside to say how far their copies go".to_owned()),
+                false => "the end of the office's lease".to_owned(),
+            };
+            wire::RescueStatus {
+                office: site.clone(),
+                gone: rescue.gone,
+                shards: rescue.shards.iter().map(|shard| name_of(view, *shard)).collect(),
+                waits_for,
+                left_ms: u64::try_from(left.as_millis()).unwrap_or(u64::MAX),
+            }
+        };
+        under_way(view).map(status).collect()
+    }
+}
+
+fn under_way(view: &MetaView) -> impl Iterator<Item = (&String, &Rescue)> {
+    view.rescues.iter().filter(|(_, rescue)| !rescue.shards.is_empty())
+}
+
+/// Whether an action asks for a rescue, or says yes to one, while more than half of the office's nodes answer.
+pub(crate) async fn is_of_living_office(
+    node: &ClusterMember,
+    meta: &MetaShard,
+    action: &MetaAction,
+) -> Result<bool, ReadError> {
+    let deed = match *action {
+        MetaAction::Account(AccountAction::AskAct(deed)) => Some(deed),
+        MetaAction::Account(AccountAction::ConfirmAct(number)) => {
+            meta.read(move |rows| accounts::act(rows, number)).await?.map(|act| act.deed)
+        }
+        _ => None,
+    };
+    let Some(Deed::Rescue { site, .. }) = deed else { return Ok(false) };
+    let view = meta.view().borrow().clone();
+    let there = || view.living().filter(|row| row.info.site == site.as_str() && row.state != NodeState::Standby);
+    Ok(there().filter(|row| node.reachable(row.info.id)).count() > there().count() / 2)
+}
+
+/// Waits until the routers of a site are turned away; for ever if they never are.
+pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
+    if let Some(mut views) = node.host.meta().map(|meta| meta.view())
+        && views.wait_for(|view| view.is_site_fenced(site)).await.is_ok()
+    {
+        return;
+    }
+    std::future::pending().await
+}
+
+/// Runs until it is aborted, or finds this node fenced.
+pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
+    loop {
+        tokio::time::sleep(PERIOD).await;
+        let Some(meta) = node.host.meta() else { continue };
+        let view = meta.view().borrow().clone();
+        if view.is_fenced(node.local.id) {
+            let error = RunError::Retired { node: node.local.id, witness: "the rescue of its office".to_owned() };
+            tracing::error!(%error, "this node must not go on");
+            node.host.hold();
+            node.lifecycle.fatal_error.send_replace(Some(error));
+            return;
+        }
+        for (site, rescue) in under_way(&view) {
+            let is_due = rescue.begun || rescues.left(node, site, rescue).is_zero();
+            let leads = meta.leadership().borrow().serving;
+            let done = if is_due && leads { step(node, &view, site, rescue).await } else { Ok(()) };
+            rescues.note(site, done.err().unwrap_or_default());
+        }
+    }
+}
+
+/// Ends the wait, or hands the shards over. `Err`: what it waits for.
+async fn step(node: &ClusterMember, view: &MetaView, office: &str, rescue: &Rescue) -> Result<(), String> {
+    let site = SiteName::new(office).expect("an act has named the office");
+    let commit = async |action| put(node, MetaAction::Rescue(action)).await.map_err(|why| format!("meta: {why}"));
+    if !rescue.begun {
+        return commit(RescueAction::Begin { site, fenced_us: rescue.fenced_us }).await;
+    }
+    let (ends, mut waits) = (fence_all(node, view, &rescue.shards).await?, Ok(()));
+    for &shard in &rescue.shards {
+        let Some(heir) = choose(view, shard, &ends) else {
+            let shard = name_of(view, shard);
+            waits =
+                Err(format!("a copy of shard {shard}, which no node outside has: restore the cluster from a backup"));
+            continue;
+        };
+        tracing::info!(office, %shard, heir = heir.node, index = heir.last.1, "handing a shard over");
+        commit(RescueAction::HandOver { site, shard, heir }).await?;
+    }
+    waits
+}
+
+/// Stops these shards on all nodes outside, and returns how far each copy goes. Not only the nodes that the placement
+/// names must answer: an ack may rest on a member that was added just before the office was lost.
+async fn fence_all(
+    node: &ClusterMember,
+    view: &MetaView,
+    shards: &[ShardId],
+) -> Result<Vec<(NodeId, wire::LogEnd)>, String> {
+    let is_placed = |id| shards.iter().any(|shard| view.place(*shard).is_some_and(|place| place.has_replica(id)));
+    let is_asked = |row: &&NodeRow| match row.state {
+        NodeState::Active => true,
+        NodeState::Standby => is_placed(row.info.id),
+        NodeState::Decommissioning => !view.is_fenced(row.info.id) && node.reachable(row.info.id),
+        NodeState::Decommissioned => false,
+    };
+    let request = wire::FenceShardsRequest {
+        cluster: node.binding.to_wire(),
+        shards: shards.iter().copied().map(bytes).collect(),
+    };
+    let asked: Vec<&NodeRow> = view.nodes.values().filter(is_asked).collect();
+    let answers = join_all(asked.iter().map(|row| ask(node, row.info.id, request.clone()))).await;
+    let (mut ends, mut silent) = (Vec::new(), Vec::new());
+    for (row, answer) in asked.into_iter().zip(answers) {
+        match answer {
+            Some(answer) => ends.extend(answer.ends.into_iter().map(|end| (row.info.id, end))),
+            None => silent.push(row.info.name.as_str()),
+        }
+    }
+    match silent.is_empty() {
+        true => Ok(ends),
+        false => Err(format!("an answer of {}: start what is down, or decommission it", silent.join(", "))),
+    }
+}
+
+async fn ask(node: &ClusterMember, id: NodeId, request: wire::FenceShardsRequest) -> Option<wire::FenceShardsResponse> {
+    let asked = async {
+        if id == node.local.id {
+            return fence(node, request).await;
+        }
+        let address = node.lookup(id).ok_or_else(|| Status::unavailable("its address is not known"))?.address;
+        Ok(node.peer_clients.client(&address)?.fence_shards(request).await?.into_inner())
+    };
+    let answer = tokio::time::timeout(ANSWER, asked).await.ok()?;
+    let answer = answer.inspect_err(|why| tracing::debug!(node = id, %why, "a node has not fenced its replicas")).ok();
+    // Another node may have got its address.
+    answer.filter(|answer| answer.node == id)
+}
+
+/// Answers `FenceShards`.
+pub(crate) async fn fence(
+    node: &ClusterMember,
+    request: wire::FenceShardsRequest,
+) -> Result<wire::FenceShardsResponse, Status> {
+    if request.shards.len() > MAX_SHARDS {
+        return Err(Status::invalid_argument("there are not so many shards"));
+    }
+    let mut ends = Vec::new();
+    for shard in request.shards {
+        let id = ShardId::from_slice(&shard).map_err(|_| Status::invalid_argument("a shard's id has 16 bytes"))?;
+        if let Some(end) = node.host.fence(id).await.map_err(|error| Status::unavailable(error.to_string()))? {
+            ends.push(wire::LogEnd { shard, last_term: end.last.0, last_index: end.last.1, term: end.term });
+        }
+    }
+    Ok(wire::FenceShardsResponse { node: node.local.id, ends })
+}
+
+/// The copy that is most up to date, as Raft compares logs: it has every committed entry that any of the others has.
+fn choose(view: &MetaView, shard: ShardId, ends: &[(NodeId, wire::LogEnd)]) -> Option<Heir> {
+    let copies = || ends.iter().filter(|(_, end)| end.shard[..] == shard.as_bytes()[..]);
+    let stays = |id: &NodeId| view.nodes.get(id).is_some_and(|row| row.state == NodeState::Active);
+    let (node, end) = copies().max_by_key(|(id, end)| (end.last_term, end.last_index, stays(id)))?;
+    let term = copies().map(|(_, end)| end.term).max()? + TERMS_SKIPPED;
+    Some(Heir {
+        node: *node,
+        last: (end.last_term, end.last_index),
+        term,
+        lost: view.fenced_voters(view.place(shard)?),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use hansard_domain::meta::ShardPlace;
+
+    use super::*;
+
+    #[test]
+    fn the_heir_has_the_newest_term_and_then_the_longest_log() {
+        let (shard, other) = (ShardId::from_bytes([1; 16]), ShardId::from_bytes([2; 16]));
+        let view = MetaView { shards: vec![ShardPlace::new(shard, &[1])], ..MetaView::default() };
+        let end = |node, shard: ShardId, last_term, last_index, term| {
+            (node, wire::LogEnd { shard: bytes(shard), last_term, last_index, term })
+        };
+        let ends = [end(1, shard, 2, 90, 7), end(2, shard, 3, 41, 3), end(3, shard, 3, 40, 3), end(4, other, 9, 99, 9)];
+        let heir = choose(&view, shard, &ends).unwrap();
+        assert_eq!((heir.node, heir.last, heir.term), (2, (3, 41), 7 + TERMS_SKIPPED));
+        assert_eq!(choose(&view, shard, &ends[3..]), None);
+    }
+}

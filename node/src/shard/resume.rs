@@ -1,0 +1,64 @@
+//! The seqs at which rooms go on after a restore or a rescue: beyond all that may have been given out and lost.
+
+use hansard_domain::{Action, RoomId, Rows, Table, read};
+use hansard_storage::{ShardRows, StoreError};
+
+/// An upper bound of the entries that one room takes per second. A whole cluster manages a third of it.
+const ENTRIES_A_SECOND: u64 = 100_000;
+
+/// The allowance for clock skew and requests in flight, in seconds.
+pub(crate) const SLACK_S: u64 = 60;
+
+/// After a restore, a room's seqs resume at the seconds since the start of 2026 times this. It is ten times what a room
+/// can take, so a later restore starts above every seq issued after this one.
+const SEQS_A_SECOND: u64 = 1_000_000;
+const FIRST_SECOND: u64 = 1_767_225_600;
+
+/// The action for each room of a shard whose entries after `until_us` may be lost. `drawn` is a random number.
+pub(crate) fn resumes(rows: &ShardRows, now_us: i64, until_us: i64, drawn: u64) -> Result<Vec<Action>, StoreError> {
+    let mut actions = Vec::new();
+    for room in ids(rows, Table::Room)?.into_iter().map(RoomId::from_bytes) {
+        if let Some(kept) = read::room_head(rows, room)? {
+            actions.push(Action::Resume { room, kept, seq: next_seq(kept, now_us, now_us - until_us, drawn) });
+        }
+    }
+    Ok(actions)
+}
+
+/// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`. `drawn`
+/// is a random offset that separates two restores made at the same moment.
+fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
+    let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
+    let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
+    let by_head = kept + (seconds(lost_us) + SLACK_S).saturating_mul(ENTRIES_A_SECOND);
+    by_time.max(by_head) + 1 + drawn % SEQS_A_SECOND
+}
+
+/// All keys of a table whose keys are ids.
+pub(crate) fn ids(rows: &impl Rows<Error = StoreError>, table: Table) -> Result<Vec<[u8; 16]>, StoreError> {
+    let mut found = Vec::new();
+    rows.scan(table, &[], &[0xff; 17], false, &mut |key, _| {
+        found.extend(<[u8; 16]>::try_from(key));
+        true
+    })?;
+    Ok(found)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    // Promise backups-restore.
+    #[test]
+    fn rooms_go_on_beyond_all_that_can_have_been_given_out() {
+        let (second, day) = (1_000_000, 86_400 * 1_000_000);
+        let now = FIRST_SECOND as i64 * second + 365 * day;
+        let most = u64::MAX - u64::MAX % SEQS_A_SECOND - 1;
+        let first = next_seq(50, now, 30 * day, most);
+        assert!(next_seq(90, now + 2 * second, 0, 0) > first + ENTRIES_A_SECOND, "restored again, to a later moment");
+        assert_ne!(next_seq(50, now, day, 7), next_seq(50, now, day, 8), "restored twice at one moment");
+        // Of a clock that was ahead, or where this machine's is behind.
+        assert!(next_seq(first, 0, day, 0) > first + 86_400 * ENTRIES_A_SECOND);
+        assert!(next_seq(0, now + 100 * 365 * day, 0, most) < 1 << 53, "numbers that JSON's readers keep");
+    }
+}

@@ -1,0 +1,174 @@
+//! A replica's part in a rescue: it stands still while its shard's heir is chosen, and then goes on as that heir or as
+//! its follower.
+//!
+//! `meta` says which of these it is, and the replica's vote says whether it has been done here: that is written last.
+//! So a crash at any point leaves work that the next opening does again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hansard_domain::limits::MAX_BATCH_COMMANDS;
+use hansard_domain::meta::MetaView;
+use hansard_domain::meta::rescue::RescuedShard;
+use hansard_domain::restored::{Statement, rescue_source};
+use hansard_domain::{Action, Content, PersonId, RequestId, RuleId, Shard, ShardId};
+use hansard_storage::{LogEntry, LogPosition, ShardStore, Vote};
+use openraft::storage::{RaftLogReader, RaftStateMachine};
+use tokio::sync::{oneshot, watch};
+
+use super::batch::{Item, Permitted, Seams};
+use super::error::HostError;
+use super::host::ShardHost;
+use super::request::ProposeRequest;
+use super::resume::resumes;
+use crate::raft::blocking::blocking;
+use crate::raft::entry::encode_payload;
+use crate::raft::types::{Membership, Payload};
+use crate::raft::{LogStore, Member, NoSink, StateMachine};
+
+/// How far a replica that stands still has come.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct LogEnd {
+    /// The term and index of its last entry.
+    pub(crate) last: LogPosition,
+    /// The newest term that it has heard of.
+    pub(crate) term: u64,
+}
+
+impl ShardHost {
+    /// Stops the replica of a shard that awaits its heir, and says how far it has come; `None` if this node has nothing
+    /// of it. It takes no entry from then on, even after a restart, until `meta` names the heir.
+    ///
+    /// # Errors
+    /// This node does not know yet that the shard awaits an heir, or storage failed.
+    pub(crate) async fn fence(&self, shard: ShardId) -> Result<Option<LogEnd>, HostError> {
+        let _one = self.changing.lock().await;
+        // Until others have noted this start, the data here may be an older copy.
+        if self.holds() || !self.lease().view().awaits_heir(shard) {
+            return Err(HostError::Rescue { shard, why: "this node has not caught up with meta yet".to_owned() });
+        }
+        self.close(shard).await;
+        // Apply outlives its group for a moment, and must not write beside that of an heir.
+        let machine = self.machines.lock().expect("no holder panics").get(&shard).cloned();
+        if let Some(mut machine) = machine {
+            while machine.changed().await.is_ok() {}
+        }
+        let failed = |source| HostError::Store { shard, source };
+        // It is meta's rows that keep the replica closed after a restart.
+        blocking(|| self.seams.store.flush()).map_err(failed)?;
+        if !self.seams.store.shards().contains(&shard) {
+            return Ok(None);
+        }
+        let store = self.seams.store.shard(shard).map_err(failed)?;
+        let vote = store.log().vote();
+        if let Some(vote) = vote {
+            // The log's operations are durable in their order, so this waits for the entries before it.
+            store.log().save_vote(vote).await.map_err(|error| HostError::Rescue { shard, why: error.to_string() })?;
+        }
+        Ok(last_entry(&store).map(|last| LogEnd { last, term: last.0.max(vote.map_or(0, |vote| vote.term)) }))
+    }
+
+    /// Opens a replica's store, and does to it what a rescue asks for. Returns the term in which the shard went on
+    /// after its last rescue, or 0.
+    pub(super) async fn open_store(&self, shard: ShardId) -> Result<(ShardStore, u64), HostError> {
+        let view = self.lease().view();
+        if view.awaits_heir(shard) {
+            return Err(HostError::Rescue { shard, why: "its heir is being chosen".to_owned() });
+        }
+        let store = blocking(|| self.seams.store.shard(shard)).map_err(|source| HostError::Store { shard, source })?;
+        let Some(rescued) = view.rescued.get(&shard) else { return Ok((store, 0)) };
+        let heir = &rescued.heir;
+        if store.log().vote().is_none_or(|vote| vote.term < heir.term) {
+            let failed = |error: io::Error| HostError::Rescue { shard, why: error.to_string() };
+            if heir.node == self.seams.local.id && last_entry(&store) >= Some(heir.last) {
+                self.take_over(&store, &view, rescued).await.map_err(failed)?;
+                tracing::info!(%shard, office = rescued.site.as_str(), index = heir.last.1, "a shard goes on here");
+            }
+            // With this vote no leader of before is listened to.
+            store.log().save_vote(Vote { term: heir.term, node: heir.node, committed: false }).await.map_err(failed)?;
+        }
+        Ok((store, heir.term))
+    }
+
+    /// Appends the entries by which the shard goes on. They are in the log before the replica runs, so no command comes
+    /// before them, and the others get them as they get any entry.
+    async fn take_over(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<()> {
+        let (log, heir) = (store.log(), &rescued.heir);
+        if log.bounds().last < Some(heir.last) {
+            // A snapshot was installed, and the log has not been cut to it yet.
+            blocking(|| self.seams.store.flush()).map_err(io::Error::other)?;
+            log.purge(heir.last).await?;
+        }
+        // An earlier attempt may have left some of its entries.
+        log.truncate_after(Some(heir.last.1)).await?;
+        self.apply_up_to(store, heir.last.1).await?;
+        let mut payloads = vec![encode_payload(&Payload::Membership(members(view, store.id(), heir.node)?))];
+        payloads.append(&mut blocking(|| self.first_commands(store, view, rescued))?);
+        let entries = payloads.iter().zip(heir.last.1 + 1..);
+        let entries: Vec<LogEntry> = entries.map(|(payload, index)| LogEntry::new(heir.term, index, payload)).collect();
+        let (done, durable) = oneshot::channel();
+        log.append(&entries, Box::new(move |result| drop(done.send(result))));
+        durable.await.map_err(io::Error::other)?
+    }
+
+    /// Applies the whole log. An ack may rest on an entry of which this replica never heard that it was committed.
+    async fn apply_up_to(&self, store: &ShardStore, last: u64) -> io::Result<()> {
+        let (tuning, view) = (&self.seams.tuning, watch::Sender::default());
+        let loaded = blocking(|| StateMachine::load(store.clone(), view, Arc::new(NoSink), Arc::default(), tuning));
+        let mut machine = loaded.map_err(io::Error::other)?;
+        let mut log = LogStore::new(store.log(), tuning.append_bytes);
+        let mut next = store.rows().applied().map_or(0, |mark| mark.index + 1);
+        while next <= last {
+            let entries = log.limited_get_log_entries(next, last + 1).await?;
+            let newest = entries.last().ok_or_else(|| io::Error::other(format!("its log lacks entry {next}")))?;
+            next = newest.position().index + 1;
+            machine.apply(futures_util::stream::iter(entries.into_iter().map(|entry| Ok((entry, None))))).await?;
+        }
+        Ok(())
+    }
+
+    /// The batches in which the record says where it goes on from, and each room skips what may have been given out.
+    fn first_commands(&self, store: &ShardStore, view: &MetaView, rescued: &RescuedShard) -> io::Result<Vec<Bytes>> {
+        let seams = Seams { clocks: self.seams.clocks.clone(), entropy: self.seams.entropy.clone() };
+        let now_us = seams.clocks.stamp().map_err(|wrong| io::Error::other(wrong.to_string()))?;
+        let rows = store.rows();
+        let state = Shard::load(store.id(), &rows).map_err(io::Error::other)?;
+        let until_us = state.last_us().min(now_us);
+        let statement = Statement {
+            cluster: view.cluster.unwrap_or_default(),
+            size: state.record_size(),
+            root: state.record_root(),
+            until_us,
+            source: rescue_source(rescued.site.as_str(), rescued.gone, &rescued.heir.lost),
+            by: rescued.by.map(|person| person.to_string()),
+        };
+        let mut actions =
+            vec![(Action::Restore {}, Content { reason: Some(statement.to_string()), ..Content::default() })];
+        let rooms = resumes(&rows, now_us, until_us, seams.entropy.next_u64()).map_err(io::Error::other)?;
+        actions.extend(rooms.into_iter().map(|action| (action, Content::default())));
+        let permitted = |(action, content): &(Action, Content)| {
+            let (actor, request) = (PersonId::SYSTEM, RequestId::from_bytes(seams.entropy.id()));
+            let request =
+                ProposeRequest { actor, request, action: *action, content: content.encode(), operator: false };
+            Permitted::new(request, view.level(), RuleId::OperatorsRestore.number())
+        };
+        let batches = actions.chunks(MAX_BATCH_COMMANDS).map(|actions| actions.iter().map(permitted).collect());
+        Ok(batches.map(|batch| Permitted::entry(batch, now_us, &seams).payload).collect())
+    }
+}
+
+/// The last entry that a replica has, in its log or in a snapshot that it has just installed.
+fn last_entry(store: &ShardStore) -> Option<LogPosition> {
+    store.log().bounds().last.max(store.rows().applied().map(|mark| mark.position()))
+}
+
+/// The heir as the only voter, and the shard's other replicas as learners.
+fn members(view: &MetaView, shard: ShardId, heir: u64) -> io::Result<Membership> {
+    let replicas = view.place(shard).into_iter().flat_map(|place| place.replicas()).chain([heir]);
+    let nodes = replicas.filter_map(|id| view.nodes.get(&id)).map(|node| node.info.clone());
+    let nodes: BTreeMap<u64, Member> =
+        nodes.map(|node| (node.id, Member { name: node.name, site: node.site, address: node.address })).collect();
+    Membership::new(vec![BTreeSet::from([heir])], nodes).map_err(|error| io::Error::other(error.to_string()))
+}

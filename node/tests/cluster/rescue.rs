@@ -1,0 +1,270 @@
+//! An office burns, and its shards go on from the copies outside.
+
+use std::{
+    sync::Arc,
+    time::{Duration, SystemTime, UNIX_EPOCH},
+};
+
+use hansard_domain::{
+    Action, Content, Kind, PersonId, RequestId, RoomId, ShardId, Visibility,
+    meta::{
+        Form, OfficePlan, SiteName,
+        accounts::{AccountAction, Attribute, Attributes, Deed},
+    },
+    read,
+    restored::Statement,
+};
+use hansard_node::RunError;
+use hansard_proto::{
+    cluster::v1::{
+        self as wire, edge_service_client::EdgeServiceClient, node_call::Call, node_reply::Outcome, operate::Command,
+    },
+    convert, status,
+    v1::NodeState,
+};
+use hansard_runtime::net::{Role, TcpTransport, channel};
+use hansard_storage::OfflineStore;
+use tokio::time::Instant;
+
+use crate::{
+    accounts::change,
+    harness::Cluster,
+    link::Link,
+    router::{PATIENCE, Router, draw, operator, principal, text},
+};
+
+const ALICE: PersonId = PersonId::from_bytes([1; 16]);
+/// The nodes of the office that burns.
+const DENVER: [usize; 2] = [1, 4];
+
+/// Five nodes, of which Denver's two are the home of one shard.
+struct Company {
+    cluster: Cluster,
+    router: Router,
+    operators: [PersonId; 2],
+    shard: ShardId,
+    /// A room in that shard.
+    room: RoomId,
+}
+
+fn denver() -> SiteName {
+    SiteName::new("denver").unwrap()
+}
+
+async fn enroll_operator(router: &Router, subject: &str) -> PersonId {
+    let wanted = wire::ResolvePerson { issuer: "issuer".into(), subject: subject.into(), ..Default::default() };
+    let Ok(Outcome::Person(known)) = router.call(ShardId::META, None, Call::ResolvePerson(wanted)).await else {
+        panic!("{subject} is not enrolled")
+    };
+    let (person, mut changes) = (PersonId::from_slice(&known.person).unwrap(), Attributes::default());
+    let now_s = SystemTime::now().duration_since(UNIX_EPOCH).unwrap().as_secs() as i64;
+    changes.set_number(Attribute::Claimed, Some(now_s));
+    change(router, operator(person), &AccountAction::ChangeAccount { person, revision: 0, changes }).await.unwrap();
+    person
+}
+
+impl Company {
+    async fn start(alone_s: u64, beyond: bool) -> Self {
+        let cluster = Cluster::start(5).await;
+        let router = Router::new(&cluster);
+        let operators = [enroll_operator(&router, "ann").await, enroll_operator(&router, "ben").await];
+        let mut company = Self { cluster, router, operators, shard: ShardId::META, room: RoomId::from_bytes([0; 16]) };
+        let plan =
+            OfficePlan { site: denver(), shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond, copies: true };
+        company.act(Deed::SetOffice(plan)).await.unwrap();
+        let home = DENVER.map(|at| company.cluster.id(at));
+        let is_home = |shard: &wire::ShardStatus| {
+            shard.home == "denver" && home.iter().all(|id| shard.voters.contains(id)) && home.contains(&shard.leader)
+        };
+        let status = company.wait("a shard is at home", |status| status.shards.iter().any(is_home)).await;
+        company.shard = ShardId::from_slice(&status.shards.iter().find(|it| is_home(it)).unwrap().shard).unwrap();
+        while company.router.shard_of(company.room).await != company.shard || company.room.as_bytes() == &[0; 16] {
+            company.room = RoomId::from_bytes(draw());
+        }
+        let create = Action::CreateRoom { room: company.room, visibility: Visibility::Public, peer: None };
+        let name = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
+        company.router.propose(ALICE, RequestId::from_bytes(draw()), create, name).await.unwrap();
+        company
+    }
+
+    /// One operator asks and the other says yes; or the reason for which that is refused.
+    async fn act(&self, deed: Deed) -> Result<(), String> {
+        let reason = |refused| status::reason_of(&refused).unwrap_or_else(|| format!("{refused:?}"));
+        let [asker, second] = self.operators.map(operator);
+        let asked = change(&self.router, asker, &AccountAction::AskAct(deed)).await.map_err(reason)?;
+        change(&self.router, second, &AccountAction::ConfirmAct(asked.act)).await.map(drop).map_err(reason)
+    }
+
+    /// Rescues Denver as soon as the cluster has noticed that it is silent. Returns a time before the fence.
+    async fn rescue(&self, gone: bool) -> Instant {
+        let until = Instant::now() + PATIENCE;
+        loop {
+            let before = Instant::now();
+            match self.act(Deed::Rescue { site: denver(), gone }).await {
+                Ok(()) => return before,
+                Err(why) => assert!(why == "OFFICE_ANSWERS" && before < until, "{why}"),
+            }
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    /// Waits until the status that the leader of meta tells is as wanted.
+    async fn wait(&self, what: &str, wanted: impl Fn(&wire::Status) -> bool) -> wire::Status {
+        let until = Instant::now() + 3 * PATIENCE;
+        loop {
+            let read = Call::ReadStatus(wire::ReadStatus { confirmed: true, ..Default::default() });
+            match self.router.call(ShardId::META, operator(self.operators[0]), read).await {
+                Ok(Outcome::StatusView(status)) if wanted(&status) => return status,
+                last => assert!(Instant::now() < until, "it has not come to pass that {what}: {last:#?}"),
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    fn status_of<'a>(&self, status: &'a wire::Status) -> &'a wire::ShardStatus {
+        status.shards.iter().find(|shard| shard.shard == convert::bytes(self.shard)).unwrap()
+    }
+
+    async fn burn(&mut self) {
+        for at in DENVER {
+            self.cluster.kill(at).await;
+        }
+    }
+
+    /// The messages of the room, by their seqs.
+    async fn said(&self) -> Vec<(u64, String)> {
+        let read = wire::ReadHistory { room: convert::bytes(self.room), limit: 1_000, ..Default::default() };
+        let page = self.router.call(self.shard, principal(ALICE), Call::ReadHistory(read)).await;
+        let Ok(Outcome::History(page)) = page else { panic!("no page: {page:?}") };
+        page.entries.iter().filter_map(|entry| Some((entry.seq, Content::decode(&entry.content).ok()?.text?))).collect()
+    }
+}
+
+// Promise acks-outlive-a-fire.
+// Promise rescue-gives-up-little.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
+    let mut company = Company::start(3_600, true).await;
+    for gone in [false, true] {
+        assert_eq!(company.act(Deed::Rescue { site: denver(), gone }).await.unwrap_err(), "OFFICE_ANSWERS");
+    }
+    let sixth = company.cluster.add().await;
+    let id = company.cluster.id(sixth);
+    company.router.learn_of(company.cluster.address(sixth));
+    let state = |status: &wire::Status, id| {
+        status.nodes.iter().find(|row| row.node.as_ref().is_some_and(|node| node.id == id)).map_or(0, |row| row.state)
+    };
+    company.wait("the sixth node stands by", |status| state(status, id) == NodeState::Standby as u32).await;
+    company.router.operate(Command::JoinNode(id)).await.unwrap();
+    let (send, mut acked) = (Action::SendMessage { room: company.room }, Vec::new());
+    let requests = [(); 20].map(|()| RequestId::from_bytes(draw()));
+    for request in requests {
+        let seq = company.router.propose(ALICE, request, send, text("before")).await.unwrap().seq;
+        acked.push((seq, "before".to_owned()));
+    }
+    let lost = DENVER.map(|at| company.cluster.id(at));
+    company.burn().await;
+    company.cluster.kill(sixth).await;
+
+    company.rescue(false).await;
+    let waits = company.wait("the rescue waits", |status| !status.rescues.is_empty()).await.rescues.remove(0);
+    assert!(waits.waits_for.contains("lease") && waits.left_ms > 3_600_000, "{waits:?}");
+    assert_eq!(company.act(Deed::Rescue { site: denver(), gone: false }).await.unwrap_err(), "NOTHING_TO_RESCUE");
+    company.rescue(true).await;
+    let names_it = |status: &wire::Status| status.rescues.iter().any(|rescue| rescue.waits_for.contains("of n5:"));
+    company.wait("the silent node is waited for", names_it).await;
+    for at in [0, 2, 3] {
+        company.cluster.kill(at).await;
+    }
+    for at in [0, 2, 3, sixth] {
+        company.cluster.restart(at).await;
+    }
+
+    company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
+    let next = company.router.say(ALICE, company.room, "after").await;
+    let again = company.router.propose(ALICE, requests[19], send, text("before")).await.unwrap();
+    assert_eq!((again.seq, again.repeated), (acked[19].0, true));
+    acked.push((next, "after".to_owned()));
+    assert_eq!(company.said().await, acked);
+    let is_whole = |status: &wire::Status| {
+        status.shards.iter().all(|shard| shard.voters.len() >= 3 && shard.home.is_empty())
+            && lost.iter().all(|id| state(status, *id) == NodeState::Decommissioned as u32)
+    };
+    company.wait("the cluster is whole without the office", is_whole).await;
+    assert_eq!(company.act(Deed::Rescue { site: denver(), gone: true }).await.unwrap_err(), "NOTHING_TO_RESCUE");
+    company.cluster.shutdown().await;
+}
+
+// Promise rescue-gives-up-little.
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_given_twice() {
+    let mut company = Company::start(4, false).await;
+    let kept = company.router.say(ALICE, company.room, "kept").await;
+    let has_all = |status: &wire::Status| {
+        let shard = company.status_of(status);
+        shard.replicas.len() == 3 && shard.replicas.iter().all(|replica| replica.applied_index == shard.applied_index)
+    };
+    // Meta's leader may have no replica, and tell of an earlier moment.
+    let is_past = |status: &wire::Status| company.status_of(status).record_size >= kept;
+    let status = company.wait("the copy outside has all", |status| has_all(status) && is_past(status)).await;
+    let voters = &company.status_of(&status).voters;
+    let outside = [0, 2, 3].into_iter().find(|at| voters.contains(&company.cluster.id(*at))).unwrap();
+    company.cluster.kill(outside).await;
+    let given_up = company.router.say(ALICE, company.room, "given up").await;
+    company.burn().await;
+    company.cluster.restart(outside).await;
+
+    let asked = company.rescue(false).await;
+    company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
+    assert!(asked.elapsed() >= Duration::from_millis(4_400), "the lease and a tenth");
+    let next = company.router.say(ALICE, company.room, "after").await;
+    assert!(next > given_up + 1_000_000, "{next}");
+    assert_eq!(company.said().await, [(kept, "kept".to_owned()), (next, "after".to_owned())]);
+    // Routers go on from before the rescue, and from a seq that it has given up.
+    for (after, wanted) in [(1, vec![kept, next - 1, next]), (given_up, vec![next - 1, next])] {
+        assert_eq!(follow(&company, after, next).await, wanted);
+    }
+
+    let hello = wire::LinkHello { site: "denver".into(), protocol: 2, ..Default::default() };
+    let hello = futures_util::stream::iter([wire::LinkRequest { hello: Some(hello), ..Default::default() }]);
+    let node = channel(Arc::new(TcpTransport), &company.cluster.address(outside), None, Role::Node).unwrap();
+    let told = EdgeServiceClient::new(node).link(hello).await.unwrap().into_inner().message().await;
+    assert!(!matches!(told, Ok(Some(_))), "a router of the office gets no word: {told:?}");
+    let refused = company.cluster.try_start(DENVER[0]).await.err().expect("a node of the office is refused");
+    assert!(matches!(refused, RunError::Retired { .. }), "{refused}");
+
+    let Company { cluster, shard, room, operators, .. } = company;
+    let dirs = cluster.shutdown().await;
+    let heir = OfflineStore::open(dirs[outside].path(), None).unwrap().unwrap();
+    let rows = &heir.shards()[&shard];
+    let record = read::record(rows, shard, 0, 1_000, 1 << 20).unwrap();
+    let entry = record.iter().find(|entry| entry.header.kind == Kind::Restored).expect("the record tells of it");
+    let statement: Statement = Content::decode(&entry.content().unwrap()).unwrap().reason.unwrap().parse().unwrap();
+    assert_eq!((statement.size, &statement.by), (entry.header.index, &operators.map(|person| person.to_string())));
+    assert_eq!(read::root_at(rows, shard, statement.size).unwrap(), Some(statement.root));
+    assert!(statement.source.ends_with("of denver, after its lease"), "{statement}");
+    assert_eq!(statement.lost_voters().map(|lost| lost.len()), Some(2));
+    assert_eq!(read::room_head(rows, room).unwrap(), Some(next));
+}
+
+/// The seqs that a router is fed, which never leave a hole after the start that it was last told.
+async fn follow(company: &Company, after: u64, last: u64) -> Vec<u64> {
+    let (mut seen, mut cursor, until) = (Vec::new(), after, Instant::now() + PATIENCE);
+    while cursor < last {
+        assert!(Instant::now() < until, "the feed stands at {cursor}");
+        let Some(leader) = company.router.leader(company.shard).await else { continue };
+        let link = Link::open_as(&leader.address, "follower").await.unwrap();
+        link.subscribe(company.room, company.shard, Some(cursor)).await;
+        while cursor < last
+            && let Some(feed) = link.feed(Duration::from_secs(3)).await
+        {
+            cursor = feed.subscribed.map_or(cursor, |start| start.after_seq);
+            for entry in feed.entries {
+                assert_eq!(entry.seq, cursor + 1);
+                cursor = entry.seq;
+                seen.push(cursor);
+            }
+        }
+    }
+    seen
+}

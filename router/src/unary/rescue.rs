@@ -1,0 +1,26 @@
+//! The rescue of an office that is lost.
+
+use hansard_domain::meta::SiteName;
+use hansard_domain::meta::accounts::{AccountAction, Deed};
+use hansard_proto::cluster::v1 as wire;
+use hansard_proto::{fields, v1};
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field};
+
+use super::{Cx, account};
+
+pub(super) async fn ask(cx: &Cx<'_>, asked: v1::RescueOfficeRequest) -> Result<v1::RescueOfficeResponse, Fault> {
+    let (request, v1::Rescue { office, gone }) =
+        (fields::request(&asked.request_id)?, asked.rescue.unwrap_or_default());
+    cx.only_operators()?;
+    let unnamed = || field(reason::INVALID_ARGUMENT, "rescue.office", "name the office's site, as the status has it");
+    let deed = Deed::Rescue { site: SiteName::new(&office).ok_or_else(unnamed)?, gone };
+    Ok(v1::RescueOfficeResponse { act: account::act(cx, request, &AccountAction::AskAct(deed)).await? })
+}
+
+/// A rescue that is under way, as clients get it.
+pub(super) fn shown(status: wire::RescueStatus) -> v1::RescueStatus {
+    let wire::RescueStatus { office, gone, shards, waits_for, left_ms } = status;
+    let left = std::time::Duration::from_millis(left_ms).try_into().ok();
+    v1::RescueStatus { rescue: Some(v1::Rescue { office, gone }), shards, waits_for, left }
+}
