@@ -1268,6 +1268,72 @@ impl ::prost::Name for NoteLifeResponse {
         "/hansard.cluster.v1.NoteLifeResponse".into()
     }
 }
+/// See FenceShards.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct FenceShardsRequest {
+    /// The asker's cluster, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// The shards' ids, 16 bytes each.
+    #[prost(bytes = "bytes", repeated, tag = "2")]
+    pub shards: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for FenceShardsRequest {
+    const NAME: &'static str = "FenceShardsRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.FenceShardsRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.FenceShardsRequest".into()
+    }
+}
+/// See FenceShards.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct FenceShardsResponse {
+    /// Who answers.
+    #[prost(uint64, tag = "1")]
+    pub node: u64,
+    /// One for each of the shards of which it has an entry.
+    #[prost(message, repeated, tag = "2")]
+    pub ends: ::prost::alloc::vec::Vec<LogEnd>,
+}
+impl ::prost::Name for FenceShardsResponse {
+    const NAME: &'static str = "FenceShardsResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.FenceShardsResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.FenceShardsResponse".into()
+    }
+}
+/// How far a replica's log goes, durably.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LogEnd {
+    /// The shard's id, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// The term of its last entry.
+    #[prost(uint64, tag = "2")]
+    pub last_term: u64,
+    /// The index of that entry.
+    #[prost(uint64, tag = "3")]
+    pub last_index: u64,
+    /// The newest term that it has heard of.
+    #[prost(uint64, tag = "4")]
+    pub term: u64,
+}
+impl ::prost::Name for LogEnd {
+    const NAME: &'static str = "LogEnd";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LogEnd".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LogEnd".into()
+    }
+}
 /// See SignRecords.
 #[derive(Clone, PartialEq, ::prost::Message)]
 pub struct SignRecordsRequest {
@@ -1824,6 +1890,34 @@ pub mod peer_service_client {
                 );
             self.inner.unary(req, path, codec).await
         }
+        /// Stops the answerer's replicas of shards that are being rescued, until the meta group names their heirs, and says how far their logs go.
+        /// Asked of all nodes by the leader of the meta group; it may be asked again.
+        pub async fn fence_shards(
+            &mut self,
+            request: impl tonic::IntoRequest<super::FenceShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FenceShardsResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/FenceShards",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(
+                    GrpcMethod::new("hansard.cluster.v1.PeerService", "FenceShards"),
+                );
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -1959,6 +2053,15 @@ pub mod peer_service_server {
             request: tonic::Request<super::SignRecordsRequest>,
         ) -> std::result::Result<
             tonic::Response<super::SignRecordsResponse>,
+            tonic::Status,
+        >;
+        /// Stops the answerer's replicas of shards that are being rescued, until the meta group names their heirs, and says how far their logs go.
+        /// Asked of all nodes by the leader of the meta group; it may be asked again.
+        async fn fence_shards(
+            &self,
+            request: tonic::Request<super::FenceShardsRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::FenceShardsResponse>,
             tonic::Status,
         >;
     }
@@ -2703,6 +2806,51 @@ pub mod peer_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = SignRecordsSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.PeerService/FenceShards" => {
+                    #[allow(non_camel_case_types)]
+                    struct FenceShardsSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::FenceShardsRequest>
+                    for FenceShardsSvc<T> {
+                        type Response = super::FenceShardsResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::FenceShardsRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::fence_shards(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = FenceShardsSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -5679,6 +5827,9 @@ pub struct Status {
     /// The offices, by site.
     #[prost(message, repeated, tag = "10")]
     pub offices: ::prost::alloc::vec::Vec<super::super::v1::Office>,
+    /// The rescues that are under way.
+    #[prost(message, repeated, tag = "20")]
+    pub rescues: ::prost::alloc::vec::Vec<RescueStatus>,
 }
 impl ::prost::Name for Status {
     const NAME: &'static str = "Status";
@@ -5688,6 +5839,35 @@ impl ::prost::Name for Status {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Status".into()
+    }
+}
+/// See hansard.v1.RescueStatus.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RescueStatus {
+    /// The office's site.
+    #[prost(string, tag = "1")]
+    pub office: ::prost::alloc::string::String,
+    /// Two operators have said that it is gone.
+    #[prost(bool, tag = "2")]
+    pub gone: bool,
+    /// The names of the shards that have no heir yet.
+    #[prost(string, repeated, tag = "3")]
+    pub shards: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// What they wait for, for people.
+    #[prost(string, tag = "4")]
+    pub waits_for: ::prost::alloc::string::String,
+    /// How much of the wait for the lease is left at most, milliseconds.
+    #[prost(uint64, tag = "5")]
+    pub left_ms: u64,
+}
+impl ::prost::Name for RescueStatus {
+    const NAME: &'static str = "RescueStatus";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.RescueStatus".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.RescueStatus".into()
     }
 }
 /// See hansard.v1.CutOffice.
@@ -7301,6 +7481,9 @@ pub struct ShardReplicas {
     /// The one that leads; 0 if unknown.
     #[prost(uint64, tag = "3")]
     pub leader: u64,
+    /// The term in which it went on after its last rescue; 0 if there was none. What was read of it before may be given up.
+    #[prost(uint64, tag = "4")]
+    pub rescued_term: u64,
 }
 impl ::prost::Name for ShardReplicas {
     const NAME: &'static str = "ShardReplicas";

@@ -7222,6 +7222,26 @@ impl ::prost::Name for Office {
         "/hansard.v1.Office".into()
     }
 }
+/// The rescue of an office that is lost.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct Rescue {
+    /// The office's site.
+    #[prost(string, tag = "1")]
+    pub office: ::prost::alloc::string::String,
+    /// Its machines are known to be destroyed or switched off, so nothing waits for the end of its lease.
+    #[prost(bool, tag = "2")]
+    pub gone: bool,
+}
+impl ::prost::Name for Rescue {
+    const NAME: &'static str = "Rescue";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.Rescue".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.Rescue".into()
+    }
+}
 /// Where the voters of a shard with a home are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, ::prost::Enumeration)]
 #[repr(i32)]
@@ -7991,6 +8011,9 @@ pub struct Act {
     /// It sets this office, and `what` says nothing: see ClusterService.SetOffice.
     #[prost(message, optional, tag = "9")]
     pub set_office: ::core::option::Option<Office>,
+    /// It rescues this office, and `what` says nothing: see ClusterService.RescueOffice.
+    #[prost(message, optional, tag = "10")]
+    pub rescue: ::core::option::Option<Rescue>,
 }
 impl ::prost::Name for Act {
     const NAME: &'static str = "Act";
@@ -17272,6 +17295,9 @@ pub struct GetClusterStatusResponse {
     /// The offices, by site.
     #[prost(message, repeated, tag = "10")]
     pub offices: ::prost::alloc::vec::Vec<Office>,
+    /// The rescues of offices that are under way.
+    #[prost(message, repeated, tag = "20")]
+    pub rescues: ::prost::alloc::vec::Vec<RescueStatus>,
 }
 impl ::prost::Name for GetClusterStatusResponse {
     const NAME: &'static str = "GetClusterStatusResponse";
@@ -17646,6 +17672,69 @@ impl ::prost::Name for RevokeTokenResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.RevokeTokenResponse".into()
+    }
+}
+/// See RescueOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RescueOfficeRequest {
+    /// The identity of this intent.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// What is wanted.
+    #[prost(message, optional, tag = "2")]
+    pub rescue: ::core::option::Option<Rescue>,
+}
+impl ::prost::Name for RescueOfficeRequest {
+    const NAME: &'static str = "RescueOfficeRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RescueOfficeRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RescueOfficeRequest".into()
+    }
+}
+/// See RescueOffice.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RescueOfficeResponse {
+    /// The act that waits for a second operator's yes.
+    #[prost(message, optional, tag = "1")]
+    pub act: ::core::option::Option<Act>,
+}
+impl ::prost::Name for RescueOfficeResponse {
+    const NAME: &'static str = "RescueOfficeResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RescueOfficeResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RescueOfficeResponse".into()
+    }
+}
+/// A rescue that is under way.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct RescueStatus {
+    /// What was confirmed.
+    #[prost(message, optional, tag = "1")]
+    pub rescue: ::core::option::Option<Rescue>,
+    /// The names of the shards that do not go on yet.
+    #[prost(string, repeated, tag = "2")]
+    pub shards: ::prost::alloc::vec::Vec<::prost::alloc::string::String>,
+    /// What they wait for, for people.
+    #[prost(string, tag = "3")]
+    pub waits_for: ::prost::alloc::string::String,
+    /// How much of the wait for the office's lease is left, at most.
+    #[prost(message, optional, tag = "4")]
+    pub left: ::core::option::Option<::prost_types::Duration>,
+}
+impl ::prost::Name for RescueStatus {
+    const NAME: &'static str = "RescueStatus";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.RescueStatus".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.RescueStatus".into()
     }
 }
 /// See MeasureCluster.
@@ -18267,6 +18356,32 @@ pub mod cluster_service_client {
                 .insert(GrpcMethod::new("hansard.v1.ClusterService", "RevokeToken"));
             self.inner.unary(req, path, codec).await
         }
+        /// For operators: asks that the shards of an office that is lost go on from their copies outside. That is an act which a second operator must
+        /// confirm. The office's nodes are then turned away for good, and what only they had is given up.
+        pub async fn rescue_office(
+            &mut self,
+            request: impl tonic::IntoRequest<super::RescueOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RescueOfficeResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.ClusterService/RescueOffice",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.ClusterService", "RescueOffice"));
+            self.inner.unary(req, path, codec).await
+        }
         /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
         pub async fn measure_cluster(
             &mut self,
@@ -18454,6 +18569,15 @@ pub mod cluster_service_server {
             request: tonic::Request<super::RevokeTokenRequest>,
         ) -> std::result::Result<
             tonic::Response<super::RevokeTokenResponse>,
+            tonic::Status,
+        >;
+        /// For operators: asks that the shards of an office that is lost go on from their copies outside. That is an act which a second operator must
+        /// confirm. The office's nodes are then turned away for good, and what only they had is given up.
+        async fn rescue_office(
+            &self,
+            request: tonic::Request<super::RescueOfficeRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::RescueOfficeResponse>,
             tonic::Status,
         >;
         /// What each shard takes, and how it grows. It counts rooms and people, so it may take seconds.
@@ -18962,6 +19086,51 @@ pub mod cluster_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = RevokeTokenSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.ClusterService/RescueOffice" => {
+                    #[allow(non_camel_case_types)]
+                    struct RescueOfficeSvc<T: ClusterService>(pub Arc<T>);
+                    impl<
+                        T: ClusterService,
+                    > tonic::server::UnaryService<super::RescueOfficeRequest>
+                    for RescueOfficeSvc<T> {
+                        type Response = super::RescueOfficeResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::RescueOfficeRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as ClusterService>::rescue_office(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = RescueOfficeSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

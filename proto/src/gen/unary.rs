@@ -419,6 +419,10 @@ impl Unary for v1::RevokeTokenRequest {
     type Response = v1::RevokeTokenResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/RevokeToken";
 }
+impl Unary for v1::RescueOfficeRequest {
+    type Response = v1::RescueOfficeResponse;
+    const PATH: &'static str = "hansard.v1.ClusterService/RescueOffice";
+}
 impl Unary for v1::MeasureClusterRequest {
     type Response = v1::MeasureClusterResponse;
     const PATH: &'static str = "hansard.v1.ClusterService/MeasureCluster";

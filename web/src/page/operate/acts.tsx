@@ -28,7 +28,7 @@ export function Acts({ only }: { only?: keyof DeedJson }): VNode | null {
 }
 
 /** What somebody wants. */
-function textOf({ what = {}, askedBy = '', setOffice }: ActJson): string {
+function textOf({ what = {}, askedBy = '', setOffice, rescue }: ActJson): string {
   const name = (id = ''): string => nameOf(personOf(id).value);
   const who = name(askedBy);
   const { setOperator, setOfficer, giveScope, liftHold, keepLess, putUpBook, resetPassword, endTokens } = what;
@@ -53,6 +53,7 @@ function textOf({ what = {}, askedBy = '', setOffice }: ActJson): string {
   if (what.keepAtLeast) return t('act-keep-at-least', { who });
   if (what.eraseEarly) return t('act-erase-early', { who });
   if (what.believeTime) return t('act-believe-time', { who });
+  if (rescue) return t('act-rescue', { who, site: rescue.office ?? '', gone: rescue.gone ? 'yes' : 'no' });
   if (setOffice) {
     const hours = (span = '0s'): number => Number.parseFloat(span) / HOUR_S;
     return t('act-set-office', {

@@ -83,6 +83,10 @@ cluster-id = Cluster
 act-keep-at-least = { $who } möchte ändern, wie lange Nachrichten aufbewahrt werden müssen
 act-erase-early = { $who } möchte Nachrichten endgültig löschen, die noch aufbewahrt werden müssen
 act-believe-time = { $who } sagt, dass die Uhren richtig gehen
+act-rescue = { $who } will den Standort { $site } endgültig aufgeben und mit den Kopien außerhalb weitermachen. Was nur dieser Standort hat, geht verloren. { $gone ->
+    [yes] Das gilt sofort, und ist nur richtig, wenn seine Rechner sicher zerstört oder abgeschaltet sind.
+   *[no] Das geschieht, sobald der Standort nicht mehr allein weiterarbeiten kann.
+  }
 act-set-office = { $who } will den Standort { $site } einrichten. Shards dort: { $shards }, jeder mit { $voters } Stimmen vor Ort. Stunden, die er allein weiterarbeitet: { $alone }, mit Anmeldung: { $signIn }. { $beyond ->
     [yes] Eine Nachricht gilt als gesendet, sobald es außerhalb eine Kopie gibt.
    *[no] Eine Nachricht gilt auch ohne Kopie außerhalb als gesendet.

@@ -83,6 +83,10 @@ cluster-id = Cluster
 act-keep-at-least = { $who } wants to change for how long messages must be kept
 act-erase-early = { $who } wants to erase messages that must still be kept
 act-believe-time = { $who } says that the clocks are right
+act-rescue = { $who } wants to give up the office { $site } for good, and to go on from the copies outside. What only that office has is lost. { $gone ->
+    [yes] Say yes only if you know that its machines are destroyed or switched off: nothing is waited for.
+   *[no] That happens once the office can no longer be working alone.
+  }
 act-set-office = { $who } wants to set the office { $site }. Shards at home: { $shards }, each with { $voters } voters there. Hours that it goes on alone: { $alone }, with sign-in: { $signIn }. { $beyond ->
     [yes] A message counts as sent once it has a copy outside.
    *[no] A message counts as sent without a copy outside.
