@@ -9,6 +9,7 @@
 
 mod accounts;
 mod addresses;
+mod as_of;
 mod audit;
 mod backoff;
 mod checkpoints;
@@ -47,6 +48,7 @@ mod fake;
 mod tests;
 
 pub use accounts::Issued;
+pub use as_of::AsOf;
 pub use checkpoints::HistoryError;
 pub use client::{Client, Receipt, Stats};
 pub use config::{Config, Connector, Io, IoFuture, Token, TokenFuture};

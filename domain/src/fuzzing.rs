@@ -102,6 +102,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::Subtree
         | Table::PublicRoom
         | Table::Invitation
+        | Table::Branch
+        | Table::NewestBranch
         | Table::Reply
         | Table::PersonContact
         | Table::ContactEnd

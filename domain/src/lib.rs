@@ -52,7 +52,7 @@ pub use model::cursor::Cursor;
 pub use model::entry::{Entry, Gap, GapReason, RoomEvent};
 pub use model::file::{File, FileKey, FileState, FileStates, Verdict};
 pub use model::member::{Interval, Member};
-pub use model::room::{Notify, Role, Room, Visibility};
+pub use model::room::{Notify, Origin, Role, Room, Visibility};
 pub use model::sight::Sight;
 pub use proposal::batch::Batch;
 pub use proposal::command::{Action, Command};

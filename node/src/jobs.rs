@@ -11,11 +11,13 @@ use hansard_runtime::Job;
 use tokio::task::JoinHandle;
 
 use crate::{
+    branches::rejoin,
     checkpoints::{gather, keys},
     config::NodeConfig,
     discovery::{bootstrap, cluster_check, peer_probe, readiness},
     incarnations::exchange,
     links::directory,
+    member::leader_contact,
     meta::{expiry, lease, levels, time},
     placement::{balance, controller, hosting, replica_reports, rescue},
     raft::{Tuning, abandoned_snapshots, detector},
@@ -165,6 +167,18 @@ const TABLE: &[Row] = &[
         purpose: "tells the linked routers what meta applies, and, while leading meta, that it is fresh",
         period: |_| Some(directory::HEARTBEAT),
         start: Start::Spawn(|node| Box::pin(async move { directory::tell_meta(&node.member, &node.routers).await })),
+    },
+    Row {
+        name: "leader-contact",
+        purpose: "keeps the age of this node's replicas known, where the cluster has offices",
+        period: |_| Some(leader_contact::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { leader_contact::run(&node.member).await })),
+    },
+    Row {
+        name: "branch-rejoin",
+        purpose: "links branches to their origins and follows their members, in each shard that this node leads",
+        period: |_| Some(rejoin::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { rejoin::run(&node.member).await })),
     },
     Row {
         name: "log-bound",

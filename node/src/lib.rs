@@ -7,6 +7,7 @@
 #![cfg_attr(test, allow(clippy::disallowed_methods, reason = "the tasks of a test end with it"))]
 
 mod backup_barrier;
+mod branches;
 mod checkpoints;
 mod clocks;
 mod config;

@@ -16,6 +16,7 @@ macro_rules! with_methods {
             // RoomService
             CreateRoomRequest: Chat, Small, Router;
             OpenDirectRoomRequest: Chat, Small, Router;
+            BranchRoomRequest: Chat, Small, Router;
             GetRoomRequest: Chat, Small, Room;
             ListRoomsRequest: Chat, List, ShardByShard(rooms by id);
             JoinRoomRequest: Chat, Small, Router;
@@ -43,6 +44,7 @@ macro_rules! with_methods {
             ListMentionsRequest: Chat, Page, NewestFirst(mentions by time), texts;
             SaveMessageRequest: Chat, Small, Router;
             ListSavedRequest: Chat, Page, NewestFirst(messages by saved), texts;
+            ReadAsOfRequest: Chat, Page, Router;
 
             // PersonService
             GetPeopleRequest: Any, LongList, Meta;

@@ -6,7 +6,7 @@ import type { Plugin } from 'vite';
 const SOURCE = 'src/shell/service-worker.js';
 const SHARED = /common-/;
 /** Read when somebody wants them, and not before. */
-const LATER = /busiest-|emoji-|more-|operate-|record-|rules-|waiting-|\.txt$|\.html$/;
+const LATER = /busiest-|emoji-|more-|offices-|operate-|record-|rules-|waiting-|\.txt$|\.html$/;
 
 export function serviceWorker(): Plugin {
   return {

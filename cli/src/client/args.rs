@@ -253,6 +253,10 @@ pub(crate) struct HistoryArgs {
     /// told on stderr.
     #[arg(long, value_name = "SECONDS", value_parser = parse_age)]
     pub(crate) max_staleness: Option<Duration>,
+    /// If the room's home can't be reached, take it as it stood when it last could; as of when is told on stderr. Tables
+    /// do so by themselves.
+    #[arg(long, conflicts_with = "max_staleness")]
+    pub(crate) as_of: bool,
 }
 
 fn parse_age(text: &str) -> Result<Duration, String> {

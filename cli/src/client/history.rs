@@ -26,7 +26,7 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     let for_people = args.options.output == Output::Table;
     let room = room_id(&client, &args.room).await?;
     let (reactions, replies) = (HashMap::new(), HashMap::new());
-    let mut reader = Reader { client: &client, room, args, age: Duration::ZERO, reactions, replies };
+    let mut reader = Reader { client: &client, room, args, age: Duration::ZERO, as_of_s: None, reactions, replies };
     let mut part = match (args.before, args.after) {
         (Some(before), _) => reader.backwards(before).await?,
         (None, None) if for_people => reader.backwards(u64::MAX).await?,
@@ -53,6 +53,9 @@ pub(crate) async fn run(args: &HistoryArgs) -> anyhow::Result<()> {
     gaps.try_for_each(|gap| printer.gap(gap))?;
     if for_people && let Some(after) = part.newer {
         tell_more(args, "newer", "--after", after);
+    }
+    if let Some(seconds) = reader.as_of_s {
+        eprintln!("({}; to talk on here: hansard room branch {})", render::as_of(seconds), shell_word(&args.room));
     }
     if args.max_staleness.is_some() {
         // Not among the events, which a program may read.
@@ -84,6 +87,8 @@ struct Reader<'a> {
     args: &'a HistoryArgs,
     /// Of the oldest view among the pages.
     age: Duration,
+    /// The time of the oldest page, if the room can't be reached, seconds since 1970.
+    as_of_s: Option<i64>,
     /// By message.
     reactions: HashMap<u64, Vec<ReactionCount>>,
     /// By the message that began the thread.
@@ -97,6 +102,11 @@ impl Reader<'_> {
         let reading = async {
             match self.args.max_staleness {
                 Some(age) => self.client.history_within(age, &self.room, after, before, size).await,
+                None if self.args.as_of || self.args.options.output == Output::Table => {
+                    let found = self.client.history_as_of(&self.room, after, before, size).await?;
+                    self.as_of_s = self.as_of_s.into_iter().chain(found.as_of.map(|time| time.seconds)).min();
+                    Ok(found.answer)
+                }
                 None => self.client.history(&self.room, after, before, size).await,
             }
         };

@@ -50,6 +50,14 @@ pub(crate) enum RoomCommand {
         /// The public room's id or name.
         room: String,
     },
+    /// Talk on in a room of your office while a room's home can't be reached; prints the branch's id.
+    Branch {
+        /// The room: its id, or its name if only one of your rooms has it.
+        room: String,
+        /// Enter the branch with this id instead, to which the room links.
+        #[arg(long, value_name = "BRANCH")]
+        join: Option<String>,
+    },
     /// Leave a room. A direct or closed one is hidden and muted for you alone.
     Leave {
         /// The room: its id, or its name if only one of your rooms has it.

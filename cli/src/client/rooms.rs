@@ -58,6 +58,11 @@ pub(crate) async fn run(options: &ConnectArgs, repeat: &RepeatArgs, command: Roo
             };
             return show_rooms(&client, options, &rooms(&client, filter).await?).await;
         }
+        RoomCommand::Branch { room, join } => {
+            let room = room_id(&client, &room).await?;
+            let branch = client.join_branch(&room, &join.unwrap_or_default()).await?;
+            return show_made(&client, options, branch).await;
+        }
         RoomCommand::Members { room } => return members(&client, options, &room_id(&client, &room).await?).await,
         RoomCommand::Join { room } => client.join(&public_room_id(&client, &room).await?).await,
         RoomCommand::Leave { room } => client.leave(&room_id(&client, &room).await?).await,
@@ -126,6 +131,7 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
         let visibility = render::visibility(room.visibility).to_owned();
         let (members, head) = (room.members.to_string(), room.head_seq.to_string());
         let state = match room {
+            Room { as_of: Some(time), .. } => format!("as of {}", render::local_time(time.seconds)),
             Room { closed: true, .. } => "closed".to_owned(),
             Room { hidden: true, .. } => "left".to_owned(),
             Room { invited: 0, .. } => String::new(),
@@ -139,7 +145,16 @@ async fn show_rooms(client: &Client, options: &ConnectArgs, rooms: &[Room]) -> a
 async fn members(client: &Client, options: &ConnectArgs, room: &str) -> anyhow::Result<()> {
     let (mut all, mut token) = (Vec::<Member>::new(), String::new());
     loop {
-        let page = client.members(room, PAGE, &token).await?;
+        let page = match options.output {
+            Output::Json => client.members(room, PAGE, &token).await?,
+            _ => {
+                let found = client.members_as_of(room, PAGE, &token).await?;
+                if let Some(time) = found.as_of.filter(|_| token.is_empty()) {
+                    eprintln!("({})", render::as_of(time.seconds));
+                }
+                found.answer
+            }
+        };
         all.extend(page.members);
         token = page.next_page_token;
         if token.is_empty() {

@@ -21,7 +21,7 @@ const PAGE: i32 = 1_000;
 pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Room>> {
     let (mut rooms, mut token) = (Vec::new(), String::new());
     loop {
-        let page = client.list_rooms(filter, PAGE, &token).await?;
+        let page = client.list_rooms_as_of(filter, PAGE, &token).await?;
         rooms.extend(page.rooms);
         token = page.next_page_token;
         if token.is_empty() {

@@ -57,6 +57,11 @@ pub(crate) fn local_time(seconds: i64) -> String {
     time_at(seconds, &Local)
 }
 
+/// Says that what is shown of a room is as it stood at a time, seconds since 1970.
+pub(crate) fn as_of(seconds: i64) -> String {
+    format!("as of {}: the room's home can't be reached", local_time(seconds))
+}
+
 /// Formats microseconds since 1970 as UTC, for readers in other time zones.
 pub(crate) fn utc_time(time_us: i64) -> String {
     let time = DateTime::from_timestamp_micros(time_us);
@@ -103,6 +108,11 @@ pub(crate) fn event_at(event: &Event, time: fn(i64) -> String, sender: &str, per
         "expired" => format!("the time of {} is over", seqs(&event.gone_seqs)),
         "pinned" => format!("pinned {}", event.target_seq),
         "unpinned" => format!("took the pin away from {}", event.target_seq),
+        "room_created" if !event.origin.is_empty() => format!("opened {}, a branch of {}", event.name, event.origin),
+        "branch_linked" => {
+            format!("the talk went on in {}: hansard room branch {} --join {}", event.name, event.room, event.branch)
+        }
+        "branch_rejoined" => "the room that this branches from can be reached again".to_owned(),
         "room_created" => format!("created the room {}", event.name),
         "joined" => "joined".to_owned(),
         "left" => "left".to_owned(),

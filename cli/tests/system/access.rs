@@ -93,6 +93,7 @@ const CALLS: &[(&str, &str)] = &[
     ("MessageService/ListMentions", r#"{}"#),
     ("MessageService/SaveMessage", r#"{"room":"ROOM","seq":"SEQ"}"#),
     ("MessageService/ListSaved", r#"{}"#),
+    ("MessageService/ReadAsOf", r#"{"listHistory":{"room":"ROOM"}}"#),
     ("OperatorService/CutPerson", r#"{"person":"BOB","reason":"x"}"#),
     ("OperatorService/ReadmitPerson", r#"{"person":"BOB"}"#),
     ("OperatorService/ListSent", r#"{"person":"BOB","since":"TODAY"}"#),
@@ -123,6 +124,7 @@ const CALLS: &[(&str, &str)] = &[
     ("PolicyService/EndContact", r#"{"person":"BOB"}"#),
     ("RoomService/CreateRoom", r#"{"name":"x","visibility":"VISIBILITY_PRIVATE"}"#),
     ("RoomService/OpenDirectRoom", r#"{"person":"BOB"}"#),
+    ("RoomService/BranchRoom", r#"{"room":"ROOM"}"#),
     ("RoomService/GetRoom", r#"{"room":"ROOM"}"#),
     ("RoomService/ListRooms", r#"{}"#),
     ("RoomService/JoinRoom", r#"{"room":"ROOM"}"#),
@@ -158,6 +160,7 @@ member, ListThread: text reply later-reply later-reaction
 member, ListPins: text
 member, ListMentions: id later-text
 member, ListSaved: id text
+member, ReadAsOf: text reply later-text later-reply later-edit later-reaction later-topic
 member, GetRoom: name later-topic
 member, ListRooms: id name later-topic
 member, SearchMessages: id text reply later-text later-reply later-edit
@@ -168,8 +171,10 @@ operator, ListRetention: id
 removed, ListHistory: text reply
 removed, ListThread: text reply
 removed, ListSaved: id
+removed, ReadAsOf: text reply
 left, ListHistory: text reply
 left, ListThread: text reply
+left, ReadAsOf: text reply
 ";
 
 /// What the words in capitals stand for.
@@ -203,7 +208,7 @@ fn ask(who: &Caller, (method, request): (&str, &str), about: &About) -> String {
 /// Whether a method changes nothing.
 fn only_looks(method: &str) -> bool {
     let name = method.split('/').nth(1).unwrap();
-    ["Get", "List", "Find", "Search", "Check", "Explain", "Measure"].iter().any(|verb| name.starts_with(verb))
+    ["Get", "List", "Find", "Search", "Check", "Explain", "Measure", "Read"].iter().any(|verb| name.starts_with(verb))
 }
 
 /// How somebody stands to the room.

@@ -93,6 +93,10 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
             | Action::JudgeFile { .. }
             | Action::Review { .. }
             | Action::ReleaseFile { .. }
+            | Action::CreateBranch { .. }
+            | Action::JoinBranch { .. }
+            | Action::LinkBranch { .. }
+            | Action::RejoinBranch { .. }
     );
     if actor == PersonId::SYSTEM || kept_to_itself {
         return Err(Refusal::NotAllowed);

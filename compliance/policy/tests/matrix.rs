@@ -29,6 +29,7 @@ fn room(visibility: Visibility, open: bool) -> Room {
         messages: 3,
         topic_seq: 1,
         pair,
+        origin: None,
     }
 }
 
@@ -106,6 +107,15 @@ fn actions() -> Vec<(&'static str, Action, Content, Facts<'static>)> {
         ("review", Action::Review { room: ROOM, item: 9, rejected: true }, none(), nothing),
         ("set topic", Action::SetTopic { room: ROOM }, Content { topic: Some("x".into()), ..none() }, nothing),
         ("go on after a restore", Action::Resume { room: ROOM, kept: 9, seq: 10 }, none(), nothing),
+        (
+            "open a branch",
+            Action::CreateBranch { room: ROOM, origin: ROOM, since: 9, role: Role::Owner },
+            none(),
+            nothing,
+        ),
+        ("join a branch", Action::JoinBranch { room: ROOM, role: Role::Owner, from_start: true }, none(), nothing),
+        ("link a branch", Action::LinkBranch { room: ROOM }, none(), nothing),
+        ("rejoin a branch", Action::RejoinBranch { room: ROOM }, none(), nothing),
         ("save", Action::Save { room: ROOM, target: 5, remind_us: 0 }, none(), target(OTHER)),
         ("take off the saved", Action::Unsave { room: ROOM, seq: 5 }, none(), nothing),
         ("claim a reminder", Action::ClaimReminder { room: ROOM, person: OTHER, seq: 5, end: false }, none(), nothing),

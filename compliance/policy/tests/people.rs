@@ -94,6 +94,7 @@ fn matrix(book: &Book) -> String {
         messages: 3,
         topic_seq: 1,
         pair: None,
+        origin: None,
     };
     let owner = Member { intervals: vec![Interval { from: 1, to: None }], ..Member::new(Role::Owner, 1, 1) };
     let none = Content::default();

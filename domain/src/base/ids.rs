@@ -245,6 +245,14 @@ impl RoomId {
         self
     }
 
+    /// The id of the branch in which an office talks on while it can't reach `origin`, whoever asks first. `since` is
+    /// the origin's newest seq that the office has. The id is yet to be put into a slot of that office.
+    pub fn derive_branch(cluster: ClusterId, origin: Self, office: &str, since: u64) -> Self {
+        let office: [u8; 32] = Sha256::digest(office).into();
+        let office = office.first_chunk().expect("32 bytes begin with 16");
+        Self(digest(b"hansard branch room", &[&cluster.0, &origin.0, office, &u128::from(since).to_be_bytes()]))
+    }
+
     /// The room's place in the slot table, 0 to 4,095: its birth shard, unless `meta` says that it moved.
     pub fn slot(&self) -> u16 {
         first_12_bits(&self.0)

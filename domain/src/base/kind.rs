@@ -84,6 +84,14 @@ kinds! {
     Pinned = 25, "pinned";
     /// A pin was taken away.
     Unpinned = 26, "unpinned";
+    /// Of no entry: somebody opens a branch of a room that is out of reach. Its entry is `room_created`.
+    BranchCreated = 160, "branch_created";
+    /// Of no entry: a member of its origin enters a branch. Its entry is `joined`.
+    BranchJoined = 161, "branch_joined";
+    /// An office that could not reach the room has talked on in this branch.
+    BranchLinked = 162, "branch_linked";
+    /// The origin of this branch can be reached again.
+    BranchRejoined = 163, "branch_rejoined";
     /// A request id was taken in a person's own scope.
     Claimed = 32, "claimed";
     /// Something was refused, once or many times.

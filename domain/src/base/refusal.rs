@@ -228,6 +228,14 @@ refusals! {
     NotStopped = 120, "NOT_STOPPED", FailedPrecondition, "nothing that this person sends is stopped: see `hansard operator stopped`";
     /// meta: no such collection in the case.
     CollectionUnknown = 122, "COLLECTION_UNKNOWN", NotFound, "there is no such collection in this case: see `hansard audit collection list`";
+    /// The room's shard can't be reached, and no replica nearby may answer for it.
+    OutOfReach = 160, "OUT_OF_REACH", FailedPrecondition, "the room's home can't be reached, and this office has no copy of it that it may show you: try again when the line is back";
+    /// Branches are for rooms that are out of reach.
+    HomeReachable = 161, "HOME_REACHABLE", FailedPrecondition, "the room can be reached, so it needs no branch: talk in the room itself";
+    /// A branch lies in a shard of its office.
+    NoHomeShard = 162, "NO_HOME_SHARD", FailedPrecondition, "no shard is at home in this office, so it can't keep a branch: see `hansard cluster offices`";
+    /// A branch has the members and roles of its origin, and no branches.
+    BranchRoom = 163, "BRANCH_ROOM", FailedPrecondition, "this is a branch, whose members and roles follow the room that it branches from: do this there";
     /// No such file, or none that the caller may know of.
     FileUnknown = 110, "FILE_UNKNOWN", NotFound, "there is no such file, or it is not open to you";
     /// No scanner has said anything of the file yet.

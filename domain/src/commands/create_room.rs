@@ -54,6 +54,7 @@ pub(super) fn apply(
             messages: 0,
             topic_seq: 1,
             pair: peer.map(|peer| [actor.min(peer), actor.max(peer)]),
+            origin: None,
         },
     );
     for member in [Some(people.0), people.1].into_iter().flatten() {

@@ -31,11 +31,17 @@ pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, 
 pub(super) fn admit(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt, member: MemberAt, role: Role) {
     let parted = [RuleId::ContactsTalk, RuleId::SeenFromNow].iter().any(|rule| rule.number() == allowed.rule);
     let from_now = parted && stage.warm.head.level >= SECOND_PEOPLE;
+    let is_public = stage.room(at).is_some_and(|room| room.visibility == Visibility::Public);
+    seat(stage, at, member, role, is_public && !from_now);
+}
+
+/// Makes a person a member by the room's newest entry, who sees the room `from_start` or from that entry on.
+pub(super) fn seat(stage: &mut Stage<'_>, at: RoomAt, member: MemberAt, role: Role, from_start: bool) {
     let room = stage.room_mut(at);
     room.members += 1;
     room.owners += u64::from(role == Role::Owner);
     let since = room.head;
-    let from = if room.visibility == Visibility::Public && !from_now { 1 } else { since };
+    let from = if from_start { 1 } else { since };
     match stage.member(member) {
         Some(before) => {
             if before.invited.is_some() {

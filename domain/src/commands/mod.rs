@@ -20,6 +20,7 @@ use crate::store::keys;
 use crate::store::rows::Table;
 
 mod book;
+mod branch;
 mod claim;
 mod close;
 mod create_room;
@@ -94,6 +95,14 @@ pub(crate) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, loaded: Option
         (Action::CreateRoom { visibility, .. }, peer) => {
             create_room::apply(stage, allowed, room, (actor, peer), visibility)
         }
+        (Action::CreateBranch { origin, since, role, .. }, _) => {
+            branch::create(stage, allowed, (room, actor), (origin, since), role)
+        }
+        (Action::JoinBranch { role, from_start, .. }, _) => {
+            Ok(branch::join(stage, allowed, (room, actor), role, from_start))
+        }
+        (Action::LinkBranch { .. }, _) => Ok(branch::link(stage, allowed, room)),
+        (Action::RejoinBranch { .. }, _) => Ok(branch::rejoin(stage, allowed, room)),
         (Action::EditMessage { target, .. }, _) => edit::apply(stage, allowed, room, target),
         (Action::RedactMessage { target, .. }, _) => redact::apply(stage, allowed, room, target),
         (Action::React { target, .. }, _) => react::add(stage, allowed, room, target),

@@ -3,13 +3,15 @@
 use super::{Allowed, Done, Draft, add_entry, invite, leave};
 use crate::base::kind::Kind;
 use crate::model::member::Member;
+use crate::rules::rule_id::RuleId;
 use crate::stage::{MemberAt, RoomAt, Stage};
 
 pub(super) fn apply(stage: &mut Stage<'_>, allowed: &Allowed<'_>, room: RoomAt, subject: MemberAt) -> Done {
     let draft = Draft { person: Some(subject.person()), ..Draft::default() };
     let done = add_entry(stage, allowed, Kind::Removed, room, draft);
     match stage.member(subject).is_some_and(Member::is_current) {
-        true => leave::dismiss(stage, room, subject, true),
+        // Who goes from a branch only for having left its origin may come back with the origin.
+        true => leave::dismiss(stage, room, subject, allowed.rule != RuleId::BranchFollowsOrigin.number()),
         false => invite::offer(stage, room, subject, None),
     }
     done

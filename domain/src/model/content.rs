@@ -174,6 +174,10 @@ values! {
     rules: Rules = 19, MAX_FOUND_RULES_BYTES bytes, Filled, since 2;
     /// Up to this seq of the room nothing is left whose time could end.
     through: Through = 20, MAX_TIME_BYTES bytes, Seqs, since 3;
+    /// The room that a branch branches from.
+    origin: Origin = 24, ID_TEXT_BYTES bytes, Ids, since 3;
+    /// A branch of the room.
+    branch: Branch = 25, ID_TEXT_BYTES bytes, Ids, since 3;
 }
 
 /// The values that an action takes.

@@ -1,10 +1,20 @@
 //! A room's state: the row that every command in the room reads and writes. It holds no content: the name is read from
 //! entry 1 and the topic from the entry that set it, so that erasing an entry leaves no copy.
 
-use crate::base::ids::PersonId;
+use crate::base::ids::{PersonId, RoomId};
 use crate::base::wire::{CodecError, Reader, Write};
 
 const VERSION: u8 = 1;
+
+/// What a row says of the room's state, a bit each.
+mod state {
+    pub(super) const OPEN: u8 = 1;
+    pub(super) const CLOSED: u8 = 1 << 1;
+    /// Its origin follows. Since the third feature level, as is the next.
+    pub(super) const BRANCH: u8 = 1 << 2;
+    pub(super) const REJOINED: u8 = 1 << 3;
+    pub(super) const ALL: u8 = OPEN | CLOSED | BRANCH | REJOINED;
+}
 
 macro_rules! numbered {
     ($(#[$doc:meta])* $name:ident { $($(#[$vdoc:meta])* $variant:ident = $number:literal,)* }) => {
@@ -71,6 +81,17 @@ numbered! {
     }
 }
 
+/// The room that a branch stands in for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Origin {
+    /// The room.
+    pub room: RoomId,
+    /// Its newest seq that the branch's office had when it could not reach it.
+    pub since: u64,
+    /// It has been reached since then, and links to the branch unless it is closed.
+    pub rejoined: bool,
+}
+
 /// A room.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Room {
@@ -94,6 +115,8 @@ pub struct Room {
     pub topic_seq: u64,
     /// Direct: the two people.
     pub pair: Option<[PersonId; 2]>,
+    /// Of a branch: the room that it branches from.
+    pub origin: Option<Origin>,
 }
 
 impl Room {
@@ -109,7 +132,9 @@ impl Room {
     pub(crate) fn encode_to(&self, out: &mut Vec<u8>) {
         out.put_u8(VERSION);
         out.put_u8(self.visibility.number());
-        out.put_u8(u8::from(self.open) | u8::from(self.closed) << 1);
+        let bit = |is: bool, bit: u8| if is { bit } else { 0 };
+        let branch = self.origin.map_or(0, |origin| state::BRANCH | bit(origin.rejoined, state::REJOINED));
+        out.put_u8(bit(self.open, state::OPEN) | bit(self.closed, state::CLOSED) | branch);
         out.put_i64(self.created_us);
         for number in [self.head, self.members, self.owners, self.messages, self.topic_seq] {
             out.put_varint(number);
@@ -118,16 +143,22 @@ impl Room {
             out.put_array(a.as_bytes());
             out.put_array(b.as_bytes());
         }
+        if let Some(origin) = &self.origin {
+            out.put_array(origin.room.as_bytes());
+            out.put_varint(origin.since);
+        }
     }
 
     pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let mut r = Reader::new(bytes, "room row");
         r.version(VERSION)?;
         let visibility = Visibility::from_number(r.u8()?).ok_or(r.malformed())?;
-        let (open, closed) = match r.u8()? {
-            state @ 0..=3 => (state & 1 != 0, state & 2 != 0),
-            _ => return Err(r.malformed()),
-        };
+        let bits = r.u8()?;
+        let [open, closed, is_branch, rejoined] =
+            [state::OPEN, state::CLOSED, state::BRANCH, state::REJOINED].map(|bit| bits & bit != 0);
+        if bits & !state::ALL != 0 || (rejoined && !is_branch) {
+            return Err(r.malformed());
+        }
         let created_us = r.i64()?;
         let (head, members, owners) = (r.varint()?, r.varint()?, r.varint()?);
         let (messages, topic_seq) = (r.varint()?, r.varint()?);
@@ -135,7 +166,11 @@ impl Room {
             Visibility::Direct => Some([PersonId::from_bytes(r.array()?), PersonId::from_bytes(r.array()?)]),
             _ => None,
         };
+        let origin = match is_branch {
+            true => Some(Origin { room: RoomId::from_bytes(r.array()?), since: r.varint()?, rejoined }),
+            false => None,
+        };
         r.end()?;
-        Ok(Self { visibility, open, closed, head, created_us, members, owners, messages, topic_seq, pair })
+        Ok(Self { visibility, open, closed, head, created_us, members, owners, messages, topic_seq, pair, origin })
     }
 }

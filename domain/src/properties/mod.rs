@@ -1,5 +1,6 @@
 //! Properties that hold for every sequence of commands.
 
+mod branches;
 mod codecs;
 mod cuts;
 mod determinism;

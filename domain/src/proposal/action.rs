@@ -51,6 +51,8 @@ const EXPIRED: Takes = Takes::only(&[Value::Gone], &[Value::Through]);
 const UNSAID: Takes = Takes::only(&[Value::Gone], &[Value::Reason]);
 const VERDICT: Takes = Takes::only(&[Value::Verdict], &[]);
 const MAYBE_REASON: Takes = Takes::only(&[], &[Value::Reason]);
+const NAME_AND_ORIGIN: Takes = Takes::only(&[Value::Name, Value::Origin], &[]);
+const NAME_AND_BRANCH: Takes = Takes::only(&[Value::Name, Value::Branch], &[]);
 
 actions! {
     /// Creates a room; direct rooms name the other person.
@@ -146,6 +148,30 @@ actions! {
         /// Whom.
         person: PersonId,
     } makes OwnerNamed, takes MAYBE_REASON, since 2;
+
+    /// Opens a branch of a room that is out of reach. The proposer has found the actor among that room's members.
+    CreateBranch(room) {
+        /// The room that it branches from.
+        origin: RoomId,
+        /// The newest seq of it that the office has.
+        since: u64,
+        /// The actor's role there.
+        role: Role,
+    } makes BranchCreated, takes NAME_AND_ORIGIN, since 3;
+
+    /// Enters a branch. The proposer has found the actor among the members of its origin.
+    JoinBranch(room) {
+        /// The actor's role there.
+        role: Role,
+        /// The actor sees in the origin what was said when the branch began, and so sees all of the branch.
+        from_start: bool,
+    } makes BranchJoined, takes NOTHING, since 3;
+
+    /// Tells a room of a branch of it.
+    LinkBranch(room) {} makes BranchLinked, takes NAME_AND_BRANCH, since 3;
+
+    /// Notes in a branch that its origin has been reached.
+    RejoinBranch(room) {} makes BranchRejoined, takes NOTHING, since 3;
 
     /// Moves the actor's read mark; never back. Replicated, but no record entry.
     MarkRead(room) {

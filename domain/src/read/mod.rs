@@ -2,6 +2,7 @@
 
 pub mod attached;
 pub mod audit;
+pub mod branches;
 pub mod busiest;
 mod current;
 pub mod facts;

@@ -74,14 +74,17 @@ pub fn unsaid<R: Rows>(
     Ok((found, next.map(|next| (decided, next)).or((!decided).then_some((true, 0)))))
 }
 
-/// Whether a reach speaks of something in the queue: by who wrote it, where and when, and of what was held by its
-/// words. Nobody else could see that.
-pub fn is_about(reach: &Reach, item: &ReviewItem) -> bool {
-    let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
-    let place = item.action.place().is_some_and(|room| reach.has_room(room));
+/// Whether one of the reaches speaks of something in the queue: by who wrote it, where and when, and of what was held
+/// by its words. Nobody else could see that.
+pub fn is_about<R: Rows>(rows: &R, reaches: &[Reach], item: &ReviewItem) -> Result<bool, R::Error> {
+    let Some(room) = item.action.place() else { return Ok(false) };
+    let origin = super::branches::origin_for(rows, room, reaches)?;
     let said = || Content::decode(&item.held).unwrap_or_default();
-    let words = reach.words.is_empty() || said().typed().any(|text| reach.has_word(text));
-    writer && place && reach.has_time(item.written_us) && words
+    Ok(reaches.iter().any(|reach| {
+        let writer = reach.people.as_ref().is_none_or(|people| people.contains(&item.writer));
+        let words = reach.words.is_empty() || said().typed().any(|text| reach.has_word(text));
+        writer && (reach.has_room(room) || reach.has_room(origin)) && reach.has_time(item.written_us) && words
+    }))
 }
 
 /// To whom something in the queue goes: the room's name, or the other person of a direct talk. A room that was held

@@ -39,6 +39,8 @@ pub struct RoomView {
     pub closed: bool,
     /// Of what the person wants to be notified, if they have said so.
     pub notify: Option<Notify>,
+    /// Of a branch: the room that it branches from.
+    pub origin: Option<RoomId>,
 }
 
 /// Which rooms to list.
@@ -145,6 +147,7 @@ pub(super) fn view<R: Rows>(
         // So is a direct talk that the rule book has ended.
         closed: room.closed || (room.visibility == Visibility::Direct && !member.is_some_and(Member::is_current)),
         notify: member.and_then(|m| m.notify),
+        origin: room.origin.map(|origin| origin.room),
     })
 }
 

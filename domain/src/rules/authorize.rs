@@ -9,6 +9,7 @@ use crate::limits::MAX_ROOM_MEMBERS;
 use crate::model::member::Member;
 use crate::model::room::{Role, Room, Visibility};
 use crate::proposal::command::Action;
+use crate::rules::branch;
 use crate::rules::meeting::Meeting;
 
 pub use crate::rules::rule_id::RuleId;
@@ -130,6 +131,16 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
         Action::ClaimReminder { .. } if actor == PersonId::SYSTEM => Ok(RuleId::ClusterKeepsItself),
         Action::ClaimReminder { .. } => Err(Refusal::NotAllowed),
         Action::Leave { .. } if facts.level >= OWN_WISH => leave_by_own_wish(facts),
+        Action::CreateBranch { .. } => branch::create(facts.room),
+        Action::JoinBranch { .. } => branch::join(facts.room, facts.actor).and_then(|rule| met(rule, facts)),
+        Action::LinkBranch { .. } | Action::RejoinBranch { .. } if actor != PersonId::SYSTEM => {
+            Err(Refusal::NotAllowed)
+        }
+        Action::LinkBranch { .. } => branch::link(facts.room),
+        Action::RejoinBranch { .. } => branch::rejoin(facts.room),
+        Action::Remove { .. } | Action::SetRole { .. } | Action::Close { .. } if follows_origin(actor, facts) => {
+            branch::follow(action, facts.room, facts.subject)
+        }
         Action::Close { .. } => operate(facts).map(|_| RuleId::OperatorsOperate),
         Action::NameOwner { person, .. } => name_owner(actor, person, facts),
         Action::Remove { .. } if actor == PersonId::SYSTEM => part(facts),
@@ -146,6 +157,7 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
                     message(member, target, facts).map(|_| RuleId::MembersReact)
                 }
                 _ if room.visibility == Visibility::Direct => Err(Refusal::DirectRoom),
+                Action::Invite { .. } | Action::SetRole { .. } if room.origin.is_some() => Err(Refusal::BranchRoom),
                 Action::Leave { .. } => leave(room, member),
                 Action::Invite { person, role, .. } => invite(room, member, person, role, facts),
                 Action::Remove { person, .. } => remove(actor, member, person, facts.subject),
@@ -155,6 +167,12 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
             }
         }
     }
+}
+
+/// Whether the cluster acts in a branch for its origin's sake, and not for the rule book's.
+fn follows_origin(actor: PersonId, facts: &Facts<'_>) -> bool {
+    let is_branch = facts.room.is_some_and(|room| room.origin.is_some());
+    actor == PersonId::SYSTEM && is_branch && facts.meeting != Meeting::Never
 }
 
 /// The room and the actor's present membership; else the refusal that tells no more than the actor may know.
@@ -290,7 +308,8 @@ fn owner(member: &Member, rule: RuleId) -> Result<RuleId, Refusal> {
 }
 
 fn leave(room: &Room, member: &Member) -> Result<RuleId, Refusal> {
-    let last = member.role == Role::Owner && room.owners == 1 && room.members > 1;
+    // A branch needs no owner of its own: those of its origin can come in.
+    let last = member.role == Role::Owner && room.owners == 1 && room.members > 1 && room.origin.is_none();
     if last { Err(Refusal::LastOwner) } else { Ok(RuleId::MembersLeave) }
 }
 
@@ -328,6 +347,9 @@ fn name_owner(actor: PersonId, person: PersonId, facts: &Facts<'_>) -> Result<Ru
     let room = operate(facts)?;
     if room.visibility == Visibility::Direct {
         return Err(Refusal::DirectRoom);
+    }
+    if room.origin.is_some() {
+        return Err(Refusal::BranchRoom);
     }
     current(facts.subject)?;
     // Nobody takes a room from its owners by operating the cluster.

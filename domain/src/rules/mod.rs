@@ -1,5 +1,6 @@
 //! Authorization in rooms: who may do what, and by which rule.
 
 pub mod authorize;
+mod branch;
 pub(crate) mod meeting;
 pub(crate) mod rule_id;

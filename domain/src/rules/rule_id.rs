@@ -58,6 +58,10 @@ pub enum RuleId {
     BookParts = 26,
     /// The rule book asks for somebody's yes: only refusals name it.
     ContactsAreAsked = 27,
+    /// Members of a room that is out of reach talk on in a branch of it, and the others may join them later.
+    MembersBranch = 160,
+    /// A branch is linked to its origin, and has no members or roles that the origin does not have.
+    BranchFollowsOrigin = 161,
     /// meta: records officers keep cases, scopes, holds and retention.
     OfficersKeepRecords = 30,
     /// meta: auditors look at what their scopes show.

@@ -53,6 +53,13 @@ pub(crate) fn review(decided: bool, item: u64) -> [u8; 9] {
     key
 }
 
+/// Of a branch among those of its shard.
+pub(crate) fn branch(rejoined: bool, room: RoomId) -> [u8; 17] {
+    let mut key = [u8::from(rejoined); 17];
+    key[1..].copy_from_slice(room.as_bytes());
+    key
+}
+
 /// Of a file of a message, by its place.
 pub(crate) fn file(room: RoomId, seq: u64, place: usize) -> [u8; 25] {
     let mut key = [0; 25];

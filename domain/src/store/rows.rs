@@ -62,6 +62,8 @@ impl Table {
                 | Self::ContactEnd
                 | Self::ContentKey
                 | Self::Quarantine
+                | Self::Branch
+                | Self::NewestBranch
                 | Self::Saved
                 | Self::Reminder
         )
@@ -198,6 +200,10 @@ tables! {
     Rescue = 94,
     /// meta: shard -> the copy that it went on from at its newest rescue.
     RescuedShard = 95,
+    /// whether it has rejoined its origin, branch -> nothing: the branches in this shard.
+    Branch = 97,
+    /// room -> its newest branch in this shard.
+    NewestBranch = 98,
 }
 
 /// Rows as they were after the last change that was committed.

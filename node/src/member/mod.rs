@@ -2,6 +2,7 @@
 
 mod binding;
 mod disk_pressure;
+pub(crate) mod leader_contact;
 mod peer_clients;
 mod registry;
 mod reports;

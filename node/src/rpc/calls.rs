@@ -21,8 +21,8 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, claims, coordination, erasure, files, follower_reads, legacy, looks, operate,
-    ownerless_bots, people, policy, quarantine,
+    abuse, accounts, audit, audit_search, branches, claims, coordination, erasure, files, follower_reads, legacy,
+    looks, operate, ownerless_bots, people, policy, quarantine,
     reads::{self, ReadContext},
     refusals, rehearsal, reply, reviews, status_view, views,
 };
@@ -147,6 +147,7 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         return people::resolve(node, principal, wanted).await.map(Outcome::Person);
     }
     match asked {
+        Call::Ping(_) => return Ok(Outcome::Done(wire::Done::default())),
         Call::ChangeMeta(wanted) => return accounts::change(node, principal, wanted).await.map(Outcome::MetaChanged),
         Call::FindAccounts(wanted) => return accounts::find(node, principal, wanted).await.map(Outcome::People),
         Call::TakeTurn(wanted) => return coordination::take_turn(node, wanted).await.map(Outcome::Turn),
@@ -162,7 +163,10 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
     }
     let principal = principal.ok_or_else(nobody)?;
     let is_ownerless = ownerless_bots::is_ownerless(node, call.principal.as_ref()).await?;
-    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless };
+    let cx = ReadContext { node, view: &view, call: &call, who: principal, is_ownerless, as_of_us: None };
+    if call.as_of {
+        return Box::pin(as_of(cx, asked)).await.map(Outcome::AsOf);
+    }
     if let Call::Read(read) = asked {
         return reads::answer(&cx, read).await.map(Outcome::Response);
     }
@@ -176,6 +180,10 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         Call::ReadStatus(wanted) => {
             let status = status_view::status(node, wanted).await?;
             return Ok(Outcome::StatusView(if principal.operator { status } else { status.for_everybody() }));
+        }
+        Call::EnterBranch(wanted) => {
+            let shard = addressed(node, &view, &call)?;
+            return Box::pin(branches::enter(node, &view, &shard, principal.person, wanted)).await.map(Outcome::Branch);
         }
         Call::ReadPeople(wanted) => return people::read(node, principal, wanted).await.map(Outcome::People),
         Call::ScanPeople(wanted) => return people::scan(node, principal, wanted).await.map(Outcome::People),
@@ -201,6 +209,22 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         return operate::operate(node, principal, command).await.map(Outcome::Done);
     }
     in_shard(node, &addressed(node, &view, &call)?, principal, asked).await
+}
+
+/// Answers a read from the rows of a replica that can't reach its leader.
+async fn as_of(cx: ReadContext<'_>, asked: &Call) -> Result<wire::AsOf, Status> {
+    let shard = cx.shard()?;
+    let time_us = follower_reads::as_of_us(cx.node, cx.view, &shard)?;
+    let (cx, answer) = (ReadContext { as_of_us: Some(time_us), ..cx }, wire::AsOf { time_us, ..Default::default() });
+    match asked {
+        Call::Read(read) => Ok(wire::AsOf { response: reads::answer(&cx, read).await?, ..answer }),
+        Call::ReadHistory(_) if cx.is_ownerless => Err(status::from_refusal(Refusal::OwnerGone)),
+        Call::ReadHistory(wanted) => {
+            let page = follower_reads::read_as_of(&shard, history_of(&shard, cx.who, wanted)?).await?;
+            Ok(wire::AsOf { history: Some(history_page(page, Duration::ZERO)), ..answer })
+        }
+        _ => Err(crate::error::invalid("only reads of rooms are answered as of an earlier time")),
+    }
 }
 
 /// The shard that a call is for, if it is here.
@@ -266,7 +290,6 @@ async fn in_shard(node: &Arc<Node>, shard: &ShardHandle, principal: Principal, c
 async fn check_shown(node: &Node, shard: &ShardHandle, principal: Principal, call: &Call) -> Result<(), Status> {
     let room = match call {
         _ if node.member.host.rules().version() == 0 => return Ok(()),
-        Call::ReadHistory(wanted) => &wanted.room,
         Call::ReadFile(wanted) => &wanted.room,
         _ => return Ok(()),
     };
@@ -318,6 +341,21 @@ async fn history(
     principal: Principal,
     wanted: &wire::ReadHistory,
 ) -> Result<wire::HistoryPage, Status> {
+    let max = Duration::from_millis(wanted.max_staleness_ms.min(MAX_STALENESS_MS).into());
+    let look = history_of(shard, principal, wanted)?;
+    let (page, age) = match max.is_zero() {
+        true => (read(shard, look).await?, Duration::ZERO),
+        false => follower_reads::read(node, shard, max, look).await?,
+    };
+    Ok(history_page(page, age))
+}
+
+/// The read of a page. It asks the rule book itself, so that any replica can make it.
+fn history_of(
+    shard: &ShardHandle,
+    Principal { person, .. }: Principal,
+    wanted: &wire::ReadHistory,
+) -> Result<impl FnOnce(&ShardRows) -> Result<Result<read::Page, Refusal>, StoreError> + use<>, Status> {
     let room: RoomId = id_of_bytes("room", &wanted.room)?;
     let request = HistoryRequest {
         after: wanted.after_seq,
@@ -326,13 +364,15 @@ async fn history(
         limit_bytes: if wanted.limit_bytes == 0 { MAX_PAGE_BYTES } else { wanted.limit_bytes as usize },
         from_now: wanted.from_now,
     };
-    let max = Duration::from_millis(wanted.max_staleness_ms.min(MAX_STALENESS_MS).into());
-    let look = move |rows: &ShardRows| read::history(rows, principal.person, room, &request);
-    let (page, age) = match max.is_zero() {
-        true => (read(shard, look).await?, Duration::ZERO),
-        false => follower_reads::read(node, shard, max, look).await?,
-    };
-    Ok(wire::HistoryPage {
+    let shard = shard.clone();
+    Ok(move |rows: &ShardRows| match shard.shows(rows, person, room, false)? {
+        true => read::history(rows, person, room, &request),
+        false => Ok(Err(Refusal::RoomUnknown)),
+    })
+}
+
+fn history_page(page: read::Page, age: Duration) -> wire::HistoryPage {
+    wire::HistoryPage {
         entries: page.entries.iter().map(Into::into).collect(),
         gaps: page.gaps.into_iter().map(Into::into).collect(),
         from_seq: page.from,
@@ -344,5 +384,5 @@ async fn history(
         staleness_ms: u32::try_from(age.as_micros().div_ceil(1_000)).unwrap_or(u32::MAX),
         reactions: page.reactions.into_iter().map(views::reactions).collect(),
         threads: page.threads.into_iter().map(views::thread).collect(),
-    })
+    }
 }

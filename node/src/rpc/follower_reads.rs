@@ -2,13 +2,14 @@
 
 use std::{sync::Arc, time::Duration};
 
-use hansard_domain::{NodeId, Refusal, ShardId};
-use hansard_proto::{cluster::v1 as wire, convert::bytes, rpc::Status};
+use hansard_domain::{Refusal, meta::MetaView};
+use hansard_proto::{rpc::Status, status};
 use hansard_runtime::Moment;
 use hansard_storage::{ShardRows, StoreError};
 
 use super::reply;
 use crate::{
+    member::leader_contact,
     shard::{ReadError, Replica},
     state::Node,
 };
@@ -27,7 +28,14 @@ pub(super) async fn read<T: Send + 'static>(
     max: Duration,
     read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
 ) -> Result<(T, Duration), Status> {
-    let age = replica.age_within(max, confirmed(node, replica)).await.map_err(reply::reading)?;
+    // Not to wait for a question that is under way, and will get no answer.
+    if node.member.view().is_some_and(|view| leader_contact::is_out_of_reach(&view, replica)) {
+        return Err(reply::not_leader(None));
+    }
+    let age = replica
+        .age_within(max, leader_contact::confirmed_index(&node.member, replica, ANSWER))
+        .await
+        .map_err(reply::reading)?;
     let known = Moment::now(&*node.member.seams.clock);
     let leader = replica.leadership().borrow().leader;
     let found = replica.read_applied(read).await.map_err(reply::reading)?;
@@ -44,37 +52,31 @@ pub(super) async fn read<T: Send + 'static>(
 /// # Errors
 /// No leader could confirm the index to wait for.
 pub(super) async fn catch_up(node: &Arc<Node>, replica: &Replica) -> Result<(), Status> {
-    let index = confirmed(node, replica).await.ok_or_else(|| reply::not_leader(None))?;
+    let index =
+        leader_contact::confirmed_index(&node.member, replica, ANSWER).await.ok_or_else(|| reply::not_leader(None))?;
     let mut applied = replica.progress().applied();
     let reached = applied.wait_for(|(_, applied)| *applied >= index).await.map(drop);
     reached.map_err(|_| reply::reading(ReadError::Stopped))
 }
 
-/// How far the shard's leader has applied, a quorum having confirmed it.
-async fn confirmed(node: &Arc<Node>, replica: &Replica) -> Option<u64> {
-    match index(replica).await {
-        Ok(index) => Some(index),
-        Err(ReadError::NotLeader { leader }) => {
-            let asked = ask(node, replica.id(), leader?);
-            tokio::time::timeout(ANSWER, asked).await.ok().flatten()
-        }
-        Err(_) => None,
-    }
-}
-
-/// How far this replica has applied, a quorum having confirmed that it leads.
+/// The time before which a replica that is out of its leader's reach has everything, microseconds UTC.
 ///
 /// # Errors
-/// Those of [`Replica::read_index`].
-pub(super) async fn index(replica: &Replica) -> Result<u64, ReadError> {
-    replica.read_index().await?;
-    let (_, index) = *replica.progress().applied().borrow();
-    Ok(index)
+/// The leader can be reached, and is to be asked; or the rows are older than the office's lease.
+pub(super) fn as_of_us(node: &Node, view: &MetaView, replica: &Replica) -> Result<i64, Status> {
+    if !leader_contact::is_out_of_reach(view, replica) {
+        return Err(reply::not_leader(replica.leadership().borrow().leader));
+    }
+    leader_contact::as_of_us(&node.member, view, replica).ok_or_else(|| status::from_refusal(Refusal::OutOfReach))
 }
 
-async fn ask(node: &Arc<Node>, shard: ShardId, leader: NodeId) -> Option<u64> {
-    let mut peer = node.member.peer_clients.client(&node.member.lookup(leader)?.address).ok()?;
-    let request = wire::ReadIndexRequest { shard: bytes(shard), cluster: node.member.binding.to_wire() };
-    let answer = peer.read_index(request).await.ok()?.into_inner();
-    answer.done.then_some(answer.index)
+/// Reads the rows of a replica that is out of its leader's reach.
+///
+/// # Errors
+/// The rules refuse the read. The person may have been let in since, so the reason is not told.
+pub(super) async fn read_as_of<T: Send + 'static>(
+    replica: &Replica,
+    read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
+) -> Result<T, Status> {
+    replica.read_applied(read).await.map_err(reply::reading)?.map_err(|_| status::from_refusal(Refusal::OutOfReach))
 }

@@ -6,6 +6,7 @@ mod audit;
 mod audit_search;
 mod backup;
 mod bounds;
+mod branches;
 mod calls;
 mod claims;
 mod coordination;

@@ -13,11 +13,13 @@ use hansard_proto::{
 use hansard_runtime::net::Role;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{follower_reads, handshake, refusals, reply};
+use super::{handshake, refusals, reply};
 use crate::{
+    branches::origins,
     checkpoints,
     discovery::{greeting, key_check},
     drain_turns, incarnations,
+    member::leader_contact,
     meta::levels,
     placement::{membership, replica_reports, rescue},
     raft::service,
@@ -204,11 +206,29 @@ impl PeerService for Peer {
         let Some(replica) = self.0.member.host.replica(shard_id(&request.shard)?) else {
             return Ok(Response::new(elsewhere(None)));
         };
-        Ok(Response::new(match follower_reads::index(&replica).await {
+        Ok(Response::new(match leader_contact::own_index(&replica).await {
             Ok(index) => wire::ReadIndexResponse { done: true, leader: 0, index },
             Err(ReadError::NotLeader { leader }) => elsewhere(leader),
             Err(_) => elsewhere(None),
         }))
+    }
+
+    async fn read_origin(
+        &self,
+        request: Request<wire::ReadOriginRequest>,
+    ) -> Result<Response<wire::ReadOriginResponse>, Status> {
+        self.admit(&request)?;
+        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        origins::read_here(&self.0.member, request.get_ref()).await.map(Response::new)
+    }
+
+    async fn link_branch(
+        &self,
+        request: Request<wire::LinkBranchRequest>,
+    ) -> Result<Response<wire::LinkBranchResponse>, Status> {
+        self.admit(&request)?;
+        self.0.member.binding.admit(&request.get_ref().cluster)?;
+        origins::link_here(&self.0.member, request.get_ref()).await.map(Response::new)
     }
 
     async fn replicas(

@@ -74,11 +74,13 @@ impl RecordService for Record {
             nodes: place.voters.clone(),
             leader: leaders.get(&place.shard).map_or(0, |(_, leader)| *leader),
             rescued_term: view.rescued.get(&place.shard).map_or(0, |rescued| rescued.heir.term),
+            observers: place.observers.clone(),
         });
         Ok(Response::new(wire::ListReplicasResponse {
             cluster: node.member.binding.to_wire(),
             nodes: present.filter_map(|id| node.member.lookup(*id)).map(Into::into).collect(),
             shards: shards.collect(),
+            near_reads: !view.offices.is_empty(),
         }))
     }
 

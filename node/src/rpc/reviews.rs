@@ -52,9 +52,8 @@ impl Reviewer {
 
     /// Whether the reviewer's scopes cover the item's author, room and time. Reviewers never see their own messages or
     /// those of their bots.
-    fn sees(&self, item: &ReviewItem) -> Result<bool, StoreError> {
-        let in_scope = self.reaches.iter().any(|reach| read::is_about(reach, item));
-        Ok(in_scope && voice_of(&self.meta, item.writer)? != self.voice)
+    fn sees(&self, rows: &ShardRows, item: &ReviewItem) -> Result<bool, StoreError> {
+        Ok(read::is_about(rows, &self.reaches, item)? && voice_of(&self.meta, item.writer)? != self.voice)
     }
 }
 
@@ -81,7 +80,7 @@ pub(super) async fn decide(
     let find = move |rows: &ShardRows| {
         let found = read::review(rows, item)?.filter(|found| found.action.place() == Some(room));
         let Some(found) = found else { return Ok(Err(Refusal::ReviewUnknown)) };
-        Ok(if Reviewer::new(meta, reaches, who)?.sees(&found)? { Ok(()) } else { Err(Refusal::ReviewUnknown) })
+        Ok(if Reviewer::new(meta, reaches, who)?.sees(rows, &found)? { Ok(()) } else { Err(Refusal::ReviewUnknown) })
     };
     calls::read(shard, find).await?;
     let outcome = match decision {
@@ -130,7 +129,7 @@ pub(super) async fn list(
     let read_queue = move |rows: &ShardRows| {
         let (reviewer, mut failed) = (Reviewer::new(meta, reaches, who)?, None);
         let (found, next) = read::reviews(rows, decided, after, limit, |item| {
-            reviewer.sees(item).unwrap_or_else(|error| {
+            reviewer.sees(rows, item).unwrap_or_else(|error| {
                 failed = Some(error);
                 false
             })

@@ -4,7 +4,10 @@ use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use hansard_domain::{
-    ContentState, Interval, PersonId, RoomId, ShardId, limits::MAX_FOUND, meta::accounts::audit::Grant, read,
+    ContentState, Interval, PersonId, RoomId, ShardId,
+    limits::{MAX_FOUND, MAX_STALENESS_MS},
+    meta::accounts::audit::Grant,
+    read,
 };
 use hansard_proto::{
     cluster::v1 as wire,
@@ -15,7 +18,7 @@ use hansard_storage::ShardRows;
 use tokio::sync::mpsc;
 use tonic::{Status, Streaming};
 
-use super::{audit_search, reply, views};
+use super::{audit_search, follower_reads, reply, views};
 use crate::{
     shard::{ReadError, Replica},
     state::Node,
@@ -30,7 +33,7 @@ const SILENCE: Duration = Duration::from_secs(5);
 /// Rooms of one answer: some 40 bytes each.
 const ROOMS: usize = 10_000;
 
-/// Lists a person's rooms from the local replica. Stale rows are safe here because only a leader decides which hits are
+/// Lists a person's rooms from the local replica. Stale rows are safe here because [`messages`] decides which hits are
 /// shown.
 pub(super) async fn sights(
     node: &Arc<Node>,
@@ -126,18 +129,24 @@ pub(super) async fn messages(
         }
         Ok(shown)
     };
-    match replica.read(look).await {
-        Ok(shown) => {
-            let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {
-                room: bytes(room),
-                entry: Some(entry.into()),
-                state: state as u32,
-            });
-            Ok(wire::ReadMessagesResponse { done: true, leader: 0, messages: shown.collect() })
-        }
-        Err(ReadError::NotLeader { leader }) => Ok(elsewhere(leader)),
-        Err(error) => Err(status::to_tonic(&reply::reading(error))),
-    }
+    let max = Duration::from_millis(asked.max_staleness_ms.min(MAX_STALENESS_MS).into());
+    let shown = match max.is_zero() || asked.looking.is_some() {
+        true => match replica.read(look).await {
+            Ok(shown) => shown,
+            Err(ReadError::NotLeader { leader }) => return Ok(elsewhere(leader)),
+            Err(error) => return Err(status::to_tonic(&reply::reading(error))),
+        },
+        false => match follower_reads::read(node, &replica, max, move |rows| look(rows).map(Ok)).await {
+            Ok((shown, _)) => shown,
+            Err(_) => return Ok(elsewhere(None)),
+        },
+    };
+    let shown = shown.into_iter().map(|(room, (entry, state))| wire::ShownMessage {
+        room: bytes(room),
+        entry: Some(entry.into()),
+        state: state as u32,
+    });
+    Ok(wire::ReadMessagesResponse { done: true, leader: 0, messages: shown.collect() })
 }
 
 /// Registers a search worker and forwards queries to it until either side closes the stream.

@@ -53,7 +53,8 @@ impl ShardHandle {
         let look = move |rows: &ShardRows| {
             let mut leave = Vec::new();
             for room in rooms {
-                let may_talk = |pair| rules.may_share(room, pair, now_us);
+                let governed_as = read::branches::governed_as(rows, room)?;
+                let may_talk = |pair| rules.may_share(governed_as, pair, now_us);
                 let people = leaving(rows, &book, room, |people| rules.standings(people), may_talk)?;
                 leave.extend(people.into_iter().map(|person| (room, person)));
             }

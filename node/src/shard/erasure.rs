@@ -216,7 +216,7 @@ impl ShardHandle {
     ) -> Option<Progress> {
         let held = if bug::is(Bug::ExpiryIgnoresHolds) { Vec::new() } else { held.to_vec() };
         let from = before.at.unwrap_or(before.done);
-        let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?).ok()?;
+        let mut keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
         let shortest_us = keep.shortest_us(room);
         let look = move |rows: &ShardRows| {
             let keep_us = |person, time_us| keep.of(room, person, time_us);

@@ -8,12 +8,15 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use hansard_runtime::{Clock, Moment};
+use tokio::time::Instant;
 
 /// What a replica knows of its own age.
 pub(super) struct Freshness {
     clock: Arc<dyn Clock>,
     /// When the replica requested the newest confirmation that it has caught up with.
     as_of: Mutex<Option<Moment>>,
+    /// When a leader last gave a confirmation, whether or not the replica caught up with it; at first, its start.
+    reached: Mutex<Instant>,
     /// One reader asks at a time.
     asking: tokio::sync::Mutex<()>,
 }
@@ -21,7 +24,18 @@ pub(super) struct Freshness {
 impl Freshness {
     /// Nothing is confirmed yet.
     pub(super) fn new(clock: Arc<dyn Clock>) -> Freshness {
-        Freshness { clock, as_of: Mutex::default(), asking: tokio::sync::Mutex::default() }
+        let reached = Mutex::new(Instant::now());
+        Freshness { clock, as_of: Mutex::default(), reached, asking: tokio::sync::Mutex::default() }
+    }
+
+    /// A leader has just given a confirmation.
+    pub(super) fn note_reached(&self) {
+        *self.reached.lock().unwrap_or_else(PoisonError::into_inner) = Instant::now();
+    }
+
+    /// For how long no leader has.
+    pub(super) fn unreached_for(&self) -> Duration {
+        self.reached.lock().unwrap_or_else(PoisonError::into_inner).elapsed()
     }
 
     /// Returns an upper bound on the replica's staleness, or `None` if that exceeds `max`. If the cached bound is too
@@ -42,7 +56,8 @@ impl Freshness {
         self.age(max)
     }
 
-    fn age(&self, max: Duration) -> Option<Duration> {
+    /// The bound that is known without asking, if it is within `max`.
+    pub(super) fn age(&self, max: Duration) -> Option<Duration> {
         let as_of = *self.as_of.lock().unwrap_or_else(PoisonError::into_inner);
         as_of.map(|as_of| as_of.elapsed(&*self.clock)).filter(|age| *age <= max)
     }

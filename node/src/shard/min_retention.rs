@@ -1,5 +1,5 @@
 //! Minimum retention: the longest of the room's rule, the rules of the writer's groups, and those of groups that the
-//! writer was in at the time of writing.
+//! writer was in at the time of writing. In a branch its origin's rule counts too.
 
 use std::collections::HashMap;
 
@@ -8,7 +8,7 @@ use hansard_domain::meta::accounts::audit::{
     LeastTime, LeftGroup, RetentionTarget, erased_early, least_times, left_group,
 };
 use hansard_domain::meta::accounts::groups_of;
-use hansard_domain::read::keeping::Least;
+use hansard_domain::read::{branches, keeping::Least};
 use hansard_domain::{GroupId, PersonId, RoomId};
 use hansard_storage::{ShardRows, StoreError};
 
@@ -19,12 +19,15 @@ use super::{
 };
 
 /// The minimum retention rules, with a cache of each writer's.
-#[derive(Default)]
 pub(super) struct MinRetention {
     rooms: HashMap<RoomId, LeastTime>,
     groups: HashMap<GroupId, LeastTime>,
     known: HashMap<PersonId, Writer>,
     meta: Option<ShardRows>,
+    /// The rows of the shard whose rooms are asked about.
+    rows: ShardRows,
+    /// The room that was asked about last, and its origin if it is a branch.
+    last_room: Option<(RoomId, Option<RoomId>)>,
 }
 
 /// The minimum retention rules that apply to one writer.
@@ -35,8 +38,9 @@ struct Writer {
 }
 
 impl MinRetention {
-    pub(super) fn new(meta: Option<ShardRows>) -> Result<Self, StoreError> {
-        let mut all = Self { meta, ..Self::default() };
+    pub(super) fn new(meta: Option<ShardRows>, rows: ShardRows) -> Result<Self, StoreError> {
+        let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
+        let mut all = Self { rooms, groups, known, meta, rows, last_room: None };
         for (of, least) in all.meta.as_ref().map_or(Ok(Vec::new()), least_times)? {
             match of {
                 RetentionTarget::Room(room) => drop(all.rooms.insert(room, least)),
@@ -47,9 +51,24 @@ impl MinRetention {
         Ok(all)
     }
 
+    /// The room that this one branches from, if any.
+    pub(super) fn origin(&mut self, room: RoomId) -> Result<Option<RoomId>, StoreError> {
+        if let Some((_, origin)) = self.last_room.filter(|(last, _)| *last == room) {
+            return Ok(origin);
+        }
+        let origin = branches::origin(&self.rows, room)?.map(|origin| origin.room);
+        self.last_room = Some((room, origin));
+        Ok(origin)
+    }
+
     /// The rules for what a person wrote in a room at a time.
     fn rules(&mut self, room: RoomId, person: PersonId, time_us: i64) -> Result<Vec<LeastTime>, StoreError> {
         let mut found: Vec<LeastTime> = self.rooms.get(&room).copied().into_iter().collect();
+        if !self.rooms.is_empty()
+            && let Some(origin) = self.origin(room)?
+        {
+            found.extend(self.rooms.get(&origin));
+        }
         let Some(meta) = &self.meta else { return Ok(found) };
         let writer = match self.known.get(&person) {
             Some(known) => known,
@@ -128,7 +147,7 @@ impl ShardHandle {
         };
         let let_go = meta.as_ref().map_or(Ok(0), |meta| erased_early(meta, room, person, &what));
         Ok(MinRetentionCheck {
-            times: MinRetention::new(meta).map_err(unreadable)?,
+            times: MinRetention::new(meta, self.rows()).map_err(unreadable)?,
             room,
             let_go_us: let_go.map_err(unreadable)?,
             // While the time is uncertain, no retention period counts as over.

@@ -9,6 +9,7 @@
 
 mod batch;
 mod beyond;
+mod branches;
 mod containment;
 pub(crate) mod cuts;
 pub(crate) mod disk_scrub;

@@ -205,12 +205,23 @@ impl Replica {
     ) -> Result<Duration, ReadError> {
         let confirm = async {
             let Some(index) = ask.await else { return false };
+            self.inner.freshness.note_reached();
             let mut applied = self.inner.progress.applied();
             let reached = applied.wait_for(|(_, applied)| *applied >= index);
             matches!(tokio::time::timeout(CATCHING_UP, reached).await, Ok(Ok(_)))
         };
         let leader = self.leads().leader.filter(|leader| *leader != self.node());
         self.inner.freshness.within(max, confirm).await.ok_or(ReadError::NotLeader { leader })
+    }
+
+    /// An upper bound on the staleness of the local rows, without asking. `None` if none was confirmed since the start.
+    pub(crate) fn known_age(&self) -> Option<Duration> {
+        self.inner.freshness.age(Duration::MAX)
+    }
+
+    /// For how long no leader has answered the questions of [`Replica::age_within`].
+    pub(crate) fn unreached_for(&self) -> Duration {
+        self.inner.freshness.unreached_for()
     }
 
     /// Reads the rows as they are applied here, leader or not. Waits for the node's other readers, and maybe for the

@@ -1,6 +1,6 @@
 //! How long contents are kept: by the room's own rule, else by the longest of the writer's groups, else by the default;
 //! and never for less than their minimum retention. Directories remove people who leave the company from their groups,
-//! so what such a person wrote is kept by the longest rule that exists.
+//! so what such a person wrote is kept by the longest rule that exists. A branch without a rule has its origin's.
 
 use std::collections::HashMap;
 
@@ -26,9 +26,13 @@ pub(super) struct Retention {
 }
 
 impl Retention {
-    pub(super) fn new(rules: &[(RetentionTarget, u64)], meta: Option<ShardRows>) -> Result<Retention, StoreError> {
+    pub(super) fn new(
+        rules: &[(RetentionTarget, u64)],
+        meta: Option<ShardRows>,
+        rows: ShardRows,
+    ) -> Result<Retention, StoreError> {
         let (rooms, groups, known) = (HashMap::new(), HashMap::new(), HashMap::new());
-        let least = MinRetention::new(meta.clone())?;
+        let least = MinRetention::new(meta.clone(), rows)?;
         let mut keep = Retention { rooms, groups, else_us: i64::MAX, known, least, meta, failed: None };
         for (of, seconds) in rules {
             let us = match i64::try_from(*seconds) {
@@ -45,9 +49,22 @@ impl Retention {
     }
 
     /// The shortest retention period that can apply in a room.
-    pub(super) fn shortest_us(&self, room: RoomId) -> i64 {
-        let by_group = || self.groups.values().copied().fold(self.else_us, i64::min);
-        self.rooms.get(&room).copied().unwrap_or_else(by_group)
+    pub(super) fn shortest_us(&mut self, room: RoomId) -> i64 {
+        self.by_room(room).unwrap_or_else(|| self.groups.values().copied().fold(self.else_us, i64::min))
+    }
+
+    fn by_room(&mut self, room: RoomId) -> Option<i64> {
+        let own = self.rooms.get(&room).copied();
+        if own.is_some() || self.rooms.is_empty() {
+            return own;
+        }
+        match self.least.origin(room) {
+            Ok(origin) => self.rooms.get(&origin?).copied(),
+            Err(error) => {
+                self.failed = Some(error);
+                Some(i64::MAX)
+            }
+        }
     }
 
     /// The shortest retention period of any rule.
@@ -65,8 +82,8 @@ impl Retention {
     }
 
     fn by_rule(&mut self, room: RoomId, person: PersonId) -> i64 {
-        if let Some(room_us) = self.rooms.get(&room) {
-            return *room_us;
+        if let Some(room_us) = self.by_room(room) {
+            return room_us;
         }
         let Some(meta) = self.meta.as_ref().filter(|_| !self.groups.is_empty()) else { return self.else_us };
         if let Some(known) = self.known.get(&person) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use hansard_domain::level::SECOND_PEOPLE;
 use hansard_domain::meta::book::{Book, Segments, Zone};
+use hansard_domain::read::branches::governed_as;
 use hansard_domain::{Action, LoadedFacts, Meeting, Member, PersonId, RoomId, Visibility, read};
 use hansard_policy::book::{Present, finds_public, who_leaves};
 use hansard_storage::{ShardRows, StoreError};
@@ -129,6 +130,19 @@ impl RoomPolicy {
                 true => Ok(Meeting::Never),
                 false => self.enters(rules, rows, epoch, (&book, room, true), actor, now),
             },
+            Action::CreateBranch { room, .. } => {
+                self.comes_in(rules, rows, epoch, room, actor, Segments::NONE).map(|_| Meeting::Free)
+            }
+            Action::JoinBranch { room, .. } if !is_in => {
+                // Those who come later read what was said before, as in a public room. In the origin their being there
+                // would have kept some files out.
+                let own = rules.standings(&[actor])?[0];
+                let bars_files = book.chapters().files.iter().any(|rule| rule.to.meets(own));
+                match self.enters(rules, rows, epoch, (&book, room, true), actor, now)? {
+                    Meeting::Free if bars_files => Ok(Meeting::FromNow),
+                    meeting => Ok(meeting),
+                }
+            }
             _ => match action.place().filter(|_| !is_in && is_public) {
                 Some(room) => {
                     let open = self.is_open(rules, rows, epoch, (&book, room), actor)?;
@@ -150,8 +164,8 @@ impl RoomPolicy {
         now: PolicyTime,
     ) -> Result<Meeting, StoreError> {
         let own = rules.standings(&[person])?[0];
-        let walled = book.walled_from(own);
-        if !book.is_common(room)
+        let (walled, governed_as) = (book.walled_from(own), governed_as(rows, room)?);
+        if !book.is_common(governed_as)
             && walled.meets(self.current_occupancy(rules, rows, epoch, room, |all| walled.meets(all))?)
         {
             return Ok(Meeting::Never);
@@ -160,14 +174,14 @@ impl RoomPolicy {
         let asks = book.asks_for(own).meets(self.everybody(rules, rows, epoch, room)?);
         let present = if asks { read::present(rows, room)? } else { Vec::new() };
         let present = present.into_iter().map(|member| member.person);
-        if self.needs_approval(rules, epoch, (book, room), person, (present, now.us))? {
+        if self.needs_approval(rules, epoch, (book, room, governed_as), person, (present, now.us))? {
             return Ok(Meeting::Ask);
         }
         if !self.lets_in(rules, rows, epoch, (book, room), person)? {
             return Ok(Meeting::Never);
         }
         // Checked again, because another person may have been admitted concurrently.
-        if self.needs_approval(rules, epoch, (book, room), person, (std::iter::empty(), now.us))? {
+        if self.needs_approval(rules, epoch, (book, room, governed_as), person, (std::iter::empty(), now.us))? {
             return Ok(Meeting::Ask);
         }
         let all = !is_public || now.level < SECOND_PEOPLE || reads_back(rules, rows, (book, room), person, now.us)?;
@@ -180,19 +194,19 @@ impl RoomPolicy {
         &self,
         rules: &Rules,
         epoch: PolicyEpoch,
-        (book, room): (&Book, RoomId),
+        (book, room, governed_as): (&Book, RoomId, RoomId),
         person: PersonId,
         (present, now_us): (impl Iterator<Item = PersonId>, i64),
     ) -> Result<bool, StoreError> {
         let asks_for = book.asks_for(rules.standings(&[person])?[0]);
-        if book.is_common(room) {
+        if book.is_common(governed_as) {
             return Ok(false);
         }
         let coming = self.with(epoch, |judged| judged.entrants.get(&room).cloned().unwrap_or_default());
         let coming = coming.into_iter().filter(|(_, at)| at.elapsed() <= SETTLED).map(|(person, _)| person);
         let others: Vec<PersonId> = present.chain(coming).filter(|other| *other != person).collect();
         for (other, theirs) in others.iter().zip(rules.standings(&others)?) {
-            if asks_for.meets(theirs) && !rules.may_share(room, [person, *other], now_us)? {
+            if asks_for.meets(theirs) && !rules.may_share(governed_as, [person, *other], now_us)? {
                 return Ok(true);
             }
         }
@@ -230,7 +244,7 @@ impl RoomPolicy {
         (book, room): (&Book, RoomId),
         person: PersonId,
     ) -> Result<bool, StoreError> {
-        let walled = match book.is_common(room) {
+        let walled = match book.is_common(governed_as(rows, room)?) {
             true => Segments::NONE,
             false => book.walled_from(rules.standings(&[person])?[0]),
         };
@@ -379,6 +393,7 @@ fn reads_back(
     let writers: Vec<PersonId> = read::ever_present(rows, room)?.into_iter().filter(|other| *other != person).collect();
     // Even large rooms have few distinct sets of segments, so each allowed set is evaluated once.
     let mut free: Vec<Segments> = Vec::new();
+    let is_common = book.is_common(governed_as(rows, room)?);
     for (writer, theirs) in writers.iter().zip(rules.standings(&writers)?) {
         if free.contains(&theirs) {
             continue;
@@ -386,7 +401,7 @@ fn reads_back(
         if book.screens_for(theirs, own) {
             return Ok(false);
         }
-        if book.is_common(room) || book.may_meet(theirs, own, false).meeting == Meeting::Free {
+        if is_common || book.may_meet(theirs, own, false).meeting == Meeting::Free {
             free.push(theirs);
         } else if rules.may_meet([*writer, person], now_us)?.bars() {
             return Ok(false);
@@ -412,7 +427,7 @@ pub(crate) fn leaving(
     if let Some(pair) = state.pair {
         return Ok(if people.is_empty() || may_talk(pair)? { Vec::new() } else { people });
     }
-    if people.len() < 2 || book.is_common(room) {
+    if people.len() < 2 || book.is_common(state.origin.map_or(room, |origin| origin.room)) {
         return Ok(Vec::new());
     }
     let present = members.iter().zip(standings(&people)?);

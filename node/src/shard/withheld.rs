@@ -38,7 +38,8 @@ impl ShardHandle {
             };
             let wanted = wanted.clone();
             let look = move |rows: &ShardRows| {
-                let is_free = |item: &ReviewItem| !held.iter().any(|reach| read::is_about(reach, item));
+                // What can't be looked up counts as held.
+                let is_free = |item: &ReviewItem| matches!(read::is_about(rows, &held, item), Ok(false));
                 read::unsaid(rows, at, MAX_GONE, |item| wanted(item) && is_free(item))
             };
             let (found, next) = self.read(look).await.map_err(|_| ProposeError::NotLeader { leader: None })?;
@@ -96,7 +97,7 @@ impl ShardHandle {
     /// now.
     pub(super) async fn expire_unsaid(&self, expiry: &Expiry, now_us: i64) -> Option<(QueuePlace, i64)> {
         let (at, _) = expiry.unsaid;
-        let keep = Retention::new(&expiry.rules, self.people().meta().ok()?).ok()?;
+        let keep = Retention::new(&expiry.rules, self.people().meta().ok()?, self.rows()).ok()?;
         let again_us = now_us.saturating_add((keep.least_us() / LATE).min(DAY_US));
         let keep = Arc::new(Mutex::new(keep));
         let is_old = move |item: &ReviewItem| {

@@ -145,6 +145,7 @@ impl Link {
             principal,
             traceparent: String::new(),
             deadline_ms: 5_000,
+            as_of: false,
             call: Some(call),
         };
         self.send(LinkRequest { calls: vec![call], ..LinkRequest::default() }).await;

@@ -140,6 +140,8 @@ fn with_content(mut event: v1::Event, content: &[u8], files: FileStates) -> Resu
     event.name = content.name.unwrap_or_default();
     event.topic = content.topic.unwrap_or_default();
     event.reason = content.reason.unwrap_or_default();
+    event.origin = content.origin.unwrap_or_default();
+    event.branch = content.branch.unwrap_or_default();
     event.reaction = content.reaction.unwrap_or_default();
     event.mentions = ids(content.mentions.as_deref()).map(str::to_owned).collect();
     event.mention_groups = ids(content.groups.as_deref()).map(str::to_owned).collect();

@@ -140,6 +140,7 @@ mod tests {
                 principal: Some(Principal { person: convert::bytes(person), epoch: epochs[1], operator, ..Principal::default() }),
                 traceparent: traceparent.clone(),
                 deadline_ms,
+                as_of: false,
                 call: convert::propose(request, &action, content.clone().into()).map(node_call::Call::Propose),
             };
             let two = LinkRequest { calls: vec![call.clone(), call], ..LinkRequest::default() }.encode_to_vec();

@@ -315,6 +315,7 @@ async fn admit(connection: &Connection, inbox: Arc<Inbox>, token: &str) -> Resul
             false => edge.directory.alternates(&edge.site, &edge.advertise),
         },
         for_load_tests: edge.directory.is_for_load_tests(),
+        has_homes: edge.directory.has_homes(),
         principal,
     })
 }

@@ -105,6 +105,7 @@ impl Conversation {
             session: "session".to_owned(),
             alternates: Default::default(),
             for_load_tests: false,
+            has_homes: false,
         }
     }
 

@@ -65,7 +65,11 @@ async fn once(edge: &Edge, address: &str) -> Result<LinkError, LinkError> {
     let OpenLink { stream, name, site, conn } = edge.upstream.connect(address).await?;
     let _registered = Registered::new(edge, conn.clone()).ok_or(LinkError::Alias)?;
     tracing::info!(%address, node = conn.id.node, name, site, "linked to a node");
-    let error = read(&conn, stream, edge).await;
+    let error = tokio::select! {
+        biased;
+        error = read(&conn, stream, edge) => error,
+        () = conn.measure_round_trips() => unreachable!("it never returns"),
+    };
     tracing::info!(%address, node = conn.id.node, %error, "the link to a node broke");
     Ok(error)
 }

@@ -7,8 +7,8 @@ use hansard_router_base::refuse::Fault;
 
 use super::{Body, Cx, EncodedResponse, Serve, answer, read};
 use super::{
-    account, audit, audit_reads, backlog, changes, checkpoints, cluster, collect, erasure, lists, messages, operators,
-    people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews, rooms, search,
+    account, as_of, audit, audit_reads, backlog, branches, changes, checkpoints, cluster, collect, erasure, lists,
+    messages, operators, people, policy, proofs, quarantine, rehearsal, rescue, retention, reviews, rooms, search,
 };
 
 macro_rules! serve {
@@ -84,6 +84,7 @@ macro_rules! handlers {
 handlers! {
     CreateRoomRequest => rooms::create,
     OpenDirectRoomRequest => rooms::open_direct,
+    BranchRoomRequest => branches::enter,
     JoinRoomRequest => changes::join as JoinRoomResponse,
     LeaveRoomRequest => rooms::leave,
     InviteMemberRequest => rooms::invite,
@@ -102,6 +103,7 @@ handlers! {
     ListUnreadRequest => messages::list_unread,
     PinMessageRequest => changes::pin as PinMessageResponse,
     SaveMessageRequest => messages::save,
+    ReadAsOfRequest => as_of::read,
     ResolvePersonRequest => people::resolve,
     SetAbsenceRequest => people::set_absence,
     SetProfileRequest => people::set_profile,

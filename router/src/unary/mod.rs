@@ -1,9 +1,11 @@
 //! Every unary call, by whatever way it comes: as a `call` frame of a session, over plain gRPC, or over plain HTTP.
 
 mod account;
+mod as_of;
 mod audit;
 mod audit_reads;
 mod backlog;
+mod branches;
 mod changes;
 mod checkpoints;
 mod cluster;
@@ -62,6 +64,8 @@ struct Cx<'a> {
     who: &'a Principal,
     /// The session that calls; 0 without one.
     session: u64,
+    /// Present if the caller accepts old answers for rooms that can't be reached.
+    as_of: Option<&'a as_of::Oldest>,
 }
 
 /// A request that the router can serve; `dispatch` implements it for every row of the table of methods.
@@ -96,7 +100,7 @@ pub(crate) async fn call_any(
     method: &str,
     body: Option<Any>,
 ) -> Result<Any, Status> {
-    let answer = call(Cx { edge, who, session }, method, Body::Any(body.unwrap_or_default())).await?;
+    let answer = call(Cx { edge, who, session, as_of: None }, method, Body::Any(body.unwrap_or_default())).await?;
     Ok(Any { type_url: type_url(&(answer.full_name)()), value: answer.bytes })
 }
 
@@ -105,7 +109,7 @@ pub(crate) async fn call_any(
 /// # Errors
 /// The status of the call.
 pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body: Bytes) -> Result<Bytes, Status> {
-    let answer = call(Cx { edge, who, session: 0 }, method, Body::Bytes(body)).await?;
+    let answer = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Bytes(body)).await?;
     Ok(answer.bytes.into())
 }
 
@@ -114,7 +118,7 @@ pub(crate) async fn call_bytes(edge: &Edge, who: &Principal, method: &str, body:
 /// # Errors
 /// The status of the call.
 pub(crate) async fn call_json(edge: &Edge, who: &Principal, method: &str, body: Vec<u8>) -> Result<String, Status> {
-    let answer = call(Cx { edge, who, session: 0 }, method, Body::Json(body)).await?;
+    let answer = call(Cx { edge, who, session: 0, as_of: None }, method, Body::Json(body)).await?;
     json::encode_dynamic(&(answer.full_name)(), &answer.bytes).map_err(|error| {
         tracing::error!(%error, method, "an answer could not be written as JSON");
         status::new(Code::Internal, reason::INTERNAL, "the answer cannot be written as JSON by this router")
@@ -191,7 +195,10 @@ impl Cx<'_> {
 
     /// Asks a node.
     async fn ask(&self, target: Target, call: Call) -> Result<Outcome, Fault> {
-        self.edge.upstream.call(Some(self.who), target, call).await.map_err(Fault::There)
+        match self.as_of {
+            Some(oldest) => Box::pin(oldest.ask(self, target, call)).await,
+            None => self.edge.upstream.call(Some(self.who), target, call).await.map_err(Fault::There),
+        }
     }
 
     /// Has a proposal committed.

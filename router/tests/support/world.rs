@@ -169,7 +169,7 @@ impl World {
             }
             // Nobody here has a name to sign in with.
             Call::FindAccounts(_) => Outcome::People(PersonPage::default()),
-            Call::Operate(_) => Outcome::Done(Done::default()),
+            Call::Operate(_) | Call::Ping(_) => Outcome::Done(Done::default()),
             Call::ReadStatus(wanted) if wanted.confirmed && self.unconfirmed => {
                 return Err(status::new(Code::Unavailable, "NOT_LEADER", "x"));
             }

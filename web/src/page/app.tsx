@@ -2,7 +2,8 @@
 import { WifiOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
-import { creating, NewRoom } from './new-room.tsx';
+import { creating } from './creating.ts';
+import { OfficeAlone } from './offices/lazy.ts';
 import { Palette, palette } from './palette.tsx';
 import { parted } from './parted.ts';
 import { isOutdated } from './release.ts';
@@ -11,7 +12,7 @@ import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
 import { reminding } from './saved.ts';
 import { canSearch } from './server.ts';
-import { link, me, question, roomOf, rooms, roomsKnown, unsent } from './session.ts';
+import { link, me, office, question, roomOf, rooms, roomsKnown, unsent } from './session.ts';
 import { shortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar.tsx';
 import { SignIn } from './sign-in.tsx';
@@ -30,6 +31,7 @@ const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
 const Cluster = lazy(async () => (await import('./operate/operate.tsx')).Cluster);
 const Contacts = lazy(async () => (await import('./operate/operate.tsx')).Contacts);
+const NewRoom = lazy(async () => (await import('./more.ts')).NewRoom, true);
 const PartedDialog = lazy(async () => (await import('./more.ts')).PartedDialog, true);
 const QuestionDialog = lazy(async () => (await import('./more.ts')).QuestionDialog, true);
 const RemindDialog = lazy(async () => (await import('./more.ts')).RemindDialog, true);
@@ -57,7 +59,7 @@ export function App(): VNode {
       {me.value ? <Sidebar /> : <div class="sidebar" />}
       <div class="content">{me.value ? <Content /> : <Loading />}</div>
       <Palette />
-      <NewRoom />
+      {creating.value && <NewRoom />}
       <AbsenceDialog />
       {parted.value && <PartedDialog />}
       {question.value && <QuestionDialog />}
@@ -146,6 +148,7 @@ function Offline(): VNode {
           <Icon of={WifiOff} size={16} /> {t('offline', { waiting })}
         </p>
       )}
+      {office.value?.alone && link.value === 'up' && <OfficeAlone />}
       {isOutdated.value && link.value === 'up' && (
         <p>
           {t('new-release')}{' '}

@@ -3,6 +3,7 @@ export { Browse } from './browse.tsx';
 export { PartedDialog } from './contacts/parted-dialog.tsx';
 export { Join } from './join.tsx';
 export { Mentions } from './mentions.tsx';
+export { NewRoom } from './new-room.tsx';
 export { Notice } from './notice.tsx';
 export { QuestionDialog } from './question-dialog.tsx';
 export { RemindDialog, SavedPage } from './saved-page.tsx';

@@ -1,21 +1,16 @@
-import { signal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { drawId } from '../shared/id.ts';
+import { creating } from './creating.ts';
+import { HomeChoice } from './offices/lazy.ts';
 import { messageOf } from './room/open-room.ts';
 import { go } from './route.ts';
-import { refresh, request } from './session.ts';
+import { office, refresh, request } from './session.ts';
 import { Dialog } from './ui/dialog.tsx';
 import { t } from './words.ts';
 
-export const creating = signal(false);
-
-export function NewRoom(): VNode | null {
-  return creating.value ? <Open /> : null;
-}
-
-function Open(): VNode {
+export function NewRoom(): VNode {
   // The same wish keeps its id, however often somebody clicks.
   const [requestId] = useState(() => drawId());
   const [fault, setFault] = useState('');
@@ -27,7 +22,7 @@ function Open(): VNode {
     const form = new FormData(event.currentTarget as HTMLFormElement);
     const [name, topic, visibility] = ['name', 'topic', 'visibility'].map(field => String(form.get(field)).trim());
     try {
-      const body = { requestId, name, topic, visibility };
+      const body = { requestId, name, topic, visibility, ...(form.has('home') ? { home: form.get('home') } : {}) };
       const { room } = await request<{ room: RoomJson }>('RoomService/CreateRoom', body);
       refresh();
       close();
@@ -62,6 +57,7 @@ function Open(): VNode {
             </span>
           </label>
         </fieldset>
+        {office.value && <HomeChoice />}
         {fault && (
           <p class="fault" role="alert">
             {fault}

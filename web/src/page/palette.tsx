@@ -6,7 +6,7 @@ import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
 import { publicRooms, useFoundPeople } from './directory.ts';
-import { creating } from './new-room.tsx';
+import { creating } from './creating.ts';
 import { tellOf } from './parted.ts';
 import { RoomIcon, titleOf } from './room/title.tsx';
 import { go } from './route.ts';

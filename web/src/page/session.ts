@@ -26,6 +26,7 @@ const TYPING_MS = 6000;
 export const link = signal<LinkState>('connecting');
 export const signInFault = signal<Fault | undefined>(undefined);
 export const me = signal('');
+export const office = signal<News['office']>(undefined);
 const kept = signal<Unsent[]>([]);
 /** On its way into the browser's store. */
 const written = signal<Unsent[]>([]);
@@ -210,6 +211,7 @@ function hearNews(news: News): void {
       roomList.value++;
     }
     if (news.routers) routers = news.routers;
+    if ('office' in news) office.value = news.office;
     if (news.listed) roomsKnown.value = true;
     if (news.rooms) hearRooms(news.rooms);
     for (const id of news.gone ?? []) roomOf(id).value = undefined;

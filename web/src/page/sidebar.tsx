@@ -29,7 +29,7 @@ import { HELD } from '../session/fault.ts';
 import type { Room } from '../shared/news.ts';
 import { acts, contactAsks, waiting } from './acts.ts';
 import { drafted, editIn } from './drafts.ts';
-import { creating } from './new-room.tsx';
+import { creating } from './creating.ts';
 import { canNotify } from './notify.ts';
 import { palette } from './palette.tsx';
 import { reachOf } from './people.tsx';

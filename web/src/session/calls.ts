@@ -1,10 +1,14 @@
 // Calls over the session. Each is repeated until its outcome is known, over lost connections as well: reading twice does no harm, and
 // whatever changes something carries a request id.
 import type { ConnectRequestJson, ReplyJson } from '../gen/hansard/v1/session_pb.ts';
-import { type Fault, faultOf, isPassing, NOTICE, Refused, UNAUTHENTICATED } from './fault.ts';
+import { ALONE, type Fault, faultOf, isPassing, NOTICE, Refused, UNAUTHENTICATED } from './fault.ts';
 
 /** The router takes 64. */
 const UNDER_WAY = 48;
+/** What may be answered as of an earlier time, where a room can't be reached. */
+const OF_ROOMS = /\/(GetRoom|List(?:Rooms|Members|History|Unread|Thread|Pins))$/;
+/** What was written waits for the line, however long that takes. */
+const WRITTEN = /\/(Send|Edit)Message$/;
 
 interface Waiting {
   method: string;
@@ -14,6 +18,8 @@ interface Waiting {
   tries: number;
   /** It is not tried again where nobody answers it now. */
   once: boolean;
+  /** The field of `ReadAsOf` in which it went last. */
+  read?: string | undefined;
 }
 
 export class Calls {
@@ -23,6 +29,8 @@ export class Calls {
   /** What is tried again in a moment. */
   private readonly resting = new Set<Waiting>();
   private up = false;
+  /** Is told of each answer that is as of an earlier time. Without it none is taken. */
+  onOld: (() => void) | undefined;
 
   constructor(
     private readonly say: (frame: ConnectRequestJson) => boolean,
@@ -64,7 +72,11 @@ export class Calls {
     if (!waiting) return;
     this.underWay.delete(id);
     if (reply.status) this.refused(waiting, faultOf(reply.status));
-    else waiting.resolve((reply.body ?? {}) as never);
+    else if (waiting.read) {
+      const { [waiting.read]: body, asOf } = reply.body as Record<string, object>;
+      waiting.resolve({ ...body, asOf } as never);
+      if (asOf) this.onOld?.();
+    } else waiting.resolve((reply.body ?? {}) as never);
     this.next();
   }
 
@@ -73,9 +85,12 @@ export class Calls {
       this.queue.unshift(waiting);
       return this.halted();
     }
-    if ((waiting.once || !isPassing(fault)) && fault.code !== UNAUTHENTICATED)
+    // Only a first try is known to have done nothing.
+    const isCutOff = fault.reason === ALONE && !waiting.tries && !WRITTEN.test(waiting.method);
+    if ((waiting.once || isCutOff || !isPassing(fault)) && fault.code !== UNAUTHENTICATED)
       return waiting.reject(new Refused(fault));
-    const wait = fault.after ?? Math.min(3000, 50 * 2 ** waiting.tries++);
+    const wait = fault.after ?? Math.min(3000, 50 * 2 ** waiting.tries);
+    waiting.tries++;
     this.resting.add(waiting);
     setTimeout(() => {
       if (!this.resting.delete(waiting)) return;
@@ -89,10 +104,13 @@ export class Calls {
       const waiting = this.queue.shift();
       if (!waiting) return;
       const id = String(++this.last);
-      const type = `${waiting.method.slice(waiting.method.indexOf('/') + 1)}Request`;
-      const body = { '@type': `type.googleapis.com/hansard.v1.${type}`, ...waiting.body };
+      const read = this.onOld && OF_ROOMS.exec(waiting.method)?.[1]?.replace(/./, first => first.toLowerCase());
+      const method = read ? 'MessageService/ReadAsOf' : waiting.method;
+      const type = `type.googleapis.com/hansard.v1.${method.slice(method.indexOf('/') + 1)}Request`;
+      const body = { '@type': type, ...(read ? { [read]: waiting.body } : waiting.body) };
+      waiting.read = read;
       this.underWay.set(id, waiting);
-      this.say({ call: { id, method: `hansard.v1.${waiting.method}`, body } });
+      this.say({ call: { id, method: `hansard.v1.${method}`, body } });
     }
   }
 }

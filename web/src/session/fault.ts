@@ -19,6 +19,8 @@ export const PERMISSION_DENIED = 7;
 export const UNAUTHENTICATED = 16;
 /** The reason by which a router says that the person has to accept a notice first. */
 export const NOTICE = 'NOTICE_NOT_ACCEPTED';
+/** And that its office is cut off from what a call needs. */
+export const ALONE = 'OFFICE_ALONE';
 
 export function faultOf(status: StatusJson | undefined): Fault {
   const fault: Fault = { code: status?.code ?? 2, reason: '', message: status?.message ?? '' };

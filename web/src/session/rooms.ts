@@ -94,7 +94,7 @@ export class Rooms {
   }
 
   private async read(): Promise<void> {
-    const [rooms, unread] = await Promise.all([
+    const [[rooms, isIncomplete], [unread]] = await Promise.all([
       this.pages<RoomJson>('RoomService/ListRooms', 'rooms'),
       this.pages<UnreadJson>('MessageService/ListUnread', 'unread'),
     ]);
@@ -104,19 +104,26 @@ export class Rooms {
       gone.delete(room.id as string);
       this.learn(room, counts.get(room.id));
     }
-    for (const id of gone) this.lose(id);
+    for (const id of gone) {
+      const known = this.known.get(id);
+      if (!isIncomplete) this.lose(id);
+      else if (known && !known.room.asOf) this.change(known, { asOf: -1 });
+    }
   }
 
-  private async pages<Item>(method: string, field: string): Promise<Item[]> {
+  /** All items, and whether those of some rooms are left out, as they can't be reached. */
+  private async pages<Item>(method: string, field: string): Promise<[Item[], boolean]> {
     const all: Item[] = [];
+    let isIncomplete = false;
     let pageToken = '';
     do {
       type Page = (ListRoomsResponseJson | ListUnreadResponseJson) & Record<string, Item[]>;
       const page: Page = await this.calls.call<Page>(method, { pageSize: PAGE, pageToken });
       all.push(...(page[field] ?? []));
+      isIncomplete ||= page.incomplete ?? false;
       pageToken = page.nextPageToken ?? '';
     } while (pageToken);
-    return all;
+    return [all, isIncomplete];
   }
 
   private learn(json: RoomJson, count?: UnreadJson): void {
@@ -138,6 +145,10 @@ export class Rooms {
       created: Date.parse(json.created ?? '') || 0,
       closed: json.closed ?? false,
       outside: json.outside ?? false,
+      home: json.home ?? '',
+      origin: json.origin ?? '',
+      // Each answer reckons the time anew.
+      asOf: json.asOf ? Math.max(0, last?.asOf ?? 0) || Date.parse(json.asOf) : 0,
       head,
       read: Math.max(Number(counted?.readSeq ?? 0), before?.room.read ?? 0),
       unread: counted ? Number(counted.messages ?? 0) : (before?.room.unread ?? 0),
@@ -149,7 +160,9 @@ export class Rooms {
     known.room = room;
     this.known.set(id, known);
     if (JSON.stringify(last) !== JSON.stringify(room)) this.on.changed(room);
-    if (!known.followed) this.follow(known, head);
+    // A follow that the cut has broken is begun anew when the room is back.
+    if (room.asOf) known.followed = false;
+    else if (!known.followed || last?.asOf) this.follow(known, head);
   }
 
   /** Goes on where a watching page is, unless that is too far back. */
@@ -168,7 +181,7 @@ export class Rooms {
   /** A page has read the history up to `after`, and wants all that follows. */
   watch(id: string, after: number): void {
     const known = this.known.get(id);
-    if (!known || after >= known.cursor) return;
+    if (!known || after >= known.cursor || known.room.asOf) return;
     known.cursor = after;
     known.followed = this.say({ follow: { room: id, afterSeq: String(after) } });
   }
@@ -266,7 +279,7 @@ export class Rooms {
       const known = this.known.get(id);
       const found = unread?.[0];
       // What was read since the answer was made is read, and what came since is counted by its event.
-      if (!known || !found || Number(found.readSeq ?? 0) < known.room.read) return;
+      if (!known || !found || known.room.asOf || Number(found.readSeq ?? 0) < known.room.read) return;
       if (Number(found.headSeq) === known.room.head) {
         this.change(known, { unread: Number(found.messages ?? 0), mentions: Number(found.mentions ?? 0) });
       } else {

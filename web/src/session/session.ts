@@ -55,6 +55,7 @@ export class Session {
   private fault: News['fault'];
   private me = '';
   private routers: string[] = [];
+  private office: News['office'];
   private begun = false;
   private listed = false;
   private own: SetPresenceJson = { availability: 'AVAILABILITY_AVAILABLE' };
@@ -186,6 +187,7 @@ export class Session {
       fault: this.fault,
       me: this.me,
       routers: this.routers,
+      office: this.office,
       rooms: this.rooms.list(),
       listed: this.listed,
       savedChanged: true,
@@ -223,6 +225,8 @@ export class Session {
   }
 
   private refresh(): void {
+    // The answer says whether the office is alone.
+    if (this.office) this.link.say({ ping: {} });
     this.rooms.refresh().then(
       () => {
         this.listed = true;
@@ -233,10 +237,13 @@ export class Session {
     );
   }
 
-  private async up({ person = '', alternates = [] }: WelcomeJson): Promise<void> {
+  private async up({ person = '', alternates = [], site = '', hasHomes, alone }: WelcomeJson): Promise<void> {
     clearTimeout(this.quiet);
     this.routers = alternates.map(address => new URL(address.replace(/^ws/, 'http')).origin);
-    this.tell({ routers: this.routers });
+    this.office = hasHomes ? { site, alone } : undefined;
+    // The list of rooms says which of them are out of reach.
+    this.calls.onOld = this.office && (() => void this.rooms.refresh().catch(() => undefined));
+    this.tell({ routers: this.routers, office: this.office });
     if (person !== this.me) {
       // Somebody else may have been here without signing out.
       this.change(person);
@@ -298,6 +305,9 @@ export class Session {
   private hear(frame: ConnectResponseJson): void {
     if (frame.reply) {
       this.calls.answer(frame.reply);
+    } else if (frame.pong && this.office) {
+      this.office = { ...this.office, alone: frame.pong.alone };
+      this.tell({ office: this.office });
     } else if (frame.typing) {
       this.tell({ typing: [{ room: frame.typing.room ?? '', person: frame.typing.person ?? '' }] });
     } else if (frame.presence) {

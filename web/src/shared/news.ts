@@ -2,7 +2,7 @@
 import type { StatusJson } from '../gen/google/rpc/status_pb.ts';
 import type { EventJson, GapJson, Role, RoleJson, VisibilityJson } from '../gen/hansard/v1/event_pb.ts';
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
-import type { AvailabilityJson } from '../gen/hansard/v1/session_pb.ts';
+import type { AvailabilityJson, OfficeAloneJson } from '../gen/hansard/v1/session_pb.ts';
 import type { Fault } from '../session/fault.ts';
 
 export type { EventJson, GapJson, Role, RoleJson, StatusJson, VisibilityJson };
@@ -24,6 +24,12 @@ export interface Room {
   closed: boolean;
   /** Somebody of another company is in it. */
   outside: boolean;
+  /** The office that it is at home in; empty if it is the whole company's. */
+  home: string;
+  /** Of a branch: the room that it branches from. */
+  origin: string;
+  /** It can't be reached, and is known as it stood then, milliseconds; -1 if nobody says when, 0 if it can be reached. */
+  asOf: number;
   /** The newest seq. */
   head: number;
   /** All up to here is read. */
@@ -74,6 +80,17 @@ export interface Presence {
 export const isNewTo = ({ read, role, peer, closed }: Room): boolean =>
   !read && !peer && !closed && role !== 'ROLE_OWNER';
 
+/** A branch has the members of its origin. */
+export const mayInvite = ({ closed, origin, asOf, role }: Room): boolean =>
+  !closed && !origin && !asOf && role !== 'ROLE_GUEST';
+
+/** The router's office, where rooms have homes. */
+export interface Office {
+  site: string;
+  /** Absent unless it is cut off from the others. */
+  alone?: OfficeAloneJson | undefined;
+}
+
 /** A change of what all pages know. What is absent has not changed. */
 export interface News {
   link?: LinkState;
@@ -82,6 +99,7 @@ export interface News {
   me?: string;
   /** Addresses at which other routers of the company serve this page. */
   routers?: string[];
+  office?: Office | undefined;
   rooms?: Room[];
   /** All rooms are known, and not some only. */
   listed?: boolean;

@@ -6,7 +6,7 @@ import { FluentBundle, FluentResource } from '@fluent/bundle';
 /** The page's own, and those of parts that few people load. */
 const FOLDERS = [
   'src/words',
-  ...['busiest', 'files', 'operate', 'record', 'rules'].map(part => `src/page/${part}/words`),
+  ...['busiest', 'files', 'offices', 'operate', 'record', 'rules'].map(part => `src/page/${part}/words`),
 ];
 /** The server says them itself, in English. */
 const IN_ENGLISH = /^refused-/;

@@ -414,6 +414,15 @@ impl Shared {
         }
     }
 
+    /// Asks a replica at the worker's own site, once. `None` if there is none, or it gives no answer.
+    pub(crate) async fn at_near<T, F>(&self, shard: ShardId, call: impl FnOnce(Client) -> F) -> Option<T>
+    where
+        F: Future<Output = Result<tonic::Response<T>, Status>>,
+    {
+        let address = self.places().near(shard, &self.config.site)?;
+        Some(tokio::time::timeout(ANSWER, call(self.client(&address).ok()?)).await.ok()?.ok()?.into_inner())
+    }
+
     /// Asks a shard's leader, wherever it is by now. `call` says who leads if the node does not.
     pub(crate) async fn at_leader<T, F>(&self, shard: ShardId, call: impl Fn(Client) -> F) -> Result<T, RecordError>
     where

@@ -24,6 +24,8 @@ pub(crate) struct ShardLocations {
     pub(crate) rescued: BTreeMap<ShardId, u64>,
     nodes: BTreeMap<u64, NodeLocation>,
     shards: BTreeMap<ShardId, (Vec<u64>, u64)>,
+    /// The voters and observers of each shard, if the cluster has offices.
+    near_readers: BTreeMap<ShardId, Vec<u64>>,
 }
 
 impl From<wire::ListReplicasResponse> for ShardLocations {
@@ -33,12 +35,16 @@ impl From<wire::ListReplicasResponse> for ShardLocations {
         let rescued = told.shards.iter().filter(|shard| shard.rescued_term > 0);
         let rescued =
             rescued.filter_map(|told| Some((ShardId::from_slice(&told.shard).ok()?, told.rescued_term))).collect();
+        let near_readers = told.shards.iter().filter(|_| told.near_reads).filter_map(|shard| {
+            Some((ShardId::from_slice(&shard.shard).ok()?, [&shard.nodes[..], &shard.observers].concat()))
+        });
+        let near_readers = near_readers.collect();
         let shards = told.shards.into_iter().filter_map(|shard| {
             let id = ShardId::from_slice(&shard.shard).ok()?;
             Some((id, (shard.nodes, shard.leader)))
         });
         let cluster = ClusterId::from_slice(&told.cluster).map_or_else(|_| String::new(), |id| id.to_string());
-        Self { cluster, rescued, nodes: nodes.collect(), shards: shards.collect() }
+        Self { cluster, rescued, nodes: nodes.collect(), shards: shards.collect(), near_readers }
     }
 }
 
@@ -89,6 +95,12 @@ impl ShardLocations {
         let leader = self.address(*leader).filter(|_| tries.is_multiple_of(2));
         let other = || self.address(*nodes.get(tries / 2 % nodes.len().max(1))?);
         leader.or_else(other).map(str::to_owned)
+    }
+
+    /// A replica of a shard at this site that answers reads of a stated age.
+    pub(crate) fn near(&self, shard: ShardId, site: &str) -> Option<String> {
+        let mut replicas = self.near_readers.get(&shard)?.iter().filter_map(|id| self.nodes.get(id));
+        replicas.find(|place| place.site == site).map(|place| place.address.clone())
     }
 
     /// Where a shard's record can be read, the best place first: near, and not at its leader, who has enough to do.

@@ -7,7 +7,10 @@ use hansard_proto::cluster::v1 as wire;
 use hansard_proto::convert::{bytes, id_of_bytes};
 
 use crate::error::RecordError;
-use crate::link::Record;
+use crate::link::{Client, Record};
+
+/// How old the view may be in which a person's hits are read, where the cluster has offices.
+const NEAR_MS: u32 = 5_000;
 
 /// A room that a person may read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,11 +59,14 @@ impl Record {
                 rooms: rooms.to_vec(),
                 looking: looking.cloned(),
             };
-            let told = self.shared.at_reader(shard, |mut client| {
+            let read = |mut client: Client| {
                 let request = request.clone();
-                async move { client.read_sights(request).await.map(tonic::Response::into_inner) }
-            });
-            let told = told.await?;
+                async move { client.read_sights(request).await }
+            };
+            let told = match self.shared.at_near(shard, read).await {
+                Some(told) => told,
+                None => self.shared.at_reader(shard, read).await?.into_inner(),
+            };
             found.extend(told.rooms.iter().filter_map(|of| {
                 let interval = |range: &wire::SeqRange| Interval {
                     from: range.from_seq,
@@ -95,8 +101,16 @@ impl Record {
             shard: bytes(shard),
             person: bytes(person),
             messages: messages.collect(),
+            max_staleness_ms: 0,
             looking: looking.cloned(),
         };
+        if looking.is_none() {
+            let request = wire::ReadMessagesRequest { max_staleness_ms: NEAR_MS, ..request.clone() };
+            let near = self.shared.at_near(shard, |mut client| async move { client.read_messages(request).await });
+            if let Some(told) = near.await.filter(|told| told.done) {
+                return Ok(told.messages);
+            }
+        }
         let told = self.shared.at_leader(shard, |mut client| {
             let request = request.clone();
             async move {

@@ -111,6 +111,10 @@ pub(super) fn in_words(entry: &Entry, people: &People, changes: &Changes) -> Str
         "redaction" => why(format!("[deleted message {target}]")),
         "reaction" => format!("[reacted to message {target}] {}", entry.text("reaction")),
         "reaction_ended" => format!("[took a reaction to message {target} away] {}", entry.text("reaction")),
+        "room_created" if !entry.text("origin").is_empty() => {
+            format!("[opened a branch of room {}] {}", entry.text("origin"), entry.text("name"))
+        }
+        "branch_linked" => format!("[the talk went on in branch {}] {}", entry.text("branch"), entry.text("name")),
         "room_created" => match entry.text("name") {
             "" => format!("[opened a direct talk with {}]", whom()),
             room => format!("[created the room] {room}"),

@@ -38,7 +38,8 @@ pub type Views = Vec<(Vec<Sight>, Reach)>;
 /// What these reaches show of a room; nothing if they do not speak of it.
 pub fn views<R: Rows>(rows: &R, room: RoomId, reaches: &[Reach]) -> Result<Views, R::Error> {
     let mut found = Vec::new();
-    for reach in reaches.iter().filter(|reach| reach.has_room(room)) {
+    let origin = super::branches::origin_for(rows, room, reaches)?;
+    for reach in reaches.iter().filter(|reach| reach.has_room(room) || reach.has_room(origin)) {
         let Some(people) = &reach.people else {
             found.push((vec![Sight::whole()], reach.clone()));
             continue;
@@ -428,6 +429,7 @@ fn view<R: Rows>(rows: &R, id: RoomId, room: &Room) -> Result<RoomView, R::Error
         invited: None,
         closed: room.closed,
         notify: None,
+        origin: room.origin.map(|origin| origin.room),
     })
 }
 

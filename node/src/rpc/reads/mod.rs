@@ -30,7 +30,10 @@ use hansard_storage::{ShardRows, StoreError};
 use prost::Message;
 use tonic::Code;
 
-use super::calls::{self, Principal};
+use super::{
+    calls::{self, Principal},
+    follower_reads,
+};
 use crate::{error::invalid, shard::ShardHandle, state::Node};
 
 /// A public request that nodes answer.
@@ -48,6 +51,8 @@ pub(super) struct ReadContext<'a> {
     pub(super) who: Principal,
     /// The caller is a bot whose owner has left.
     pub(super) is_ownerless: bool,
+    /// The shard can't be reached, and the caller accepts this replica's rows, which are as of then, microseconds UTC.
+    pub(super) as_of_us: Option<i64>,
 }
 
 impl ReadContext<'_> {
@@ -56,12 +61,12 @@ impl ReadContext<'_> {
         calls::addressed(self.node, self.view, self.call)
     }
 
-    /// Reads the shard's rows as a quorum has confirmed them.
+    /// Reads the shard's rows as a quorum has confirmed them, unless the caller accepts them as they are here.
     pub(super) async fn rows<T: Send + 'static>(
         &self,
         read: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, Status> {
-        calls::read(&self.shard()?, move |rows| read(rows).map(Ok)).await
+        self.read(&self.shard()?, move |rows| read(rows).map(Ok)).await
     }
 
     /// Reads the rows of one room. A public room of people whom the rule book keeps apart from the caller does not exist
@@ -76,7 +81,18 @@ impl ReadContext<'_> {
         let shown = move |rows: &ShardRows| {
             if rules.shows(rows, person, room, false)? { read(rows) } else { Ok(Err(Refusal::RoomUnknown)) }
         };
-        calls::read(&shard, shown).await
+        self.read(&shard, shown).await
+    }
+
+    async fn read<T: Send + 'static>(
+        &self,
+        shard: &ShardHandle,
+        read: impl FnOnce(&ShardRows) -> Result<Result<T, Refusal>, StoreError> + Send + 'static,
+    ) -> Result<T, Status> {
+        match self.as_of_us {
+            Some(_) => follower_reads::read_as_of(shard, read).await,
+            None => calls::read(shard, read).await,
+        }
     }
 }
 

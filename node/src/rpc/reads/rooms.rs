@@ -29,14 +29,16 @@ fn room(shard: &ShardHandle, rows: &ShardRows, view: RoomView, is_ownerless: boo
         notify: view.notify.map_or(0, |notify| notify.number().into()),
         outside: shard.has_outsiders(rows, view.room)?,
         home: String::new(),
+        origin: view.origin.map(|origin| origin.to_string()).unwrap_or_default(),
+        as_of: None,
     })
 }
 
-/// The room with the office where it is at home.
+/// The room with the office where it is at home, and its time if that can't be reached.
 fn with_home(cx: &ReadContext<'_>, room: v1::Room) -> v1::Room {
     let place = room.id.parse().ok().and_then(|id| cx.view.shard_of(id));
     let home = place.and_then(|place| place.home.as_ref()).map(|home| home.site.clone());
-    v1::Room { home: home.unwrap_or_default(), ..room }
+    v1::Room { home: home.unwrap_or_default(), as_of: cx.as_of_us.map(timestamp), ..room }
 }
 
 impl Read for v1::GetRoomRequest {

@@ -75,9 +75,14 @@ impl Directory {
         self.write(|state| state.accepted(person, version));
     }
 
-    /// See [`State::voters_at`].
-    pub(crate) fn voters_at(&self, target: Target, site: &str) -> Vec<NodeId> {
-        self.read().voters_at(target, site)
+    /// See [`State::replicas`].
+    pub(crate) fn replicas(&self, target: Target) -> Vec<NodeId> {
+        self.read().replicas(target)
+    }
+
+    /// See [`State::has_homes`].
+    pub fn has_homes(&self) -> bool {
+        self.read().has_homes()
     }
 
     /// See [`State::home_site`].

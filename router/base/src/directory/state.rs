@@ -215,12 +215,16 @@ impl State {
         Some(Route { shard, epoch: place.epoch, leader: self.leader(shard) })
     }
 
-    /// Voters of a target's shard that are at a site; none until a placement is known, nor for meta.
-    pub(crate) fn voters_at(&self, target: Target, site: &str) -> Vec<NodeId> {
+    /// Voters and observers of a target's shard; none until a placement is known, nor for meta.
+    pub(crate) fn replicas(&self, target: Target) -> Vec<NodeId> {
         let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return vec![] };
         let place = placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes());
-        let here = |id: &u64| placement.nodes.iter().any(|node| node.id == *id && node.site == site);
-        place.map_or_else(Vec::new, |place| place.voters.iter().copied().filter(here).collect())
+        place.map_or_else(Vec::new, |place| [&place.voters[..], &place.observers].concat())
+    }
+
+    /// Whether any shard has a home.
+    pub(crate) fn has_homes(&self) -> bool {
+        self.placement.iter().flat_map(|placement| &placement.shards).any(|place| !place.home.is_empty())
     }
 
     /// The office where a target's shard is at home; `None` if it is spread, or not known.

@@ -30,10 +30,6 @@ use crate::principal::Principal;
 use crate::requests::proposal::{Committed, Proposal};
 use crate::{reason, refuse};
 
-/// How long a replica at this site may take to answer before the leader is asked. The replica itself asks the leader,
-/// with a shorter timeout.
-const NEAR: Duration = Duration::from_millis(1_500);
-
 /// What people are told of an unknown outcome.
 const UNKNOWN: &str = "no leader answered in time; the outcome is unknown: send again with the same request id";
 
@@ -74,6 +70,16 @@ impl Upstream {
     /// `OVERLOADED` for a paged read by a person who has too many in flight.
     pub async fn call(&self, who: Option<&Principal>, target: Target, call: Call) -> Result<Outcome, Status> {
         let _held = self.page_permit(who, target, &call).await?;
+        self.call_permitted(who, target, call).await
+    }
+
+    /// [`Upstream::call`], for a caller who holds the permit that a page needs.
+    pub(super) async fn call_permitted(
+        &self,
+        who: Option<&Principal>,
+        target: Target,
+        call: Call,
+    ) -> Result<Outcome, Status> {
         let (started, traceparent) = (Instant::now(), telemetry::traceparent(&tracing::Span::current()));
         let template = NodeCall {
             principal: who.map(Principal::to_wire),
@@ -87,31 +93,6 @@ impl Upstream {
             self.directory.logged_in(person);
         }
         answer
-    }
-
-    /// Asks one replica of the target's shard at this router's site for a page, without retrying.
-    ///
-    /// `None` means that the caller must ask the leader: there is no such replica, it did not answer in time, or the
-    /// person has too many paged reads in flight.
-    pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
-        let started = Instant::now();
-        let _held = self.try_page_permit(who, target)?;
-        let route = self.directory.route(target)?;
-        let voters = self.directory.voters_at(target, &self.hello.site);
-        let conn = voters.into_iter().find_map(|voter| self.conn(voter))?;
-        let traceparent = telemetry::traceparent(&tracing::Span::current());
-        let call = NodeCall {
-            shard: bytes(route.shard),
-            epoch: route.epoch,
-            principal: Some(who.to_wire()),
-            traceparent: traceparent.unwrap_or_default(),
-            deadline_ms: u32::try_from(NEAR.as_millis()).unwrap_or(u32::MAX),
-            call: Some(call),
-            ..NodeCall::default()
-        };
-        let outcome = judge(conn.call(route.shard, call, started + NEAR).await).ok()?;
-        self.metrics.upstream_seconds.observe(started.elapsed().as_secs_f64());
-        Some(outcome)
     }
 
     /// Tries the linked nodes in turn, those at this router's site first, until one accepts. For calls that any node

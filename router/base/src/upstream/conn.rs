@@ -20,6 +20,7 @@ use tonic::Code;
 
 use super::batch::{Batches, Item};
 use super::caller::{Answers, Caller};
+use super::near::RoundTrip;
 use super::waiting::{Waiting, WaitingCalls};
 use super::window::{QueuedCall, Window};
 use crate::conn_id::ConnId;
@@ -34,6 +35,7 @@ pub struct Conn {
     /// The newest version of the link's messages that the node speaks.
     protocol: u32,
     outgoing: Arc<Outgoing>,
+    pub(super) round_trip: RoundTrip,
 }
 
 /// What the connection shares with its writer.
@@ -51,7 +53,7 @@ struct State {
 
 impl Conn {
     pub(super) fn new(id: ConnId, protocol: u32, outgoing: Arc<Outgoing>) -> Self {
-        Self { id, protocol, outgoing }
+        Self { id, protocol, outgoing, round_trip: RoundTrip::default() }
     }
 
     /// Sends a call and waits for its answer until `deadline`, or a little longer: see [`Conn::expire`]. Dropping the future forgets

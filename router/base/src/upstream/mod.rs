@@ -6,6 +6,7 @@ mod caller;
 mod conn;
 mod feeds;
 mod link;
+mod near;
 mod pages;
 mod waiting;
 mod window;

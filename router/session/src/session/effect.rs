@@ -124,6 +124,8 @@ pub struct Admission {
     pub alternates: Alternates,
     /// Whether the cluster was founded for load tests.
     pub for_load_tests: bool,
+    /// Whether any shard has a home.
+    pub has_homes: bool,
 }
 
 /// Where a session reads live entries.

@@ -172,7 +172,7 @@ impl Session {
     pub fn on_admitted(&mut self, now: Instant, answer: Result<Admission, Status>, out: &mut Vec<Effect>) {
         let State::Admitting(cursors) = &mut self.state else { return };
         let cursors = std::mem::take(cursors);
-        let Admission { principal, rate, session, alternates, for_load_tests } = match answer {
+        let Admission { principal, rate, session, alternates, for_load_tests, has_homes } = match answer {
             Ok(admission) => admission,
             Err(status) => {
                 let after = status::retry_after(&status);
@@ -188,6 +188,7 @@ impl Session {
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
             for_load_tests,
+            has_homes,
         };
         out.push(Effect::Send(Box::new(Frame::Welcome(welcome))));
         let (follows, owed) = (Follows::default(), PendingFollows::default());

@@ -55,6 +55,7 @@ pub(super) fn admission(now: Instant) -> Admission {
             ..Default::default()
         },
         for_load_tests: false,
+        has_homes: false,
     }
 }
 

@@ -4,13 +4,15 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../gen/hansard/v1/room_pb.ts';
+import { mayInvite } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
+import { Home } from '../offices/lazy.ts';
 import { tellOf } from '../parted.ts';
 import { preferences, toggle } from '../preferences.ts';
 import { tell } from '../room/actions.ts';
 import { go } from '../route.ts';
 import { canTalk } from '../server.ts';
-import { call, me, personOf, refresh, request, roomOf } from '../session.ts';
+import { call, me, office, personOf, refresh, request, roomOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
@@ -28,7 +30,6 @@ export function Details({ id }: { id: string }): VNode | null {
   const [isInviting, setInviting] = useState((roomOf(id).peek()?.members ?? 0) < 2);
   if (!room) return null;
   const isOwner = room.role === 'ROLE_OWNER' && !room.closed;
-  const mayInvite = !room.closed && room.role !== 'ROLE_GUEST';
   const leave = (): void => {
     request('RoomService/LeaveRoom', { room: id }).then(() => {
       refresh();
@@ -38,16 +39,17 @@ export function Details({ id }: { id: string }): VNode | null {
   return (
     <>
       <Topic id={id} mayChange={isOwner} />
+      {office.value && <Home room={room} />}
       <section>
         <header class="section-head">
           <h3>{t('members', { members: room.members })}</h3>
-          {mayInvite && (
+          {mayInvite(room) && (
             <button type="button" class="link" aria-expanded={isInviting} onClick={() => setInviting(!isInviting)}>
               <Icon of={UserPlus} size={16} /> {t('invite')}
             </button>
           )}
         </header>
-        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting} />
+        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting && mayInvite(room)} />
       </section>
       {canTalk.value && <Notify id={id} />}
       <label class="choice-line">
@@ -163,7 +165,7 @@ function Members({ id, count, isOwner, isInviting }: MembersProps): VNode {
               <Popup label={t('change-role', { name: nameOf(personOf(person).value) })} button="⋯">
                 {close => (
                   <>
-                    {ROLES.filter(other => other !== role).map(other => (
+                    {ROLES.filter(other => other !== role && !roomOf(id).value?.origin).map(other => (
                       <MenuItem
                         key={other}
                         onClick={() => {

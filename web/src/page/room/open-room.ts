@@ -18,6 +18,8 @@ import { ownWords, t } from '../words.ts';
 const PAGE = 100;
 /** What is read at once above and below the place where one stopped reading. */
 const CONTEXT = 40;
+/** How old a view may be in which one scrolls back, so that a node nearby can answer. */
+const NEAR = '5s';
 
 /** So many are kept for a time without a network, after such a while without an answer. */
 const KEPT_ROWS = 60;
@@ -34,6 +36,7 @@ export class OpenRoom implements Watcher {
   private generation = 0;
   private marked = 0;
   private readonly heedErasures: () => void;
+  private readonly heedReach: () => void;
   /** Messages above this seq are new to the reader, who has the room open; absent if none was. */
   readonly newAbove = signal<number | undefined>(undefined);
   /** Where the list stood when one left the room. */
@@ -55,6 +58,13 @@ export class OpenRoom implements Watcher {
       const here = erased.value.filter(({ room }) => room === id);
       for (const event of here) this.timeline.forget(event);
       if (here.length) this.shown.value = this.timeline.rows;
+    });
+    let wasAway = false;
+    this.heedReach = effect(() => {
+      const isAway = Boolean(roomOf(id).value?.asOf);
+      // What was read in the meantime is of an earlier time.
+      if (wasAway && !isAway) queueMicrotask(() => this.reset());
+      wasAway = isAway;
     });
     void this.open();
   }
@@ -126,7 +136,9 @@ export class OpenRoom implements Watcher {
         start < head ? this.read({ afterSeq: String(start), pageSize: PAGE }) : undefined,
       ]);
       if (generation !== this.generation) return;
-      this.timeline = new Timeline(me.peek(), start, this.root);
+      // The office's copy of a room that can't be reached may lack the last that was heard of it.
+      const end = older.asOf && !this.root ? Math.min(start, Number(older.headSeq)) : start;
+      this.timeline = new Timeline(me.peek(), end, this.root);
       this.timeline.addPage(older);
       if (newer) this.timeline.addPage(newer);
       this.loading.value = 'ready';
@@ -157,7 +169,10 @@ export class OpenRoom implements Watcher {
   older(): Promise<void> | undefined {
     if (this.hasOldest || this.loading.peek() !== 'ready') return undefined;
     return this.more(async () => {
-      const page = await this.read({ beforeSeq: String(this.timeline.from), pageSize: PAGE });
+      const part = { beforeSeq: String(this.timeline.from), pageSize: PAGE };
+      const near = this.root ? undefined : await this.read({ ...part, maxStaleness: NEAR });
+      // A view from before what was heard already could show what has been deleted since.
+      const page = near && Number(near.headSeq) >= this.timeline.to ? near : await this.read(part);
       return () => this.timeline.addPage(page);
     });
   }
@@ -189,7 +204,7 @@ export class OpenRoom implements Watcher {
     return this.reading;
   }
 
-  private async read(part: ListHistoryRequestJson): Promise<ListHistoryResponseJson> {
+  private async read(part: ListHistoryRequestJson): Promise<ListHistoryResponseJson & { asOf?: string }> {
     if (!this.root) return call('MessageService/ListHistory', { room: this.id, ...part });
     const wanted = { room: this.id, rootSeq: String(this.root), ...part };
     const page = await call<ListThreadResponseJson>('MessageService/ListThread', wanted);
@@ -287,6 +302,7 @@ export class OpenRoom implements Watcher {
   close(): void {
     this.generation++;
     this.heedErasures();
+    this.heedReach();
     unwatch(this.id, this);
   }
 }

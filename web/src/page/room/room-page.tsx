@@ -2,8 +2,10 @@
 import { ArrowLeft, Building2, Pin, Search, Star, UserPlus, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
+import { mayInvite } from '../../shared/news.ts';
 import { cameFrom } from '../came-from.ts';
 import { DropPlace } from '../files/attach.tsx';
+import { Reach } from '../offices/lazy.ts';
 import { coversRoom, panel } from '../panel/open.ts';
 import { Panel } from '../panel/panel.tsx';
 import { Absent, PersonSummary } from '../people.tsx';
@@ -45,11 +47,12 @@ function Known({ id, at }: { id: string; at: number }): VNode {
   }, [open]);
   const isDrawn = useDrawn();
   const state = open.state.value;
+  const room = roomOf(id).value;
   return (
     <div class="room">
       <DropPlace as="main" class="room-main" place={id}>
         <Head id={id} />
-        {roomOf(id).value?.outside && (
+        {room?.outside && (
           <p class="outside" role="note">
             <Icon of={Building2} size={16} /> {t('outside')}
           </p>
@@ -66,6 +69,7 @@ function Known({ id, at }: { id: string; at: number }): VNode {
           <Empty title={t('cannot-show')} text={state.refused} />
         )}
         <Alone id={id} />
+        {room && Boolean(room.asOf || room.origin) && <Reach room={room} />}
         <footer class="room-foot">
           <Typing id={id} />
           <Composer open={open} />
@@ -163,7 +167,7 @@ function toggle(kind: 'details' | 'pins'): void {
 /** Whoever has just made a room looks for how to bring others into it. */
 function Alone({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
-  if (room?.members !== 1 || room.peer || room.closed || room.role === 'ROLE_GUEST' || panel.value) return null;
+  if (room?.members !== 1 || room.peer || !mayInvite(room) || panel.value) return null;
   return (
     <p class="alone">
       {t('alone')}

@@ -2,7 +2,8 @@
 import type { VNode } from 'preact';
 import { timeOf } from '../../model/time.ts';
 import type { Entry } from '../../model/timeline.ts';
-import { personOf } from '../session.ts';
+import { BranchEvent } from '../offices/lazy.ts';
+import { personOf, roomOf } from '../session.ts';
 import { nameOf } from '../ui/name.ts';
 import { t } from '../words.ts';
 
@@ -36,6 +37,8 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
   const { event } = entry;
   // Only the rule book removes people without somebody who does.
   const kind = event.kind === 'removed' && !event.sender ? 'parted' : (event.kind ?? '');
+  const followsOrigin = !event.sender && /parted|closed/.test(kind) && roomOf(event.room ?? '').peek()?.origin;
+  const isOfBranch = kind.startsWith('branch_') || event.origin || followsOrigin;
   const words = {
     who: event.sender ? nameOf(personOf(event.sender).value) : t('system'),
     whom: event.person ? nameOf(personOf(event.person).value) : '',
@@ -51,7 +54,7 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
   };
   return (
     <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
-      {t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)}
+      {isOfBranch ? <BranchEvent event={event} /> : t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)}
       {entry.time > 0 && <time dateTime={new Date(entry.time).toISOString()}>{timeOf(entry.time)}</time>}
     </p>
   );

@@ -1,0 +1,96 @@
+//! Reads that take an old answer where a room's home can't be reached, and branches of such rooms.
+
+use hansard_proto::reason;
+use hansard_proto::v1::{
+    BranchRoomRequest, BranchRoomResponse, GetRoomRequest, ListHistoryRequest, ListHistoryResponse, ListMembersRequest,
+    ListMembersResponse, ListRoomsRequest, ListRoomsResponse, ReadAsOfRequest, ReadAsOfResponse, Room, RoomFilter,
+    read_as_of_request::Read as Asked, read_as_of_response::Read as Answer,
+};
+use prost_types::Timestamp;
+
+use crate::rooms::required;
+use crate::{Client, ClientError};
+
+/// An answer that may be old.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct AsOf<T> {
+    /// What was asked for.
+    pub answer: T,
+    /// `None` if all could be reached. Else what was committed after this time may be missing.
+    pub as_of: Option<Timestamp>,
+}
+
+/// Makes a read by `ReadAsOf`, or by itself at a router of a release that has no offices.
+macro_rules! read_as_of {
+    ($client:ident, $service:literal, $read:ident, $request:expr) => {{
+        let request = $request;
+        let wrapped = ReadAsOfRequest { read: Some(Asked::$read(request.clone())) };
+        match $client.call("hansard.v1.MessageService/ReadAsOf", &wrapped, None).await {
+            Ok(ReadAsOfResponse { read: Some(Answer::$read(answer)), as_of }) => Ok(AsOf { answer, as_of }),
+            Ok(_) => Err(ClientError::Protocol("the answer is to another read".into())),
+            Err(error) if error.reason() == Some(reason::METHOD_UNKNOWN) => {
+                let method = concat!("hansard.v1.", $service, "/", stringify!($read));
+                $client.call(method, &request, None).await.map(|answer| AsOf { answer, as_of: None })
+            }
+            Err(error) => Err(error),
+        }
+    }};
+}
+
+impl Client {
+    /// As [`Client::history`]; of a room that can't be reached, as it stood when it last could.
+    pub async fn history_as_of(
+        &self,
+        room: &str,
+        after_seq: u64,
+        before_seq: u64,
+        page_size: i32,
+    ) -> Result<AsOf<ListHistoryResponse>, ClientError> {
+        let request =
+            ListHistoryRequest { room: room.to_owned(), after_seq, before_seq, page_size, max_staleness: None };
+        read_as_of!(self, "MessageService", ListHistory, request)
+    }
+
+    /// As [`Client::room`]; a room that can't be reached has its `as_of`.
+    pub async fn room_as_of(&self, room: &str) -> Result<Room, ClientError> {
+        let found = read_as_of!(self, "RoomService", GetRoom, GetRoomRequest { room: room.to_owned() })?;
+        required(found.answer.room, "room")
+    }
+
+    /// As [`Client::list_rooms`]; the rooms that can't be reached have their `as_of`.
+    pub async fn list_rooms_as_of(
+        &self,
+        filter: RoomFilter,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<ListRoomsResponse, ClientError> {
+        let request = ListRoomsRequest { filter: filter.into(), page_size, page_token: page_token.to_owned() };
+        read_as_of!(self, "RoomService", ListRooms, request).map(|found| found.answer)
+    }
+
+    /// As [`Client::members`]; of a room that can't be reached, as it stood when it last could.
+    pub async fn members_as_of(
+        &self,
+        room: &str,
+        page_size: i32,
+        page_token: &str,
+    ) -> Result<AsOf<ListMembersResponse>, ClientError> {
+        let request = ListMembersRequest { room: room.to_owned(), page_size, page_token: page_token.to_owned() };
+        read_as_of!(self, "RoomService", ListMembers, request)
+    }
+
+    /// Creates or enters the branch in which the router's office talks on while a room can't be reached.
+    pub async fn branch_room(&self, room: &str) -> Result<Room, ClientError> {
+        self.join_branch(room, "").await
+    }
+
+    /// Enters the branch that an entry `branch_linked` of a room names.
+    pub async fn join_branch(&self, room: &str, branch: &str) -> Result<Room, ClientError> {
+        let (request_id, room, branch) = (self.request_id().to_string(), room.to_owned(), branch.to_owned());
+        let request = BranchRoomRequest { request_id, room, branch };
+        let response: BranchRoomResponse =
+            self.call("hansard.v1.RoomService/BranchRoom", &request, Some(&request.request_id)).await?;
+        required(response.room, "room")
+    }
+}

@@ -1,0 +1,78 @@
+//! Branches: an office talks on in a room of its own while it can't reach the origin, and the two are linked later.
+
+use super::{Allowed, Done, Draft, add_entry, join};
+use crate::base::ids::RoomId;
+use crate::base::kind::Kind;
+use crate::base::refusal::Refusal;
+use crate::model::room::{Origin, Role, Room, Visibility};
+use crate::proposal::outcome::Outcome;
+use crate::rules::rule_id::RuleId;
+use crate::stage::{MemberAt, RoomAt, Stage};
+use crate::store::dyn_rows::ReadFailed;
+use crate::store::keys;
+use crate::store::rows::Table;
+
+/// A branch is private whatever its origin is: nobody finds or enters it but by way of the origin.
+pub(super) fn create(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    (at, actor): (RoomAt, MemberAt),
+    (origin, since): (RoomId, u64),
+    role: Role,
+) -> Result<Done, ReadFailed> {
+    if let Some(newest) = stage.get(Table::NewestBranch, origin.as_bytes())?
+        && let Ok(newest) = RoomId::from_slice(&newest)
+        && stage.get(Table::Branch, &keys::branch(false, newest))?.is_some()
+    {
+        // A colleague was first, by a replica of the origin that stood elsewhere. The same request joins that branch.
+        return Ok(Done::Refused(Refusal::PolicyChanged));
+    }
+    let room = Room {
+        visibility: Visibility::Private,
+        open: true,
+        closed: false,
+        head: 0,
+        created_us: stage.warm.head.next_time(allowed.command.stamp_us),
+        members: 0,
+        owners: 0,
+        messages: 0,
+        topic_seq: 1,
+        pair: None,
+        origin: Some(Origin { room: origin, since, rejoined: false }),
+    };
+    stage.put_room(at, room);
+    stage.put(Table::NewestBranch, origin.as_bytes(), Some(at.id().as_bytes().to_vec()));
+    stage.put(Table::Branch, &keys::branch(false, at.id()), Some(vec![1]));
+    let draft = Draft { role: Some(role), visibility: Some(Visibility::Private), ..Draft::default() };
+    let done = add_entry(stage, allowed, Kind::RoomCreated, at, draft);
+    join::seat(stage, at, actor, role, true);
+    Ok(done)
+}
+
+pub(super) fn join(
+    stage: &mut Stage<'_>,
+    allowed: &Allowed<'_>,
+    (at, actor): (RoomAt, MemberAt),
+    role: Role,
+    from_start: bool,
+) -> Done {
+    if let Some(member) = stage.member(actor).filter(|member| member.is_current()) {
+        let time_us = stage.warm.head.last_us;
+        return Done::Already(Outcome::Committed { seq: member.since, time_us, repeated: true });
+    }
+    let done = add_entry(stage, allowed, Kind::Joined, at, Draft { role: Some(role), ..Draft::default() });
+    join::seat(stage, at, actor, role, from_start && allowed.rule == RuleId::MembersBranch.number());
+    done
+}
+
+pub(super) fn link(stage: &mut Stage<'_>, allowed: &Allowed<'_>, origin: RoomAt) -> Done {
+    add_entry(stage, allowed, Kind::BranchLinked, origin, Draft::default())
+}
+
+pub(super) fn rejoin(stage: &mut Stage<'_>, allowed: &Allowed<'_>, at: RoomAt) -> Done {
+    let room = stage.room_mut(at);
+    room.origin = room.origin.map(|origin| Origin { rejoined: true, ..origin });
+    stage.put(Table::Branch, &keys::branch(false, at.id()), None);
+    stage.put(Table::Branch, &keys::branch(true, at.id()), Some(vec![1]));
+    add_entry(stage, allowed, Kind::BranchRejoined, at, Draft::default())
+}

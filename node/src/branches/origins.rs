@@ -1,0 +1,172 @@
+//! What the leader of a branch's shard asks of the replicas of its origin, and their answers.
+
+use std::time::Duration;
+
+use hansard_domain::{
+    NodeId, Outcome, PersonId, Refusal, Role, RoomId,
+    limits::MAX_PAGE,
+    meta::MetaView,
+    read::branches::{OriginView, Seat, origin_view},
+};
+use hansard_proto::{
+    cluster::v1::{self as wire, peer_service_client::PeerServiceClient},
+    convert::bytes,
+};
+use tonic::{Code, Status, transport::Channel};
+
+use crate::member::{ClusterMember, leader_contact};
+
+/// How long a replica waits for its leader, and then for its own rows.
+const CATCH_UP: Duration = Duration::from_secs(2);
+/// How long another node is waited for.
+const ANSWER: Duration = Duration::from_secs(4);
+
+/// An origin as a replica has told it.
+pub(crate) struct Told {
+    pub(crate) origin: OriginView,
+    /// The replica can't reach its leader, so that this is how the origin stood before.
+    pub(crate) is_out_of_reach: bool,
+}
+
+/// Why no replica told.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Untold {
+    /// None can be reached, or their rows are older than the lease.
+    OutOfReach,
+    /// One may in a moment: it has only just lost its leader.
+    NotNow,
+}
+
+/// Reads a room, and which of at most [`MAX_PAGE`] people are in it, at the nearest replica that answers.
+pub(crate) async fn read(
+    member: &ClusterMember,
+    view: &MetaView,
+    room: RoomId,
+    people: &[PersonId],
+) -> Result<Told, Untold> {
+    let (cluster, people) = (member.binding.to_wire(), people.iter().copied().map(bytes).collect());
+    let request = &wire::ReadOriginRequest { cluster, room: bytes(room), people };
+    let mut untold = Untold::OutOfReach;
+    for node in nearest_first(member, view.shard_of(room).into_iter().flat_map(|place| place.replicas())) {
+        let answer = match node == member.local.id {
+            true => read_here(member, request).await,
+            false => ask(member, node, |mut peer| async move { peer.read_origin(request.clone()).await }).await,
+        };
+        match answer {
+            Ok(answer) => return told(answer).ok_or(Untold::NotNow),
+            Err(status) if status.code() == Code::FailedPrecondition => {}
+            Err(_) => untold = Untold::NotNow,
+        }
+    }
+    Err(untold)
+}
+
+/// Has a room link to its branch. Returns whether that is settled; if not, it is to be asked again.
+pub(super) async fn link(member: &ClusterMember, view: &MetaView, room: RoomId, branch: RoomId, name: String) -> bool {
+    let cluster = member.binding.to_wire();
+    let request = &wire::LinkBranchRequest { cluster, room: bytes(room), branch: bytes(branch), name };
+    for node in nearest_first(member, view.shard_of(room).into_iter().flat_map(|place| place.voters.clone())) {
+        let answer = match node == member.local.id {
+            true => link_here(member, request).await,
+            false => ask(member, node, |mut peer| async move { peer.link_branch(request.clone()).await }).await,
+        };
+        if answer.is_ok() {
+            return true;
+        }
+    }
+    false
+}
+
+/// Answers [`read`] from this node's replica.
+pub(crate) async fn read_here(
+    member: &ClusterMember,
+    asked: &wire::ReadOriginRequest,
+) -> Result<wire::ReadOriginResponse, Status> {
+    let room = RoomId::from_slice(&asked.room).map_err(invalid)?;
+    if asked.people.len() > MAX_PAGE {
+        return Err(invalid(format!("at most {MAX_PAGE} people can be asked about at once")));
+    }
+    let people: Result<Vec<_>, _> = asked.people.iter().map(|person| PersonId::from_slice(person)).collect();
+    let (people, view) = (people.map_err(invalid)?, member.view().ok_or_else(elsewhere)?);
+    let replica = view.shard_of(room).and_then(|place| member.host.replica(place.shard)).ok_or_else(elsewhere)?;
+    let out_of_reach = leader_contact::is_out_of_reach(&view, &replica);
+    if !out_of_reach {
+        let index = leader_contact::confirmed_index(member, &replica, CATCH_UP).await.ok_or_else(elsewhere)?;
+        let mut applied = replica.progress().applied();
+        let reached = tokio::time::timeout(CATCH_UP, applied.wait_for(|(_, applied)| *applied >= index)).await;
+        reached.ok().and_then(Result::ok).map(drop).ok_or_else(elsewhere)?;
+    } else if leader_contact::as_of_us(member, &view, &replica).is_none() {
+        return Err(Status::failed_precondition("this node's replica of the room is older than the lease"));
+    }
+    let origin = replica.read_applied(move |rows| origin_view(rows, room, &people)).await.map_err(|_| elsewhere())?;
+    let seat = |seat: &Seat| wire::OriginSeat {
+        person: bytes(seat.person),
+        role: seat.role.number().into(),
+        from_seq: seat.from,
+    };
+    Ok(wire::ReadOriginResponse {
+        out_of_reach,
+        head_seq: origin.head,
+        bars: origin.bars.map_or(0, |refusal| refusal.number().into()),
+        seats: origin.seats.iter().map(seat).collect(),
+        name: origin.name,
+    })
+}
+
+/// Answers [`link`], if this node leads the room's shard.
+pub(crate) async fn link_here(
+    member: &ClusterMember,
+    asked: &wire::LinkBranchRequest,
+) -> Result<wire::LinkBranchResponse, Status> {
+    let room = RoomId::from_slice(&asked.room).map_err(invalid)?;
+    let branch = RoomId::from_slice(&asked.branch).map_err(invalid)?;
+    let shard = member.view().and_then(|view| member.host.get(view.shard_of(room)?.shard)).ok_or_else(elsewhere)?;
+    match shard.link_branch(room, branch, asked.name.clone()).await {
+        Ok(Outcome::Committed { .. }) => Ok(wire::LinkBranchResponse {}),
+        Ok(Outcome::Refused(refusal)) if refusal.is_final() => Ok(wire::LinkBranchResponse {}),
+        Ok(Outcome::Refused(_)) | Err(_) => Err(elsewhere()),
+    }
+}
+
+/// Those of these nodes that were heard from lately: this one, those of its site, then by their round trips.
+fn nearest_first(member: &ClusterMember, nodes: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
+    let mut nodes: Vec<NodeId> = nodes.filter(|node| member.reachable(*node)).collect();
+    nodes.sort_by_cached_key(|node| {
+        let is_far = member.lookup(*node).is_none_or(|info| info.site != member.config.site);
+        (*node != member.local.id, is_far, member.registry.round_trip(*node))
+    });
+    nodes
+}
+
+async fn ask<T, F: Future<Output = Result<tonic::Response<T>, Status>>>(
+    member: &ClusterMember,
+    node: NodeId,
+    call: impl FnOnce(PeerServiceClient<Channel>) -> F,
+) -> Result<T, Status> {
+    let peer = member.lookup(node).and_then(|info| member.peer_clients.client(&info.address).ok());
+    let answer = tokio::time::timeout(ANSWER, call(peer.ok_or_else(elsewhere)?)).await;
+    answer.map_err(|_| elsewhere())?.map(tonic::Response::into_inner)
+}
+
+/// `None` if it can't be read: a member who is left out would be removed from the branch.
+fn told(answer: wire::ReadOriginResponse) -> Option<Told> {
+    let seat = |seat: &wire::OriginSeat| {
+        let (person, role) = (PersonId::from_slice(&seat.person).ok()?, u8::try_from(seat.role).ok()?);
+        Some(Seat { person, role: Role::from_number(role)?, from: seat.from_seq })
+    };
+    let bars = match answer.bars {
+        0 => None,
+        number => Some(Refusal::from_number(u16::try_from(number).ok()?)?),
+    };
+    let seats = answer.seats.iter().map(seat).collect::<Option<_>>()?;
+    let origin = OriginView { name: answer.name, head: answer.head_seq, bars, seats };
+    Some(Told { origin, is_out_of_reach: answer.out_of_reach })
+}
+
+fn elsewhere() -> Status {
+    Status::unavailable("this node can't speak for the room's shard now")
+}
+
+fn invalid(why: impl ToString) -> Status {
+    Status::invalid_argument(why.to_string())
+}

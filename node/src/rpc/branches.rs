@@ -1,0 +1,114 @@
+//! `EnterBranch`: finds the branch that a person means, and asks the origin whether they belong there.
+
+use bytes::Bytes;
+use hansard_domain::{
+    Origin, Outcome, PersonId, Refusal, RequestId, RoomId, ShardId,
+    meta::MetaView,
+    read::{self, branches},
+};
+use hansard_proto::{
+    cluster::v1 as wire,
+    convert::{bytes, id_of_bytes, optional_id_of_bytes},
+    rpc::Status,
+    status,
+};
+use hansard_storage::{ShardRows, StoreError};
+
+use super::{calls, reply};
+use crate::{
+    branches::origins::{self, Told, Untold},
+    shard::{ProposeRequest, ShardHandle},
+    state::Node,
+};
+
+/// Returns the id of the branch, of which the person is a member then.
+pub(super) async fn enter(
+    node: &Node,
+    view: &MetaView,
+    shard: &ShardHandle,
+    person: PersonId,
+    wanted: &wire::EnterBranch,
+) -> Result<Bytes, Status> {
+    let request: RequestId = id_of_bytes("request_id", &wanted.request_id)?;
+    let origin: RoomId = id_of_bytes("origin", &wanted.origin)?;
+    let named: Option<RoomId> = optional_id_of_bytes("branch", &wanted.branch)?;
+    let refuse = async |refusal| match shard.note_refusal(person, Some(origin), refusal).await {
+        Ok(()) => Err(status::from_refusal(refusal)),
+        Err(error) => Err(reply::proposing(error)),
+    };
+    let known = calls::read(shard, move |rows| find(rows, origin, named, (person, request)).map(Ok)).await?;
+    if let Some(known) = known.as_ref().filter(|known| known.is_repeated) {
+        // The origin may be back by now, which would refuse the request if it were new.
+        shard.copied().await.map_err(reply::proposing)?;
+        return Ok(bytes(known.branch));
+    }
+    let office = view.place(shard.id()).and_then(|place| place.home.as_ref()).map(|home| home.site.as_str());
+    match (named, &known, office) {
+        // A stranger is told the same whether or not there is such a room or branch.
+        (Some(_), None, _) => return refuse(Refusal::NotMember).await,
+        (None, _, None) => return refuse(Refusal::NoHomeShard).await,
+        _ => {}
+    }
+    let office = office.unwrap_or_default();
+    let Told { origin: told, is_out_of_reach } = match origins::read(&node.member, view, origin, &[person]).await {
+        Ok(told) => told,
+        Err(Untold::OutOfReach) => return refuse(Refusal::OutOfReach).await,
+        Err(Untold::NotNow) => return Err(reply::not_leader(None)),
+    };
+    let branch = match known.filter(|known| named.is_some() || !known.origin.rejoined) {
+        Some(known) => (known.branch, Some(known.origin)),
+        None => {
+            let id = derive(view, shard.id(), (origin, office, told.head)).ok_or_else(|| reply::stale_epoch(0))?;
+            (id, shard.read_applied(move |rows| branches::origin(rows, id)).await.map_err(reply::reading)?)
+        }
+    };
+    let (action, content) = match told.entrance(person, (origin, office), branch) {
+        Ok(_) if named.is_none() && !is_out_of_reach => return refuse(Refusal::HomeReachable).await,
+        Ok(entrance) => entrance,
+        Err(refusal) => return refuse(refusal).await,
+    };
+    let request = ProposeRequest { actor: person, operator: false, request, action, content: content.encode() };
+    match shard.enter_branch(request).await.map_err(reply::proposing)? {
+        Outcome::Committed { .. } => Ok(bytes(branch.0)),
+        // An earlier try has got through meanwhile, and the next one finds that.
+        Outcome::Refused(Refusal::RequestReused) if is_member(shard, branch.0, person).await? => {
+            Err(reply::not_leader(None))
+        }
+        Outcome::Refused(refusal) => Err(status::from_refusal(refusal)),
+    }
+}
+
+/// A branch that is there.
+struct Known {
+    branch: RoomId,
+    origin: Origin,
+    /// The person has made this request there before, and is a member.
+    is_repeated: bool,
+}
+
+/// The branch of `origin` that is `named`, or else its newest one in the shard.
+fn find(
+    rows: &ShardRows,
+    origin: RoomId,
+    named: Option<RoomId>,
+    (person, request): (PersonId, RequestId),
+) -> Result<Option<Known>, StoreError> {
+    let Some(branch) = named.or(branches::newest(rows, origin)?) else { return Ok(None) };
+    let Some(origin) = branches::origin(rows, branch)?.filter(|found| found.room == origin) else { return Ok(None) };
+    let is_member = read::membership(rows, branch, person)?.is_some_and(|member| member.is_current());
+    Ok(Some(Known { branch, origin, is_repeated: is_member && branches::has_asked(rows, branch, person, request)? }))
+}
+
+async fn is_member(shard: &ShardHandle, room: RoomId, person: PersonId) -> Result<bool, Status> {
+    let member = shard.read_applied(move |rows| read::membership(rows, room, person)).await.map_err(reply::reading)?;
+    Ok(member.is_some_and(|member| member.is_current()))
+}
+
+/// The id of a new branch, in one of the shard's slots.
+fn derive(view: &MetaView, shard: ShardId, (origin, office, since): (RoomId, &str, u64)) -> Option<RoomId> {
+    let id = RoomId::derive_branch(view.cluster?, origin, office, since);
+    let ordinal = view.shards.iter().position(|place| place.shard == shard)?;
+    let slots: Vec<u16> =
+        (0..).zip(&view.slots).filter(|(_, of)| usize::from(**of) == ordinal).map(|(slot, _)| slot).collect();
+    Some(id.in_slot(slots[usize::from(id.slot()).checked_rem(slots.len())?]))
+}

@@ -1,0 +1,70 @@
+//! Proposes what concerns branches. The caller has read the other room, which lies in another shard.
+
+use hansard_domain::{
+    Action, Content, Facts, Outcome, Refusal, RequestId, RoomId, RuleId, authorize, level::OFFICES, read,
+};
+
+use super::{
+    batch::Permitted,
+    error::ProposeError,
+    handle::{ShardHandle, unreadable},
+    request::ProposeRequest,
+    room_policy::PolicyTime,
+};
+
+/// What is given as the reason where a branch follows its origin.
+const REASON: &str = "as in the room that this branches from";
+
+impl ShardHandle {
+    /// Brings a member of a branch's origin into the branch, if the rule book lets them meet those who are in it.
+    ///
+    /// # Errors
+    /// Without an outcome; see [`ProposeError`] for what may be concluded.
+    pub(crate) async fn enter_branch(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
+        self.ready()?;
+        let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
+        self.make_compliant(epoch, action.place()).await?;
+        let (rows, now) = (self.rows(), PolicyTime { us: self.now_us(), level: self.level() });
+        let facts = read::facts(&rows, actor, &action).map_err(unreadable)?;
+        let meeting = self.room_policy.meeting(&self.rules, &rows, epoch, (actor, &action), &facts, now);
+        let meeting = meeting.map_err(unreadable)?;
+        match authorize(actor, &action, &Facts { meeting, ..self.now(epoch, &request, &facts) }) {
+            Ok(rule) => {
+                self.put(Permitted { book: epoch.book, ..Permitted::new(request, now.level, rule.number()) }).await
+            }
+            Err(refusal @ Refusal::LevelTooLow) => self.refuse(&request, refusal).await,
+            Err(refusal) => self.deny(epoch, meeting.rule().map_or(0, RuleId::number), request, refusal).await,
+        }
+    }
+
+    /// Has a room of this shard link to its branch. The request id comes from the branch, so there is one link however
+    /// often, and by whichever node, this is asked.
+    ///
+    /// # Errors
+    /// Without an outcome. Saying it again changes nothing.
+    pub(crate) async fn link_branch(
+        &self,
+        room: RoomId,
+        branch: RoomId,
+        name: String,
+    ) -> Result<Outcome, ProposeError> {
+        let action = Action::LinkBranch { room };
+        let content = Content { name: Some(name), branch: Some(branch.to_string()), ..Content::default() };
+        // Replicas of earlier releases could not read it.
+        if let Err(refusal) = action.takes().check(&content, self.level().min(OFFICES)) {
+            return Ok(Outcome::Refused(refusal));
+        }
+        let request = RequestId::derive_answer(&[b"link to a branch", branch.as_bytes()]);
+        self.put(Permitted { request, ..self.own(action, &content, RuleId::BranchFollowsOrigin) }).await
+    }
+
+    /// Does in a branch what follows from its origin. A refusal is ignored: the goal is met, or out of reach for good.
+    ///
+    /// # Errors
+    /// Without an outcome. The origin is then compared anew.
+    pub(crate) async fn follow_origin(&self, action: Action) -> Result<(), ProposeError> {
+        let reason = matches!(action, Action::Remove { .. } | Action::Close { .. }).then(|| REASON.to_owned());
+        let item = self.own(action, &Content { reason, ..Content::default() }, RuleId::BranchFollowsOrigin);
+        self.propose_and_learn(self.epoch(), item).await.map(drop)
+    }
+}

@@ -1,0 +1,166 @@
+//! Reads from the nearest replica: of a stated age, or as of when its shard was last reached.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use hansard_domain::{Refusal, ShardId};
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::cluster::v1::{Done, NodeCall};
+use hansard_proto::convert::bytes;
+use hansard_proto::rpc::Status;
+use hansard_proto::status;
+use hansard_runtime::telemetry;
+use tokio::sync::Notify;
+use tokio::time::Instant;
+use tonic::Code;
+
+use super::{Conn, Upstream};
+use crate::directory::Target;
+use crate::principal::Principal;
+
+/// How long the nearest replica may take to answer before the leader is asked. The replica itself asks the leader, with
+/// a shorter timeout.
+const NEAR: Duration = Duration::from_millis(1_500);
+/// How long a leader is waited for before the nearest replica is asked whether it has lost it, and again each time.
+const HEAD_START: Duration = Duration::from_millis(700);
+/// Pings of one measurement. The quickest counts, since the others have waited behind something.
+const PINGS: usize = 3;
+/// The least pause between two measurements of a link.
+const MEASURE_AGAIN: Duration = Duration::from_secs(30);
+
+/// The round trip of a link. It is measured only while somebody reads near.
+#[derive(Debug, Default)]
+pub(super) struct RoundTrip {
+    measured: Mutex<Option<Duration>>,
+    wanted: Notify,
+}
+
+impl RoundTrip {
+    /// The last measurement. Asking has the next one made.
+    fn get(&self) -> Option<Duration> {
+        self.wanted.notify_one();
+        *self.measured.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Conn {
+    /// Measures the round trip whenever it is wanted; never returns. A node that knows no ping refuses it as quickly.
+    pub async fn measure_round_trips(&self) {
+        loop {
+            self.round_trip.wanted.notified().await;
+            let mut quickest = NEAR;
+            for _ in 0..PINGS {
+                let ping = NodeCall {
+                    shard: bytes(ShardId::META),
+                    call: Some(Call::Ping(Done::default())),
+                    ..NodeCall::default()
+                };
+                let sent = Instant::now();
+                if self.call(ShardId::META, ping, sent + NEAR).await.is_ok() {
+                    quickest = quickest.min(sent.elapsed());
+                }
+            }
+            *self.round_trip.measured.lock().unwrap_or_else(PoisonError::into_inner) = Some(quickest);
+            tokio::time::sleep(MEASURE_AGAIN).await;
+        }
+    }
+}
+
+impl Upstream {
+    /// Asks the nearest replica of the target's shard for a page, without retrying.
+    ///
+    /// `None` means that the caller must ask the leader: no replica is linked, it did not answer in time, or the person
+    /// has too many paged reads in flight.
+    pub async fn ask_near(&self, who: &Principal, target: Target, call: Call) -> Option<Outcome> {
+        let _held = self.try_page_permit(who, target)?;
+        self.ask_nearest(who, target, call, false).await.filter(|outcome| !matches!(outcome, Outcome::Status(_)))
+    }
+
+    /// Makes a read at the leader of the target's shard or, if the nearest replica has lost that leader, at that replica,
+    /// whose answer is [`Outcome::AsOf`].
+    ///
+    /// # Errors
+    /// As [`Upstream::call`]; `OUT_OF_REACH` if no replica can be reached that may answer.
+    pub async fn call_as_of(&self, who: &Principal, target: Target, call: Call) -> Result<Outcome, Status> {
+        if !self.directory.has_homes() {
+            return self.call(Some(who), target, call).await;
+        }
+        if self.nearest(target).is_none() {
+            return Err(status::from_refusal(Refusal::OutOfReach));
+        }
+        // One permit serves both ways, as one of them answers.
+        let _held = self.page_permit(Some(who), target, &call).await?;
+        let near = || async {
+            match self.ask_nearest(who, target, call.clone(), true).await? {
+                outcome @ Outcome::AsOf(_) => Some(Ok(outcome)),
+                Outcome::Status(why) if status::has_reason(&why, Refusal::OutOfReach.reason()) => Some(Err(why)),
+                _ => None,
+            }
+        };
+        let leader = self.directory.route(target).and_then(|route| self.conn(route.leader?));
+        let mut pause = if leader.is_some() { HEAD_START } else { Duration::ZERO };
+        let from_leader = self.call_permitted(Some(who), target, call.clone());
+        let from_near = async {
+            loop {
+                tokio::time::sleep(std::mem::replace(&mut pause, HEAD_START)).await;
+                if let Some(answer) = near().await {
+                    return answer;
+                }
+            }
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = from_leader => answer,
+            answer = from_near => return answer,
+        };
+        match answer {
+            Err(why) if status::code_of(&why) == Code::Unavailable => near().await.unwrap_or(Err(why)),
+            answer => answer,
+        }
+    }
+
+    async fn ask_nearest(&self, who: &Principal, target: Target, call: Call, as_of: bool) -> Option<Outcome> {
+        let (started, route, conn) = (Instant::now(), self.directory.route(target)?, self.nearest(target)?);
+        let call = NodeCall {
+            shard: bytes(route.shard),
+            epoch: route.epoch,
+            principal: Some(who.to_wire()),
+            traceparent: telemetry::traceparent(&tracing::Span::current()).unwrap_or_default(),
+            deadline_ms: u32::try_from(NEAR.as_millis()).unwrap_or(u32::MAX),
+            as_of,
+            call: Some(call),
+            ..NodeCall::default()
+        };
+        let outcome = conn.call(route.shard, call, started + NEAR).await.ok()?;
+        if !matches!(outcome, Outcome::Status(_)) {
+            self.metrics.upstream_seconds.observe(started.elapsed().as_secs_f64());
+        }
+        Some(outcome)
+    }
+
+    /// The link with the shortest round trip among those to the voters and observers of the target's shard.
+    fn nearest(&self, target: Target) -> Option<Arc<Conn>> {
+        let here = self.directory.nodes_at(&self.hello.site);
+        let linked = self.directory.replicas(target).into_iter().filter_map(|node| self.conn(node));
+        linked.min_by_key(|conn| distance(conn.round_trip.get(), here.contains(&conn.id.node)))
+    }
+}
+
+/// Until a link is measured, the name of its site is all that is known.
+fn distance(round_trip: Option<Duration>, is_own_site: bool) -> Duration {
+    round_trip.unwrap_or(if is_own_site { Duration::ZERO } else { Duration::MAX })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_is_measured_counts_before_the_name_of_a_site() {
+        let [quick, slow] = [2, 220].map(|ms| Some(Duration::from_millis(ms)));
+        assert!(distance(quick, false) < distance(slow, true));
+        assert!(distance(None, true) < distance(quick, false));
+        assert!(distance(slow, false) < distance(None, false));
+    }
+}

@@ -1,0 +1,39 @@
+//! `BranchRoom`: passes the call to the shard that has the branch, or is to have it.
+
+use hansard_domain::{Refusal, RoomId};
+use hansard_proto::cluster::v1::EnterBranch;
+use hansard_proto::cluster::v1::node_call::Call;
+use hansard_proto::cluster::v1::node_reply::Outcome;
+use hansard_proto::convert::bytes;
+use hansard_proto::{fields, status, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::own_news::OwnNews;
+use hansard_router_base::reason;
+use hansard_router_base::refuse::{Fault, field, wrong_answer};
+
+use super::Cx;
+
+pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v1::BranchRoomResponse, Fault> {
+    let (request, origin) = (fields::request(&asked.request_id)?, fields::room(&asked.room)?);
+    let named = (!asked.branch.is_empty()).then(|| asked.branch.parse::<RoomId>()).transpose().map_err(|_| {
+        field(
+            reason::INVALID_ARGUMENT,
+            "branch",
+            "`branch` must be empty, or the id that an entry `branch_linked` names",
+        )
+    })?;
+    let target = match named {
+        // Nodes of earlier releases would not know the call.
+        Some(branch) => cx.edge.directory.has_homes().then_some(Target::Room(branch)),
+        // All routers of the office go to its first shard, whose log decides who was first.
+        None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
+    };
+    let target = target.ok_or_else(|| Fault::Here(status::from_refusal(Refusal::NoHomeShard)))?;
+    let branch = named.map(bytes).unwrap_or_default();
+    let call = Call::EnterBranch(EnterBranch { request_id: bytes(request), origin: bytes(origin), branch });
+    let Outcome::Branch(branch) = cx.ask(target, call).await? else { return Err(wrong_answer()) };
+    let room = RoomId::from_slice(&branch).map_err(|_| wrong_answer())?;
+    cx.edge.tell_own(cx.who.person, Some(cx.session), OwnNews::Added { room });
+    let found = cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await?;
+    Ok(v1::BranchRoomResponse { room: found.room })
+}

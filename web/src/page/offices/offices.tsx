@@ -1,0 +1,133 @@
+// What people see of offices: where a room is at home, that it can't be reached, and the branches in which talk goes on meanwhile.
+import '../../styles/offices.css';
+import { Building2, GitBranch, Unplug } from 'lucide';
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+import type { RoomJson } from '../../gen/hansard/v1/room_pb.ts';
+import { dayAndTimeOf } from '../../model/time.ts';
+import type { EventJson, Room } from '../../shared/news.ts';
+import { tell } from '../room/actions.ts';
+import { titleOf } from '../room/title.tsx';
+import { go } from '../route.ts';
+import { office, personOf, refresh, request, roomOf } from '../session.ts';
+import { Icon } from '../ui/icon.tsx';
+import { nameOf, seen } from '../ui/name.ts';
+import { learnWords, t } from '../words.ts';
+
+await learnWords(import.meta.glob<string>('./words/*.ftl', { query: '?raw', import: 'default' }));
+
+/** Operators write sites in small letters, and people know them as names of places. */
+const placeOf = (site: string): string => seen(site).replace(/(^|[ -])\p{Ll}/gu, first => first.toUpperCase());
+
+export function OfficeAlone(): VNode | null {
+  const { site = '', alone } = office.value ?? {};
+  if (!alone) return null;
+  const [since, until] = [alone.since, alone.until].map(time => dayAndTimeOf(Date.parse(time ?? '') || Date.now()));
+  return (
+    <p>
+      <Icon of={Unplug} size={16} />{' '}
+      {t('office-alone', { office: placeOf(site) || t('this-office'), since: since ?? '', until: until ?? '' })}
+    </p>
+  );
+}
+
+/** Stands above where one writes, in a room that can't be reached, and in a branch. */
+export function Reach({ room }: { room: Room }): VNode {
+  if (!room.asOf) return <Origin id={room.origin} />;
+  const words = { room: titleOf(room), home: placeOf(room.home), kind: room.peer ? 'talk' : 'room' };
+  const mayBranch = !room.peer && !room.origin && !room.closed && room.asOf > 0;
+  return (
+    <div class="reach away" role="status">
+      <Icon of={Unplug} />
+      <p>
+        <strong>{room.home ? t('away-at-home', words) : t('away', words)}</strong>{' '}
+        {room.asOf > 0 && t('as-of', { time: dayAndTimeOf(room.asOf) })} {!room.closed && t('away-waits')}
+      </p>
+      {mayBranch && <Enter origin={room.id} look="button primary" label={t('talk-on-here')} />}
+    </div>
+  );
+}
+
+function Origin({ id }: { id: string }): VNode {
+  const origin = roomOf(id).value;
+  return (
+    <div class="reach" role="note">
+      <Icon of={GitBranch} size={16} />
+      <p>{origin ? t('branch-of', { room: titleOf(origin), away: origin.asOf ? 'yes' : 'no' }) : t('branch')}</p>
+      {origin && (
+        <a class="link" href={`/rooms/${id}`}>
+          {t('to-origin', { room: titleOf(origin) })}
+        </a>
+      )}
+    </div>
+  );
+}
+
+interface EnterProps {
+  origin: string;
+  /** Absent: that of the reader's office. */
+  branch?: string;
+  look: string;
+  label: string;
+}
+
+function Enter({ origin, branch = '', look, label }: EnterProps): VNode {
+  const [isBusy, setBusy] = useState(false);
+  const enter = async (): Promise<void> => {
+    if (isBusy) return;
+    setBusy(true);
+    if (!roomOf(branch).peek()) {
+      const { room } = await request<{ room: RoomJson }>('RoomService/BranchRoom', { room: origin, branch });
+      refresh();
+      return go(`/rooms/${room.id}`);
+    }
+    go(`/rooms/${branch}`);
+  };
+  const click = (): void =>
+    void enter()
+      .catch(tell)
+      .finally(() => setBusy(false));
+  return (
+    // In a list of messages the arrows lead to it, as to all that stands in a row.
+    <button type="button" class={look} tabIndex={branch ? -1 : 0} aria-busy={isBusy} onClick={click}>
+      {label}
+    </button>
+  );
+}
+
+/** The words of an entry that is about a branch, or that the cluster has made in one. */
+export function BranchEvent({ event }: { event: EventJson }): VNode {
+  const { room = '', branch = '', sender = '', person = '' } = event;
+  const words = {
+    kind: event.kind ?? '',
+    name: seen(event.name ?? ''),
+    who: nameOf(personOf(sender).value),
+    whom: nameOf(personOf(person).value),
+  };
+  return (
+    <>
+      {t('branch-event', words)}{' '}
+      {branch && <Enter origin={room} branch={branch} look="link" label={t('open-branch')} />}
+    </>
+  );
+}
+
+export function Home({ room }: { room: Room }): VNode {
+  return (
+    <p class="home">
+      <Icon of={Building2} size={16} /> {room.home ? t('at-home', { home: placeOf(room.home) }) : t('no-home')}
+    </p>
+  );
+}
+
+export function HomeChoice(): VNode {
+  return (
+    <label class="choice-line">
+      <input type="checkbox" name="home" value="*" />
+      <span>
+        {t('no-home')}{' '}
+        <small>{t('no-home-text', { office: placeOf(office.value?.site ?? '') || t('this-office') })}</small>
+      </span>
+    </label>
+  );
+}
