@@ -22,6 +22,7 @@ impl ShardHandle {
     /// Without an outcome; see [`ProposeError`] for what may be concluded.
     pub(crate) async fn enter_branch(&self, request: ProposeRequest) -> Result<Outcome, ProposeError> {
         self.ready()?;
+        self.guard.admits()?;
         let (epoch, actor, action) = (self.epoch(), request.actor, request.action);
         self.make_compliant(epoch, action.place()).await?;
         let (rows, now) = (self.rows(), PolicyTime { us: self.now_us(), level: self.level() });

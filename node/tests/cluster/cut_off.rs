@@ -1,5 +1,8 @@
 //! An office is cut off: its acks, its lease, and what its record says.
 
+#[path = "cut_off/branches.rs"]
+mod branches;
+
 use std::{sync::Arc, time::Duration};
 
 use hansard_domain::{

@@ -135,19 +135,16 @@ impl Link {
         principal: Option<wire::Principal>,
         call: Call,
     ) -> Result<Outcome, Status> {
+        self.call_with(NodeCall { shard: bytes(shard), epoch, principal, call: Some(call), ..NodeCall::default() })
+            .await
+    }
+
+    /// The same, of a call that lacks only its id and its deadline.
+    pub(crate) async fn call_with(&self, call: NodeCall) -> Result<Outcome, Status> {
         let id = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
         let (answer, wait) = oneshot::channel();
         self.waiting.lock().unwrap().insert(id, answer);
-        let call = NodeCall {
-            id,
-            shard: bytes(shard),
-            epoch,
-            principal,
-            traceparent: String::new(),
-            deadline_ms: 5_000,
-            as_of: false,
-            call: Some(call),
-        };
+        let call = NodeCall { id, deadline_ms: 5_000, ..call };
         self.send(LinkRequest { calls: vec![call], ..LinkRequest::default() }).await;
         match tokio::time::timeout(Duration::from_secs(6), wait).await {
             Ok(Ok(Outcome::Status(status))) => Err(status),

@@ -1042,6 +1042,121 @@ impl ::prost::Name for ReadIndexResponse {
         "/hansard.cluster.v1.ReadIndexResponse".into()
     }
 }
+/// See ReadOrigin.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadOriginRequest {
+    /// The asker's cluster, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// The room, 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// Who is asked about, 16 bytes each; at most 1,000.
+    #[prost(bytes = "bytes", repeated, tag = "3")]
+    pub people: ::prost::alloc::vec::Vec<::prost::bytes::Bytes>,
+}
+impl ::prost::Name for ReadOriginRequest {
+    const NAME: &'static str = "ReadOriginRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadOriginRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadOriginRequest".into()
+    }
+}
+/// See ReadOrigin.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadOriginResponse {
+    /// The answerer can't reach the leader of the room's shard, and tells what it has. Else nothing is missing that was acknowledged
+    /// before the question.
+    #[prost(bool, tag = "1")]
+    pub out_of_reach: bool,
+    /// The room's name.
+    #[prost(string, tag = "2")]
+    pub name: ::prost::alloc::string::String,
+    /// Its newest seq; 0 if there is no such room.
+    #[prost(uint64, tag = "3")]
+    pub head_seq: u64,
+    /// Why it gets no branch, as domain numbers refusals; 0 if it does.
+    #[prost(uint32, tag = "4")]
+    pub bars: u32,
+    /// Its members among those who were asked about.
+    #[prost(message, repeated, tag = "5")]
+    pub seats: ::prost::alloc::vec::Vec<OriginSeat>,
+}
+impl ::prost::Name for ReadOriginResponse {
+    const NAME: &'static str = "ReadOriginResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.ReadOriginResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.ReadOriginResponse".into()
+    }
+}
+/// A member of a room that is branched from.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OriginSeat {
+    /// Who, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub person: ::prost::bytes::Bytes,
+    /// domain's role number.
+    #[prost(uint32, tag = "2")]
+    pub role: u32,
+    /// The person sees all from this seq on.
+    #[prost(uint64, tag = "3")]
+    pub from_seq: u64,
+}
+impl ::prost::Name for OriginSeat {
+    const NAME: &'static str = "OriginSeat";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.OriginSeat".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.OriginSeat".into()
+    }
+}
+/// See LinkBranch.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LinkBranchRequest {
+    /// The asker's cluster, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub cluster: ::prost::bytes::Bytes,
+    /// The room, 16 bytes.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub room: ::prost::bytes::Bytes,
+    /// The branch, 16 bytes.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub branch: ::prost::bytes::Bytes,
+    /// The branch's name.
+    #[prost(string, tag = "4")]
+    pub name: ::prost::alloc::string::String,
+}
+impl ::prost::Name for LinkBranchRequest {
+    const NAME: &'static str = "LinkBranchRequest";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LinkBranchRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LinkBranchRequest".into()
+    }
+}
+/// See LinkBranch. The room has the link, or never takes it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct LinkBranchResponse {}
+impl ::prost::Name for LinkBranchResponse {
+    const NAME: &'static str = "LinkBranchResponse";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.LinkBranchResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.LinkBranchResponse".into()
+    }
+}
 /// See Replicas.
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReplicasRequest {
@@ -1731,6 +1846,56 @@ pub mod peer_service_client {
                 .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "ReadIndex"));
             self.inner.unary(req, path, codec).await
         }
+        /// A room, and which of some people are in it. Asked by the leader of a shard that has a branch of it, or is to get one.
+        pub async fn read_origin(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReadOriginRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadOriginResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/ReadOrigin",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "ReadOrigin"));
+            self.inner.unary(req, path, codec).await
+        }
+        /// Has a room link to a branch of it; asking again changes nothing. Asked of the room's leader by that of the branch.
+        pub async fn link_branch(
+            &mut self,
+            request: impl tonic::IntoRequest<super::LinkBranchRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LinkBranchResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.cluster.v1.PeerService/LinkBranch",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.cluster.v1.PeerService", "LinkBranch"));
+            self.inner.unary(req, path, codec).await
+        }
         /// Notes in the record that a person's request was refused, asked of the leader of the person's home shard by the node that
         /// refused it.
         pub async fn note_refusal(
@@ -2005,6 +2170,22 @@ pub mod peer_service_server {
             request: tonic::Request<super::ReadIndexRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ReadIndexResponse>,
+            tonic::Status,
+        >;
+        /// A room, and which of some people are in it. Asked by the leader of a shard that has a branch of it, or is to get one.
+        async fn read_origin(
+            &self,
+            request: tonic::Request<super::ReadOriginRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadOriginResponse>,
+            tonic::Status,
+        >;
+        /// Has a room link to a branch of it; asking again changes nothing. Asked of the room's leader by that of the branch.
+        async fn link_branch(
+            &self,
+            request: tonic::Request<super::LinkBranchRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::LinkBranchResponse>,
             tonic::Status,
         >;
         /// Notes in the record that a person's request was refused, asked of the leader of the person's home shard by the node that
@@ -2536,6 +2717,96 @@ pub mod peer_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ReadIndexSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.PeerService/ReadOrigin" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReadOriginSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::ReadOriginRequest>
+                    for ReadOriginSvc<T> {
+                        type Response = super::ReadOriginResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadOriginRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::read_origin(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReadOriginSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.cluster.v1.PeerService/LinkBranch" => {
+                    #[allow(non_camel_case_types)]
+                    struct LinkBranchSvc<T: PeerService>(pub Arc<T>);
+                    impl<
+                        T: PeerService,
+                    > tonic::server::UnaryService<super::LinkBranchRequest>
+                    for LinkBranchSvc<T> {
+                        type Response = super::LinkBranchResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::LinkBranchRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as PeerService>::link_branch(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = LinkBranchSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -3119,10 +3390,13 @@ pub struct NodeCall {
     /// How long the router still waits, milliseconds.
     #[prost(uint32, tag = "6")]
     pub deadline_ms: u32,
+    /// For `read` and `read_history`: only a replica that can't reach its shard's leader answers, by `as_of`.
+    #[prost(bool, tag = "160")]
+    pub as_of: bool,
     /// What is asked.
     #[prost(
         oneof = "node_call::Call",
-        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90"
+        tags = "10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 70, 71, 72, 73, 75, 76, 77, 78, 87, 88, 90, 161, 162"
     )]
     pub call: ::core::option::Option<node_call::Call>,
 }
@@ -3272,6 +3546,12 @@ pub mod node_call {
         /// A public request that is answered where the rows are.
         #[prost(message, tag = "90")]
         Read(super::Read),
+        /// Creates or enters a branch, in the shard that has it.
+        #[prost(message, tag = "161")]
+        EnterBranch(super::EnterBranch),
+        /// Of any node: answered at once, so that the router can time the round trip.
+        #[prost(message, tag = "162")]
+        Ping(super::Done),
     }
 }
 impl ::prost::Name for NodeCall {
@@ -3293,7 +3573,7 @@ pub struct NodeReply {
     /// How it went.
     #[prost(
         oneof = "node_reply::Outcome",
-        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90"
+        tags = "2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 40, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 53, 54, 60, 61, 62, 63, 64, 65, 66, 67, 71, 72, 78, 75, 76, 77, 87, 88, 90, 160, 161"
     )]
     pub outcome: ::core::option::Option<node_reply::Outcome>,
 }
@@ -3425,6 +3705,12 @@ pub mod node_reply {
         /// To `read`: the public response.
         #[prost(bytes, tag = "90")]
         Response(::prost::bytes::Bytes),
+        /// To a call with `as_of`.
+        #[prost(message, tag = "160")]
+        AsOf(super::AsOf),
+        /// To `enter_branch`: the branch's id.
+        #[prost(bytes, tag = "161")]
+        Branch(::prost::bytes::Bytes),
     }
 }
 impl ::prost::Name for NodeReply {
@@ -3506,6 +3792,52 @@ impl ::prost::Name for Claim {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Claim".into()
+    }
+}
+/// See NodeCall.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct EnterBranch {
+    /// The request.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub request_id: ::prost::bytes::Bytes,
+    /// The room that is branched from.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub origin: ::prost::bytes::Bytes,
+    /// The branch; empty: that of the shard's office.
+    #[prost(bytes = "bytes", tag = "3")]
+    pub branch: ::prost::bytes::Bytes,
+}
+impl ::prost::Name for EnterBranch {
+    const NAME: &'static str = "EnterBranch";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.EnterBranch".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.EnterBranch".into()
+    }
+}
+/// The answer of a replica that can't reach its shard's leader.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct AsOf {
+    /// It has all that was acknowledged before this time, microseconds UTC.
+    #[prost(int64, tag = "1")]
+    pub time_us: i64,
+    /// To `read`: the public response.
+    #[prost(bytes = "bytes", tag = "2")]
+    pub response: ::prost::bytes::Bytes,
+    /// To `read_history`.
+    #[prost(message, optional, tag = "3")]
+    pub history: ::core::option::Option<HistoryPage>,
+}
+impl ::prost::Name for AsOf {
+    const NAME: &'static str = "AsOf";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.AsOf".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.AsOf".into()
     }
 }
 /// What was committed.
@@ -7458,6 +7790,9 @@ pub struct ListReplicasResponse {
     /// All shards, that of the cluster itself first.
     #[prost(message, repeated, tag = "3")]
     pub shards: ::prost::alloc::vec::Vec<ShardReplicas>,
+    /// The cluster has offices, whose replicas know their age: what was found may be read there.
+    #[prost(bool, tag = "20")]
+    pub near_reads: bool,
 }
 impl ::prost::Name for ListReplicasResponse {
     const NAME: &'static str = "ListReplicasResponse";
@@ -7484,6 +7819,9 @@ pub struct ShardReplicas {
     /// The term in which it went on after its last rescue; 0 if there was none. What was read of it before may be given up.
     #[prost(uint64, tag = "4")]
     pub rescued_term: u64,
+    /// Those that have one without a vote, besides.
+    #[prost(uint64, repeated, tag = "20")]
+    pub observers: ::prost::alloc::vec::Vec<u64>,
 }
 impl ::prost::Name for ShardReplicas {
     const NAME: &'static str = "ShardReplicas";
@@ -8234,6 +8572,9 @@ pub struct ReadMessagesRequest {
     /// Which; at most 100.
     #[prost(message, repeated, tag = "3")]
     pub messages: ::prost::alloc::vec::Vec<MessagePlace>,
+    /// How old the view may be, milliseconds. 0, and for auditors: only the leader answers, once a quorum has confirmed it.
+    #[prost(uint32, tag = "4")]
+    pub max_staleness_ms: u32,
     /// As an auditor: each as it was written.
     #[prost(message, optional, tag = "70")]
     pub looking: ::core::option::Option<Looking>,

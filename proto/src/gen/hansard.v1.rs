@@ -13,7 +13,7 @@ pub struct Event {
     pub time: ::core::option::Option<::prost_types::Timestamp>,
     /// What happened. An open set, clients show kinds that they do not know in a general form: room_created, message,
     /// edit, redaction, joined, left, invited, removed, role, owner_named, topic, reaction, reaction_ended, pinned, unpinned, erased,
-    /// expired, file_judged, file_released, closed, room_restored.
+    /// expired, file_judged, file_released, closed, room_restored, branch_linked, branch_rejoined.
     #[prost(string, tag = "4")]
     pub kind: ::prost::alloc::string::String,
     /// The id of the person who did it; empty for the system.
@@ -32,7 +32,7 @@ pub struct Event {
     /// room_created, joined, invited, role: the person's role from now on.
     #[prost(enumeration = "Role", tag = "9")]
     pub role: i32,
-    /// room_created: the room's name.
+    /// room_created: the room's name. branch_linked: the branch's.
     #[prost(string, tag = "10")]
     pub name: ::prost::alloc::string::String,
     /// room_created, topic: the room's topic.
@@ -80,6 +80,12 @@ pub struct Event {
     /// file_judged: what a scanner says of a file of the message `target_seq`. file_released: the same by a records officer, the sender.
     #[prost(message, optional, tag = "52")]
     pub file_verdict: ::core::option::Option<FileVerdict>,
+    /// room_created, of a branch: the id of the room that it branches from.
+    #[prost(string, tag = "53")]
+    pub origin: ::prost::alloc::string::String,
+    /// branch_linked: the id of the branch, which members of this room enter by BranchRoom.
+    #[prost(string, tag = "54")]
+    pub branch: ::prost::alloc::string::String,
 }
 impl ::prost::Name for Event {
     const NAME: &'static str = "Event";
@@ -528,6 +534,9 @@ pub struct Welcome {
     /// This router's site; said with `routers`.
     #[prost(string, tag = "8")]
     pub site: ::prost::alloc::string::String,
+    /// Some rooms are at home in an office, and so may be out of reach while others are not: see ReadAsOf.
+    #[prost(bool, tag = "9")]
+    pub has_homes: bool,
 }
 impl ::prost::Name for Welcome {
     const NAME: &'static str = "Welcome";
@@ -1845,6 +1854,12 @@ pub struct Room {
     /// Somebody from outside the company is in it: clients say so above the room, to all who are.
     #[prost(bool, tag = "45")]
     pub outside: bool,
+    /// Of a branch: the id of the room that it branches from.
+    #[prost(string, tag = "46")]
+    pub origin: ::prost::alloc::string::String,
+    /// Only by ReadAsOf: the room can't be reached, and this is how it stood then.
+    #[prost(message, optional, tag = "47")]
+    pub as_of: ::core::option::Option<::prost_types::Timestamp>,
 }
 impl ::prost::Name for Room {
     const NAME: &'static str = "Room";
@@ -1987,6 +2002,46 @@ impl ::prost::Name for OpenDirectRoomResponse {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.OpenDirectRoomResponse".into()
+    }
+}
+/// See BranchRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BranchRoomRequest {
+    /// The identity of this intent; its scope is the branch.
+    #[prost(string, tag = "1")]
+    pub request_id: ::prost::alloc::string::String,
+    /// The id of the room that is branched from.
+    #[prost(string, tag = "2")]
+    pub room: ::prost::alloc::string::String,
+    /// The id of a branch of it that is there; empty: the one of the router's office.
+    #[prost(string, tag = "3")]
+    pub branch: ::prost::alloc::string::String,
+}
+impl ::prost::Name for BranchRoomRequest {
+    const NAME: &'static str = "BranchRoomRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.BranchRoomRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.BranchRoomRequest".into()
+    }
+}
+/// See BranchRoom.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct BranchRoomResponse {
+    /// The branch, of which the caller is a member.
+    #[prost(message, optional, tag = "1")]
+    pub room: ::core::option::Option<Room>,
+}
+impl ::prost::Name for BranchRoomResponse {
+    const NAME: &'static str = "BranchRoomResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.BranchRoomResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.BranchRoomResponse".into()
     }
 }
 /// See GetRoom.
@@ -2679,6 +2734,32 @@ pub mod room_service_client {
                 .insert(GrpcMethod::new("hansard.v1.RoomService", "OpenDirectRoom"));
             self.inner.unary(req, path, codec).await
         }
+        /// Talks on while a room's home can't be reached: creates or enters the branch of it in the router's office, which is the same
+        /// for all its members there. With `branch`, enters the branch that an entry `branch_linked` of the room names.
+        pub async fn branch_room(
+            &mut self,
+            request: impl tonic::IntoRequest<super::BranchRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::BranchRoomResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.RoomService/BranchRoom",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.RoomService", "BranchRoom"));
+            self.inner.unary(req, path, codec).await
+        }
         /// A room that the caller is in, or a public one.
         pub async fn get_room(
             &mut self,
@@ -3012,6 +3093,15 @@ pub mod room_service_server {
             tonic::Response<super::OpenDirectRoomResponse>,
             tonic::Status,
         >;
+        /// Talks on while a room's home can't be reached: creates or enters the branch of it in the router's office, which is the same
+        /// for all its members there. With `branch`, enters the branch that an entry `branch_linked` of the room names.
+        async fn branch_room(
+            &self,
+            request: tonic::Request<super::BranchRoomRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::BranchRoomResponse>,
+            tonic::Status,
+        >;
         /// A room that the caller is in, or a public one.
         async fn get_room(
             &self,
@@ -3260,6 +3350,51 @@ pub mod room_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = OpenDirectRoomSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.RoomService/BranchRoom" => {
+                    #[allow(non_camel_case_types)]
+                    struct BranchRoomSvc<T: RoomService>(pub Arc<T>);
+                    impl<
+                        T: RoomService,
+                    > tonic::server::UnaryService<super::BranchRoomRequest>
+                    for BranchRoomSvc<T> {
+                        type Response = super::BranchRoomResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::BranchRoomRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as RoomService>::branch_room(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = BranchRoomSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(
@@ -4642,6 +4777,99 @@ impl ::prost::Name for Unread {
         "/hansard.v1.Unread".into()
     }
 }
+/// See ReadAsOf.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct ReadAsOfRequest {
+    /// The read.
+    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7")]
+    pub read: ::core::option::Option<read_as_of_request::Read>,
+}
+/// Nested message and enum types in `ReadAsOfRequest`.
+pub mod read_as_of_request {
+    /// The read.
+    #[derive(Clone, PartialEq, Eq, Hash, ::prost::Oneof)]
+    pub enum Read {
+        /// Of GetRoom.
+        #[prost(message, tag = "1")]
+        GetRoom(super::GetRoomRequest),
+        /// Of ListRooms.
+        #[prost(message, tag = "2")]
+        ListRooms(super::ListRoomsRequest),
+        /// Of ListMembers.
+        #[prost(message, tag = "3")]
+        ListMembers(super::ListMembersRequest),
+        /// Of ListHistory.
+        #[prost(message, tag = "4")]
+        ListHistory(super::ListHistoryRequest),
+        /// Of ListUnread.
+        #[prost(message, tag = "5")]
+        ListUnread(super::ListUnreadRequest),
+        /// Of ListThread.
+        #[prost(message, tag = "6")]
+        ListThread(super::ListThreadRequest),
+        /// Of ListPins.
+        #[prost(message, tag = "7")]
+        ListPins(super::ListPinsRequest),
+    }
+}
+impl ::prost::Name for ReadAsOfRequest {
+    const NAME: &'static str = "ReadAsOfRequest";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ReadAsOfRequest".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ReadAsOfRequest".into()
+    }
+}
+/// See ReadAsOf.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct ReadAsOfResponse {
+    /// Absent if all could be reached. Else what was committed after this time may be missing, redactions and removals included.
+    #[prost(message, optional, tag = "20")]
+    pub as_of: ::core::option::Option<::prost_types::Timestamp>,
+    /// The answer to the read.
+    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7")]
+    pub read: ::core::option::Option<read_as_of_response::Read>,
+}
+/// Nested message and enum types in `ReadAsOfResponse`.
+pub mod read_as_of_response {
+    /// The answer to the read.
+    #[derive(Clone, PartialEq, ::prost::Oneof)]
+    pub enum Read {
+        /// Of GetRoom.
+        #[prost(message, tag = "1")]
+        GetRoom(super::GetRoomResponse),
+        /// Of ListRooms.
+        #[prost(message, tag = "2")]
+        ListRooms(super::ListRoomsResponse),
+        /// Of ListMembers.
+        #[prost(message, tag = "3")]
+        ListMembers(super::ListMembersResponse),
+        /// Of ListHistory.
+        #[prost(message, tag = "4")]
+        ListHistory(super::ListHistoryResponse),
+        /// Of ListUnread.
+        #[prost(message, tag = "5")]
+        ListUnread(super::ListUnreadResponse),
+        /// Of ListThread.
+        #[prost(message, tag = "6")]
+        ListThread(super::ListThreadResponse),
+        /// Of ListPins.
+        #[prost(message, tag = "7")]
+        ListPins(super::ListPinsResponse),
+    }
+}
+impl ::prost::Name for ReadAsOfResponse {
+    const NAME: &'static str = "ReadAsOfResponse";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.ReadAsOfResponse".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.ReadAsOfResponse".into()
+    }
+}
 /// Generated client implementations.
 pub mod message_service_client {
     #![allow(
@@ -5045,6 +5273,32 @@ pub mod message_service_client {
                 .insert(GrpcMethod::new("hansard.v1.MessageService", "ListSaved"));
             self.inner.unary(req, path, codec).await
         }
+        /// Makes one of the reads of rooms, and accepts an old answer where a room's home can't be reached: a replica in the caller's
+        /// office then tells how it stood when it was last reached. Otherwise the answer is that of the read itself.
+        pub async fn read_as_of(
+            &mut self,
+            request: impl tonic::IntoRequest<super::ReadAsOfRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadAsOfResponse>,
+            tonic::Status,
+        > {
+            self.inner
+                .ready()
+                .await
+                .map_err(|e| {
+                    tonic::Status::unknown(
+                        format!("Service was not ready: {}", e.into()),
+                    )
+                })?;
+            let codec = tonic_prost::ProstCodec::default();
+            let path = http::uri::PathAndQuery::from_static(
+                "/hansard.v1.MessageService/ReadAsOf",
+            );
+            let mut req = request.into_request();
+            req.extensions_mut()
+                .insert(GrpcMethod::new("hansard.v1.MessageService", "ReadAsOf"));
+            self.inner.unary(req, path, codec).await
+        }
     }
 }
 /// Generated server implementations.
@@ -5159,6 +5413,15 @@ pub mod message_service_server {
             request: tonic::Request<super::ListSavedRequest>,
         ) -> std::result::Result<
             tonic::Response<super::ListSavedResponse>,
+            tonic::Status,
+        >;
+        /// Makes one of the reads of rooms, and accepts an old answer where a room's home can't be reached: a replica in the caller's
+        /// office then tells how it stood when it was last reached. Otherwise the answer is that of the read itself.
+        async fn read_as_of(
+            &self,
+            request: tonic::Request<super::ReadAsOfRequest>,
+        ) -> std::result::Result<
+            tonic::Response<super::ReadAsOfResponse>,
             tonic::Status,
         >;
     }
@@ -5808,6 +6071,51 @@ pub mod message_service_server {
                     let inner = self.inner.clone();
                     let fut = async move {
                         let method = ListSavedSvc(inner);
+                        let codec = tonic_prost::ProstCodec::default();
+                        let mut grpc = tonic::server::Grpc::new(codec)
+                            .apply_compression_config(
+                                accept_compression_encodings,
+                                send_compression_encodings,
+                            )
+                            .apply_max_message_size_config(
+                                max_decoding_message_size,
+                                max_encoding_message_size,
+                            );
+                        let res = grpc.unary(method, req).await;
+                        Ok(res)
+                    };
+                    Box::pin(fut)
+                }
+                "/hansard.v1.MessageService/ReadAsOf" => {
+                    #[allow(non_camel_case_types)]
+                    struct ReadAsOfSvc<T: MessageService>(pub Arc<T>);
+                    impl<
+                        T: MessageService,
+                    > tonic::server::UnaryService<super::ReadAsOfRequest>
+                    for ReadAsOfSvc<T> {
+                        type Response = super::ReadAsOfResponse;
+                        type Future = BoxFuture<
+                            tonic::Response<Self::Response>,
+                            tonic::Status,
+                        >;
+                        fn call(
+                            &mut self,
+                            request: tonic::Request<super::ReadAsOfRequest>,
+                        ) -> Self::Future {
+                            let inner = Arc::clone(&self.0);
+                            let fut = async move {
+                                <T as MessageService>::read_as_of(&inner, request).await
+                            };
+                            Box::pin(fut)
+                        }
+                    }
+                    let accept_compression_encodings = self.accept_compression_encodings;
+                    let send_compression_encodings = self.send_compression_encodings;
+                    let max_decoding_message_size = self.max_decoding_message_size;
+                    let max_encoding_message_size = self.max_encoding_message_size;
+                    let inner = self.inner.clone();
+                    let fut = async move {
+                        let method = ReadAsOfSvc(inner);
                         let codec = tonic_prost::ProstCodec::default();
                         let mut grpc = tonic::server::Grpc::new(codec)
                             .apply_compression_config(

@@ -7,6 +7,10 @@ impl Unary for v1::OpenDirectRoomRequest {
     type Response = v1::OpenDirectRoomResponse;
     const PATH: &'static str = "hansard.v1.RoomService/OpenDirectRoom";
 }
+impl Unary for v1::BranchRoomRequest {
+    type Response = v1::BranchRoomResponse;
+    const PATH: &'static str = "hansard.v1.RoomService/BranchRoom";
+}
 impl Unary for v1::GetRoomRequest {
     type Response = v1::GetRoomResponse;
     const PATH: &'static str = "hansard.v1.RoomService/GetRoom";
@@ -106,6 +110,10 @@ impl Unary for v1::SaveMessageRequest {
 impl Unary for v1::ListSavedRequest {
     type Response = v1::ListSavedResponse;
     const PATH: &'static str = "hansard.v1.MessageService/ListSaved";
+}
+impl Unary for v1::ReadAsOfRequest {
+    type Response = v1::ReadAsOfResponse;
+    const PATH: &'static str = "hansard.v1.MessageService/ReadAsOf";
 }
 impl Unary for v1::GetPeopleRequest {
     type Response = v1::GetPeopleResponse;

@@ -49,7 +49,8 @@ pub async fn both_sides_read_the_other_and_bangalore_branches(cluster: &Cluster)
 pub async fn the_origin_links_to_its_branch(cluster: &Cluster, branch: &str) {
     let launch = cluster.room("launch");
     let links = || {
-        let links = events(cluster, "erin", BOSTON, launch).into_iter().filter(|event| event["kind"] == "branch_linked");
+        let links =
+            events(cluster, "erin", BOSTON, launch).into_iter().filter(|event| event["kind"] == "branch_linked");
         links.map(|event| event["branch"].clone()).collect::<Vec<_>>()
     };
     eventually("the origin has its link", || !links().is_empty()).await;
