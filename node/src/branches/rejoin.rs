@@ -29,7 +29,10 @@ pub(crate) async fn run(member: &ClusterMember) {
     let mut resume_after: HashMap<(ShardId, bool), Option<RoomId>> = HashMap::new();
     loop {
         tokio::time::sleep(PERIOD).await;
-        let Some(view) = member.view().filter(|view| !view.offices.is_empty()) else { continue };
+        // A restore forgets the offices, and keeps their branches.
+        let Some(view) = member.view().filter(|view| !view.offices.is_empty() || !view.before.is_empty()) else {
+            continue;
+        };
         for place in &view.shards {
             let Some(shard) = member.host.get(place.shard).filter(|shard| shard.is_leader()) else { continue };
             for (rejoined, limit) in [(false, WAITING), (true, REJOINED)] {

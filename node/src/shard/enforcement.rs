@@ -127,6 +127,10 @@ impl ShardHandle {
         if !public || read::membership(rows, room, person)?.is_some_and(|member| !now || !member.has_left()) {
             return Ok(true);
         }
+        if !self.leads().serving {
+            // A follower is not told of admissions, so what it remembers of the room's members is renewed.
+            self.room_policy.current_occupancy(&self.rules, rows, self.epoch(), room, |_| true)?;
+        }
         self.room_policy.is_open(&self.rules, rows, self.epoch(), (&book, room), person)
     }
 

@@ -4781,7 +4781,7 @@ impl ::prost::Name for Unread {
 #[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
 pub struct ReadAsOfRequest {
     /// The read.
-    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "read_as_of_request::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub read: ::core::option::Option<read_as_of_request::Read>,
 }
 /// Nested message and enum types in `ReadAsOfRequest`.
@@ -4810,6 +4810,12 @@ pub mod read_as_of_request {
         /// Of ListPins.
         #[prost(message, tag = "7")]
         ListPins(super::ListPinsRequest),
+        /// Of ListMentions.
+        #[prost(message, tag = "8")]
+        ListMentions(super::ListMentionsRequest),
+        /// Of ListSaved.
+        #[prost(message, tag = "9")]
+        ListSaved(super::ListSavedRequest),
     }
 }
 impl ::prost::Name for ReadAsOfRequest {
@@ -4829,7 +4835,7 @@ pub struct ReadAsOfResponse {
     #[prost(message, optional, tag = "20")]
     pub as_of: ::core::option::Option<::prost_types::Timestamp>,
     /// The answer to the read.
-    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7")]
+    #[prost(oneof = "read_as_of_response::Read", tags = "1, 2, 3, 4, 5, 6, 7, 8, 9")]
     pub read: ::core::option::Option<read_as_of_response::Read>,
 }
 /// Nested message and enum types in `ReadAsOfResponse`.
@@ -4858,6 +4864,12 @@ pub mod read_as_of_response {
         /// Of ListPins.
         #[prost(message, tag = "7")]
         ListPins(super::ListPinsResponse),
+        /// Of ListMentions.
+        #[prost(message, tag = "8")]
+        ListMentions(super::ListMentionsResponse),
+        /// Of ListSaved.
+        #[prost(message, tag = "9")]
+        ListSaved(super::ListSavedResponse),
     }
 }
 impl ::prost::Name for ReadAsOfResponse {

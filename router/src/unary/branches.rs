@@ -23,8 +23,7 @@ pub(super) async fn enter(cx: &Cx<'_>, asked: v1::BranchRoomRequest) -> Result<v
         )
     })?;
     let target = match named {
-        // Nodes of earlier releases would not know the call.
-        Some(branch) => cx.edge.directory.has_homes().then_some(Target::Room(branch)),
+        Some(branch) => Some(Target::Room(branch)),
         // All routers of the office go to its first shard, whose log decides who was first.
         None => cx.edge.directory.shards_at(&cx.edge.site).first().copied().map(Target::Ordinal),
     };
