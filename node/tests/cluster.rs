@@ -25,6 +25,8 @@ mod drain_turns;
 mod feeds;
 #[path = "cluster/founding.rs"]
 mod founding;
+#[path = "cluster/homes.rs"]
+mod homes;
 #[path = "cluster/keys.rs"]
 mod keys;
 #[path = "cluster/lives.rs"]

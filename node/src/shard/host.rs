@@ -431,7 +431,9 @@ async fn hand_over(hosted: &Hosted, detector: &Detector) {
         shard.record_counts().await;
     }
     let mut others: Vec<u64> = status.voters.iter().map(|node| node.id).filter(|&id| id != me).collect();
-    others.sort_by_key(|other| lag::missing(&replica.inner.group, *other));
+    // Of voters that are equally far, one at this site keeps the shard at home.
+    let site = |id: u64| status.voters.iter().find(|node| node.id == id).map(|node| &node.site);
+    others.sort_by_key(|other| (lag::missing(&replica.inner.group, *other), site(*other) != site(me)));
     for other in others {
         // When all nodes stop at once, the target may go away during the transfer.
         let error = tokio::select! {

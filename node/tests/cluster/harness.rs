@@ -91,10 +91,16 @@ impl Cluster {
 
     /// Adds a node that knows the seeds and is none of them.
     pub(crate) async fn add(&mut self) -> usize {
+        self.add_at(SITES[self.configs.len() % SITES.len()]).await
+    }
+
+    /// The same at this site.
+    pub(crate) async fn add_at(&mut self, site: &str) -> usize {
         let at = self.configs.len();
         let dir = tempfile::tempdir().unwrap();
         let seeds = self.configs[0].seeds.clone();
-        self.configs.push(config(at, &dir, &free_address(), &seeds, seeds.len() as u32));
+        let config = config(at, &dir, &free_address(), &seeds, seeds.len() as u32);
+        self.configs.push(NodeConfig { site: site.to_owned(), ..config });
         self.dirs.push(dir);
         self.nodes.push(None);
         self.restart(at).await;

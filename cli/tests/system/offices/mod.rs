@@ -1,6 +1,7 @@
 //! The demonstration of offices: one cluster of nine processes is cut, joined and burnt. It takes long to start, so each
 //! step is a function of its own file, and not a test.
 
+mod births;
 mod branches;
 mod demonstration;
 
@@ -10,10 +11,12 @@ use crate::harness::Cluster;
 async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
     let cluster = Cluster::offices();
     demonstration::all_three_talk_in_one_room(&cluster);
+    births::rooms_begin_where_they_are_wanted(&cluster);
     branches::a_room_within_reach_gets_no_branch(&cluster).await;
 
     cluster.dev(&["cut", "bangalore"]);
     demonstration::both_sides_talk_on(&cluster).await;
+    births::colleagues_begin_rooms_in_the_cut(&cluster);
     let branch = branches::both_sides_read_the_other_and_bangalore_branches(&cluster).await;
 
     demonstration::the_join_finds_all_that_was_acked(&cluster);

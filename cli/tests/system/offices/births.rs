@@ -1,0 +1,38 @@
+//! Rooms begin in the office where they are asked for, or where their creator says.
+
+use serde_json::Value;
+
+use crate::harness::{BANGALORE, BOSTON, Cluster, request_id};
+
+/// The id and the home of the room that a command makes.
+fn made(cluster: &Cluster, person: &str, router: usize, args: &[&str]) -> (String, String) {
+    let room: Value =
+        serde_json::from_str(&cluster.run(person, router, &[args, &["--output", "json"]].concat())).unwrap();
+    let text = |field: &str| room[field].as_str().unwrap_or_default().to_owned();
+    (text("id"), text("home"))
+}
+
+pub fn rooms_begin_where_they_are_wanted(cluster: &Cluster) {
+    let request = request_id();
+    let create = ["room", "create", "canteen", "--request-id", &request];
+    let first = made(cluster, "carol", BANGALORE, &create);
+    assert_eq!(first.1, "bangalore");
+    assert_eq!(made(cluster, "carol", BOSTON, &create), first, "a retry in another office");
+    assert_eq!(made(cluster, "carol", BANGALORE, &["room", "create", "all hands", "--company"]).1, "");
+    assert_eq!(made(cluster, "carol", BANGALORE, &["room", "create", "visit", "--office", "denver"]).1, "denver");
+    let nowhere = cluster.try_run("carol", BANGALORE, &["room", "create", "moon", "--office", "moon"]);
+    assert!(String::from_utf8_lossy(&nowhere.stderr).contains("OFFICE_UNKNOWN"), "{nowhere:?}");
+
+    cluster.run("alice", BOSTON, &["cluster", "office", "set", "denver", "--alone", "2h", "--beyond", "false"]);
+    let acts = cluster.run("alice", BOSTON, &["operator", "acts", "--open"]);
+    assert!(acts.contains("office denver: 1 shards at home (near), alone for 2h, sign-in for 2h, NO copy"), "{acts}");
+    let offices = cluster.run("alice", BOSTON, &["cluster", "offices"]);
+    assert!(offices.contains("denver") && !offices.contains("2h"), "one operator sets nothing: {offices}");
+}
+
+pub fn colleagues_begin_rooms_in_the_cut(cluster: &Cluster) {
+    assert_eq!(made(cluster, "dave", BANGALORE, &["room", "create", "while we wait"]).1, "bangalore");
+    let direct = made(cluster, "carol", BANGALORE, &["dm", "dave"]);
+    assert_eq!(direct.1, "bangalore");
+    assert_eq!(made(cluster, "dave", BANGALORE, &["dm", "carol"]), direct);
+}
