@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::{Context, Result};
 use futures_util::future::try_join_all;
-use hansard_client::v1::{GetClusterStatusResponse, Role, Visibility};
+use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Role, Shard, Visibility};
 use hansard_client::{Client, Config, Connector, Io, RequestId};
 use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
 use tokio::net::TcpStream;
@@ -14,6 +14,7 @@ use tokio::time::sleep;
 
 use crate::dev::plan::Plan;
 use crate::dev::ready::{self, ClusterInfo, POLL};
+use crate::dev::screen;
 use crate::exit::Failure;
 
 pub(in crate::dev) const OFFICES: [&str; 3] = ["boston", "denver", "bangalore"];
@@ -28,6 +29,8 @@ pub(in crate::dev) const OPERATORS: [&str; 2] = ["operator1", "operator2"];
 pub(super) const COMPANY_ROOM: &str = "general";
 /// A room of Boston's that has members in Bangalore.
 const SHARED_ROOM: &str = "launch";
+/// For how long an office goes on alone, seconds.
+const LEASE_S: i64 = 3_600;
 /// How long a call may take while nine processes start on one machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The pause between two looks at the cluster, each of which asks all nodes.
@@ -98,11 +101,41 @@ impl Company {
         };
         let status = wait_for(&operator, is_whole).await;
         if burnt.is_none() {
+            self.give_homes(&operator, &status).await?;
+            wait_for(&operator, |status| status.shards.iter().all(|shard| is_settled(shard, status))).await;
             let rooms = self.make_rooms().await?;
             self.rooms.get_or_init(|| rooms);
         }
         let ids = status.nodes.into_iter().map(|node| (node.name, node.id)).collect();
         Ok(ClusterInfo { ids, has_room: true, for_load_tests: status.for_load_tests, rooms: self.rooms().cloned() })
+    }
+
+    /// Gives each office that has no settings yet an equal share of the shards; at least one shard stays spread.
+    async fn give_homes(&self, first: &Client, status: &GetClusterStatusResponse) -> Result<()> {
+        let is_new = |site: &&str| status.offices.iter().all(|office| office.site != *site);
+        let new: Vec<&str> = OFFICES.into_iter().filter(is_new).collect();
+        if new.is_empty() {
+            return Ok(());
+        }
+        screen::quote("The offices get their shards …");
+        let second = self.connect(OPERATORS[1], OFFICES[0]).await?;
+        // `meta` is among the shards of a status.
+        let shards = status.shards.len().saturating_sub(2) / OFFICES.len();
+        for site in new {
+            let office = Office {
+                site: site.to_owned(),
+                shards: shards.try_into()?,
+                form: HomeForm::Near.into(),
+                alone: Some(prost_types::Duration { seconds: LEASE_S, nanos: 0 }),
+                ..Office::default()
+            };
+            let asked = first.set_office(office).await.with_context(|| format!("{site} is not set"))?;
+            second
+                .confirm_act(&asked.act.unwrap_or_default().id)
+                .await
+                .with_context(|| format!("{site} is not set"))?;
+        }
+        Ok(())
     }
 
     async fn make_rooms(&self) -> Result<BTreeMap<&'static str, String>> {
@@ -126,12 +159,13 @@ impl Company {
 
 /// The first of `members` makes a room and puts the others into it. The request ids are the same at each start, so
 /// that nothing is done twice.
-async fn make_room(number: usize, name: &str, _home: &str, members: Vec<Client>) -> Result<String> {
+async fn make_room(number: usize, name: &str, home: &str, members: Vec<Client>) -> Result<String> {
     let id = |step: usize| format!("de{number:014x}{step:016x}");
     let request = CreateRoomRequest {
         request_id: id(0),
         name: name.to_owned(),
         visibility: Visibility::Public.into(),
+        home: home.to_owned(),
         ..CreateRoomRequest::default()
     };
     let made: CreateRoomResponse =
@@ -153,4 +187,18 @@ async fn wait_for(operator: &Client, done: impl Fn(&GetClusterStatusResponse) ->
         }
         sleep(LOOK_PAUSE).await;
     }
+}
+
+/// Whether a shard is where placement wants it: with a replica in each office, and a home shard led at home.
+fn is_settled(shard: &Shard, status: &GetClusterStatusResponse) -> bool {
+    let at = |site: &str, id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == site);
+    let voters_at = |site: &str| shard.voters.iter().filter(|id| at(site, id)).count();
+    if shard.home.is_empty() {
+        return shard.leader != 0 && OFFICES.iter().all(|office| voters_at(office) > 0);
+    }
+    let has_copy = |office: &&str| voters_at(office) > 0 || shard.observers.iter().any(|id| at(office, id));
+    shard.voters.len() == 3
+        && voters_at(&shard.home) >= 2
+        && at(&shard.home, &shard.leader)
+        && OFFICES.iter().all(has_copy)
 }
