@@ -20,6 +20,8 @@ pub struct Summary {
     pub unknown: u64,
     /// Sends that were refused.
     pub refused: u64,
+    /// Acks of an office that was alone, and burnt: its rescue has given them up, and says so.
+    pub given_up: u64,
     /// Entries in rooms.
     pub entries: u64,
     /// Events that subscribers were handed out.
@@ -57,13 +59,15 @@ fn check_all(histories: &[History], parts: u32) -> Result<Summary> {
             placement.demand(&known.seen, &mut report);
             summary.replicas = known.seen.len() as u64;
         }
-        let outcomes = clients::read(histories, &mut rooms, &mut report)?;
+        let outcomes = clients::read(histories, &placement.offices, &mut rooms, &mut report)?;
         order::check(&rooms, &mut report);
+        placement.offices.check(&rooms, &mut report);
         summary.events += followers::read(histories, &mut rooms, &mut report)?;
         summary.acked += outcomes.acked;
         summary.unknown += outcomes.unknown;
         summary.refused += outcomes.refused;
-        summary.entries += rooms.rooms.values().map(|entries| entries.len() as u64).sum::<u64>();
+        summary.given_up += outcomes.given_up;
+        summary.entries += rooms.rooms.values().map(|room| room.entries.len() as u64).sum::<u64>();
         summary.report.merge(report);
     }
     Ok(summary)

@@ -8,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use crate::files::{History, of_kind, parse};
 use crate::format::{Client, Kind};
 use crate::ids::{digest, hex_id};
+use crate::offices::Offices;
 use crate::report::{Report, Violation};
 use crate::rooms::{NEVER, NOBODY, Rooms};
 
@@ -29,8 +30,8 @@ struct Open {
     /// Request id to a send that may be in the record, or not.
     unknown: HashMap<u128, Sent>,
     refused: HashSet<u128>,
-    /// Request id to the place where it was acked, and is not.
-    missing: HashMap<u128, (u128, u64)>,
+    /// Request id to the place where it was acked, and is not; and when.
+    missing: HashMap<u128, (u128, u64, u64)>,
 }
 
 /// How many sends had which outcome.
@@ -39,15 +40,22 @@ pub(crate) struct Outcomes {
     pub(crate) acked: u64,
     pub(crate) unknown: u64,
     pub(crate) refused: u64,
+    pub(crate) given_up: u64,
 }
 
 /// Reads all senders, and claims the entries that they made.
-pub(crate) fn read(histories: &[History], rooms: &mut Rooms, report: &mut Report) -> Result<Outcomes> {
+pub(crate) fn read(
+    histories: &[History],
+    offices: &Offices,
+    rooms: &mut Rooms,
+    report: &mut Report,
+) -> Result<Outcomes> {
     let mut open = Open::default();
     let mut outcomes = Outcomes::default();
     for (number, history) in (0..).zip(of_kind(histories, Kind::Client)) {
         read_one(history, number, rooms, &mut open, &mut outcomes, report)?;
     }
+    outcomes.given_up = give_up(&mut open, offices, rooms);
     settle(open, rooms, report);
     Ok(outcomes)
 }
@@ -119,8 +127,17 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
             }
             (entry.invoked, entry.returned, entry.client) = (sent.invoked, at, sent.client);
         }
-        _ => drop(open.missing.insert(op, (room, seq))),
+        _ => drop(open.missing.insert(op, (room, seq, at))),
     }
+}
+
+/// Forgets the acks that a rescue has given up, as it may and as it says; how many.
+fn give_up(open: &mut Open, offices: &Offices, rooms: &Rooms) -> u64 {
+    let before = open.missing.len();
+    open.missing.retain(|_, (room, seq, at)| {
+        !(rooms.is_skipped(*room, *seq, *seq) && offices.may_give_up(rooms.rooms[&*room].shard, *at))
+    });
+    (before - open.missing.len()) as u64
 }
 
 /// Finds whose the entries are that nobody has claimed, and what became of the sends that are not where they should be.
@@ -130,7 +147,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
     let mut taken = HashSet::new();
     for (room, seq, op) in unclaimed {
         let place = || format!("{op:032x} at seq {seq} of room {room:032x}");
-        if let Some((_, told)) = open.missing.remove(&op) {
+        if let Some((_, told, _)) = open.missing.remove(&op) {
             report.add(Violation::Reordered, || format!("{} was acked as seq {told}", place()));
             taken.insert(op);
         } else if let Some(sent) = open.unknown.get(&op) {
@@ -150,7 +167,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
             strays.push((room, seq, op));
         }
     }
-    for (op, (room, seq)) in open.missing {
+    for (op, (room, seq, _)) in open.missing {
         report.add(Violation::Lost, || {
             format!("{op:032x} was acked as seq {seq} of room {room:032x}, which has none such")
         });
@@ -161,7 +178,7 @@ fn settle(mut open: Open, rooms: &mut Rooms, report: &mut Report) {
 /// Entries that belong to no open send: a second copy of one that has its place, or nobody's.
 fn strayed(strays: &[(u128, u64, u128)], taken: &HashSet<u128>, rooms: &Rooms, report: &mut Report) {
     let wanted: HashSet<u128> = strays.iter().map(|(_, _, op)| *op).collect();
-    let claimed = rooms.rooms.values().flatten().filter(|entry| entry.client != NOBODY);
+    let claimed = rooms.rooms.values().flat_map(|room| &room.entries).filter(|entry| entry.client != NOBODY);
     let twice: HashSet<u128> = claimed.map(|entry| entry.request).filter(|op| wanted.contains(op)).collect();
     for (room, seq, op) in strays {
         let (violation, what) = match twice.contains(op) || taken.contains(op) {

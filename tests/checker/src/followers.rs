@@ -55,10 +55,12 @@ impl Stream<'_> {
             Follower::Event { seq, text, .. } => {
                 self.events += 1;
                 *cursor = seq;
+                let is_given_up = self.rooms.is_skipped(room, seq, seq);
                 let what = match self.rooms.at(room, seq) {
                     _ if seq != before + 1 => "is out of turn",
                     Some(entry) if entry.digest == digest(text.as_bytes()) => return Ok(()),
                     Some(_) => "says something else than the record",
+                    None if is_given_up => return Ok(()),
                     None => "is not in the record",
                 };
                 self.report
@@ -66,6 +68,9 @@ impl Stream<'_> {
             }
             Follower::Missing { from, to, .. } => {
                 *cursor = to;
+                if before.checked_add(1) == Some(from) && self.rooms.is_skipped(room, from, to) {
+                    return Ok(());
+                }
                 self.report.add(Violation::Stream, || {
                     format!("{name}: seqs {from} to {to} of room {room:032x} were not shown")
                 });

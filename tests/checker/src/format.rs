@@ -7,7 +7,7 @@
 //! | `client` | [`Client`] | one sender: the begin and the outcome of each of its sends |
 //! | `follower` | [`Follower`] | one subscriber: what it was handed out |
 //! | `node` | [`Node`] | the dump of a node's data: its records, entry by entry |
-//! | `cluster` | [`Cluster`] | the placement when the nodes were stopped, and the time of day |
+//! | `cluster` | [`Cluster`] | the placement when the nodes were stopped, the time of day, and the cuts |
 //!
 //! Ids are 32 hexadecimal digits in lower case, bytes are hexadecimal. Times are nanoseconds of one monotonic clock that all
 //! clients of a run share. A file that ends in the middle of a line, or before its `end` where it has one, is an error: what
@@ -172,6 +172,35 @@ pub enum Cluster<'a> {
         /// Entries that all of them had when they were compared. One that is stopped later may have more: refusals that were
         /// counted are recorded when a shard's leader changes.
         entries: u64,
+    },
+    /// A node that must have a shard as its voters do, and has no vote.
+    Observer {
+        /// The shard's id.
+        shard: &'a str,
+        /// The name of a node history.
+        node: &'a str,
+    },
+    /// The office in which a shard was at home, until the end or until that burnt.
+    Home {
+        /// The shard's id.
+        shard: &'a str,
+        /// The office.
+        site: &'a str,
+        /// Its lease, in seconds.
+        alone_s: u64,
+        /// Whether its acks wait for a copy outside.
+        beyond: bool,
+    },
+    /// Nothing got to a site or from it, from before the one time until after the other.
+    Cut {
+        /// The site.
+        site: &'a str,
+        /// When it had begun.
+        from: u64,
+        /// When it was still so.
+        to: u64,
+        /// Then the site's machines were destroyed, and its shards rescued.
+        burnt: bool,
     },
     /// The true time of day at a moment. Without it nothing is known of whether entries have the right time.
     Clock {

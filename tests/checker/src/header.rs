@@ -1,11 +1,18 @@
 //! The canonical header of a record entry, version 1, read anew from its description: version u8, kind u16, presence u16,
 //! shard 16 bytes, index u64, time i64, actor 16, request 16, policy u64, rule u16; then, if bit 0 is set, the room, 16 bytes,
-//! and if bit 1 is, the seq, u64. What follows is of no concern here. Integers are big-endian.
+//! if bit 1 is, the seq, u64; if bit 2 is, a person, 16; and if bit 3 is, the target, u64. What follows is of no concern here.
+//! Integers are big-endian.
 
 use anyhow::{Context, Result, ensure};
 
 /// The number of the kind "message".
 const MESSAGE: u16 = 2;
+/// That of "room_restored": the room goes on at this seq, and its target is the last one that was kept.
+pub(crate) const ROOM_RESTORED: u16 = 114;
+/// That of "office_alone".
+pub(crate) const OFFICE_ALONE: u16 = 145;
+/// That of "office_back".
+pub(crate) const OFFICE_BACK: u16 = 146;
 
 /// What the checks need of a header.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,6 +29,8 @@ pub struct Header {
     pub request: u128,
     /// Room and seq, where it is an entry of a room.
     pub place: Option<(u128, u64)>,
+    /// The seq that such an entry is about.
+    pub target: Option<u64>,
 }
 
 impl Header {
@@ -43,7 +52,11 @@ impl Header {
             3 => Some((u128::from_be_bytes(take(from)?), u64::from_be_bytes(take(from)?))),
             _ => None,
         };
-        Ok(Self { kind, shard, index, time_us, request, place })
+        if presence & 7 == 7 {
+            let _person: [u8; 16] = take(from)?;
+        }
+        let target = if presence & 11 == 11 { Some(u64::from_be_bytes(take(from)?)) } else { None };
+        Ok(Self { kind, shard, index, time_us, request, place, target })
     }
 
     /// Whether it is something that a client sent.

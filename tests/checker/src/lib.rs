@@ -13,6 +13,7 @@ pub mod format;
 mod header;
 mod ids;
 mod nodes;
+mod offices;
 mod order;
 mod placement;
 mod record;

@@ -6,6 +6,7 @@ use anyhow::{Context, Result};
 
 use crate::files::{History, of_kind};
 use crate::format::Kind;
+use crate::header::{OFFICE_ALONE, OFFICE_BACK, ROOM_RESTORED};
 use crate::placement::Placement;
 use crate::record::{self, Head, Item, Leaf};
 use crate::report::{Report, Violation};
@@ -40,7 +41,7 @@ pub(crate) fn read(
                         done.end(&mut known, placement, report);
                     }
                     if placement.counts(&history.title.name, head.shard) {
-                        replica = Some(Replica::new(&history.title.name, head, &known, rooms));
+                        replica = Some(Replica::new(&history.title.name, head, &known, placement, rooms));
                     }
                 }
                 Item::Leaf(leaf) => {
@@ -71,10 +72,14 @@ struct Replica<'a> {
     beyond: Vec<u64>,
     fills_rooms: bool,
     differs: bool,
+    /// Its home burnt, so that its rooms may skip seqs.
+    rescued: bool,
+    /// The entries that come now were made while its office was alone.
+    alone: bool,
 }
 
 impl<'a> Replica<'a> {
-    fn new(node: &'a str, head: Head, known: &Known, rooms: &Rooms) -> Self {
+    fn new(node: &'a str, head: Head, known: &Known, placement: &Placement, rooms: &Rooms) -> Self {
         let tree = rooms.cover(head.shard).then(Tree::default);
         Self {
             node,
@@ -85,6 +90,8 @@ impl<'a> Replica<'a> {
             beyond: Vec::new(),
             fills_rooms: !known.rooms.contains(&head.shard),
             differs: false,
+            rescued: placement.offices.is_burnt(head.shard),
+            alone: false,
         }
     }
 
@@ -113,10 +120,40 @@ impl<'a> Replica<'a> {
                 }
             }
         }
+        match header.kind {
+            OFFICE_ALONE => self.alone = true,
+            OFFICE_BACK => self.alone = false,
+            _ => {}
+        }
         if self.fills_rooms {
-            fill(leaf, node, rooms, report);
+            self.fill(leaf, rooms, report);
         }
         Ok(())
+    }
+
+    /// Puts an entry into its room.
+    fn fill(&self, leaf: &Leaf, rooms: &mut Rooms, report: &mut Report) {
+        let header = &leaf.header;
+        let Some((id, seq)) = header.place.filter(|(room, _)| rooms.cover(*room)) else { return };
+        let made = rooms.clock.map_or(NEVER, |clock| clock.moment(header.time_us));
+        let room = rooms.rooms.entry(id).or_default();
+        let (node, head) = (self.node, room.head());
+        let due = head.saturating_add(1);
+        if self.rescued && header.kind == ROOM_RESTORED && header.target == Some(head) && seq > due {
+            room.skips.push(due..seq);
+        } else if seq != due {
+            report.add(Violation::Gap, || format!("{node}: room {id:032x} has seq {seq} where {due} is due"));
+        }
+        room.shard = self.head.shard;
+        room.entries.push(Entry {
+            request: header.request,
+            digest: leaf.digest,
+            invoked: made,
+            returned: NEVER,
+            client: NOBODY,
+            message: header.is_message(),
+            alone: self.alone,
+        });
     }
 
     fn end(self, known: &mut Known, placement: &Placement, report: &mut Report) {
@@ -148,23 +185,4 @@ impl<'a> Replica<'a> {
             others.extend(self.beyond);
         }
     }
-}
-
-/// Puts an entry into its room.
-fn fill(leaf: &Leaf, node: &str, rooms: &mut Rooms, report: &mut Report) {
-    let Some((room, seq)) = leaf.header.place.filter(|(room, _)| rooms.cover(*room)) else { return };
-    let made = rooms.clock.map_or(NEVER, |clock| clock.moment(leaf.header.time_us));
-    let entries = rooms.rooms.entry(room).or_default();
-    let due = entries.len() as u64 + 1;
-    if seq != due {
-        report.add(Violation::Gap, || format!("{node}: room {room:032x} has seq {seq} where {due} is due"));
-    }
-    entries.push(Entry {
-        request: leaf.header.request,
-        digest: leaf.digest,
-        invoked: made,
-        returned: NEVER,
-        client: NOBODY,
-        message: leaf.header.is_message(),
-    });
 }

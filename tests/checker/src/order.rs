@@ -2,24 +2,25 @@
 //! next send thereby has its own order kept.
 
 use crate::report::{Report, Violation};
-use crate::rooms::{Entry, NEVER, NOBODY, Rooms};
+use crate::rooms::{NEVER, NOBODY, Room, Rooms};
 
 /// Checks all rooms.
 pub(crate) fn check(rooms: &Rooms, report: &mut Report) {
-    for (room, entries) in &rooms.rooms {
-        check_room(*room, entries, report);
+    for (id, room) in &rooms.rooms {
+        check_room(*id, room, report);
     }
 }
 
 /// From the last entry to the first: the earliest ack of those behind must not be before an entry's begin.
-fn check_room(room: u128, entries: &[Entry], report: &mut Report) {
+fn check_room(id: u128, room: &Room, report: &mut Report) {
+    let entries = &room.entries;
     let mut earliest = (NEVER, 0);
     for (place, entry) in entries.iter().enumerate().rev().filter(|(_, entry)| entry.client != NOBODY) {
         if earliest.0 < entry.invoked {
-            let (seq, before) = (place + 1, earliest.1 + 1);
+            let (seq, before) = (room.seq(place), room.seq(earliest.1));
             report.add(Violation::Reordered, || {
                 let whose = if entry.client == entries[earliest.1].client { "the same client's" } else { "another's" };
-                format!("room {room:032x}: seq {before} was acked before {whose} send began that has seq {seq}")
+                format!("room {id:032x}: seq {before} was acked before {whose} send began that has seq {seq}")
             });
         }
         if entry.returned < earliest.0 {

@@ -27,6 +27,10 @@ pub enum Violation {
     Tree,
     /// An entry's time is far from the time at which its send was under way.
     Time,
+    /// An office that was cut off has committed what was sent after its lease.
+    Overstayed,
+    /// An office that was cut off has committed something, and its record does not say that it was alone.
+    Unmarked,
 }
 
 /// All that was found.

@@ -1,6 +1,7 @@
 //! The rooms as the record has them, and what the clients know of each entry.
 
 use std::collections::HashMap;
+use std::ops::Range;
 
 use crate::placement::Clock;
 
@@ -28,12 +29,46 @@ pub(crate) struct Entry {
     pub(crate) client: u32,
     /// Whether a client's send made it.
     pub(crate) message: bool,
+    /// Whether the record says that its office was alone.
+    pub(crate) alone: bool,
 }
 
-/// All rooms of a part. An entry's seq is its place, counted from 1.
+/// A room. An entry's seq is its place, counted from 1, and what was skipped before it.
+#[derive(Debug, Default)]
+pub(crate) struct Room {
+    pub(crate) shard: u128,
+    pub(crate) entries: Vec<Entry>,
+    /// Seqs that rescues have skipped, ascending.
+    pub(crate) skips: Vec<Range<u64>>,
+}
+
+impl Room {
+    /// The seq of the entry at a place.
+    pub(crate) fn seq(&self, place: usize) -> u64 {
+        let pass = |seq: u64, skip: &Range<u64>| {
+            if seq >= skip.start { seq.saturating_add(skip.end - skip.start) } else { seq }
+        };
+        self.skips.iter().fold(place as u64 + 1, pass)
+    }
+
+    fn place(&self, seq: u64) -> Option<usize> {
+        if self.skips.iter().any(|skip| skip.contains(&seq)) {
+            return None;
+        }
+        let before = self.skips.iter().filter(|skip| skip.end <= seq);
+        usize::try_from(before.fold(seq, |seq, skip| seq.saturating_sub(skip.end - skip.start)).checked_sub(1)?).ok()
+    }
+
+    /// The last seq; 0 if there is none.
+    pub(crate) fn head(&self) -> u64 {
+        self.entries.len().checked_sub(1).map_or(0, |last| self.seq(last))
+    }
+}
+
+/// All rooms of a part.
 #[derive(Debug, Default)]
 pub(crate) struct Rooms {
-    pub(crate) rooms: HashMap<u128, Vec<Entry>>,
+    pub(crate) rooms: HashMap<u128, Room>,
     /// What the record's times are on the clients' clock.
     pub(crate) clock: Option<Clock>,
     part: u128,
@@ -52,20 +87,28 @@ impl Rooms {
 
     /// The entry at a seq.
     pub(crate) fn at(&mut self, room: u128, seq: u64) -> Option<&mut Entry> {
-        let place = usize::try_from(seq.checked_sub(1)?).ok()?;
-        self.rooms.get_mut(&room)?.get_mut(place)
+        let room = self.rooms.get_mut(&room)?;
+        let place = room.place(seq)?;
+        room.entries.get_mut(place)
     }
 
     /// The last seq of a room; 0 if it has none.
     pub(crate) fn head(&self, room: u128) -> u64 {
-        self.rooms.get(&room).map_or(0, |entries| entries.len() as u64)
+        self.rooms.get(&room).map_or(0, Room::head)
+    }
+
+    /// Whether one rescue has skipped all these seqs of a room.
+    pub(crate) fn is_skipped(&self, room: u128, from: u64, to: u64) -> bool {
+        let mut skips = self.rooms.get(&room).into_iter().flat_map(|room| &room.skips);
+        skips.any(|skip| skip.contains(&from) && skip.contains(&to))
     }
 
     /// Messages that no client has claimed: room, seq, request id.
     pub(crate) fn unclaimed(&self) -> impl Iterator<Item = (u128, u64, u128)> {
-        self.rooms.iter().flat_map(|(room, entries)| {
-            let unclaimed = entries.iter().enumerate().filter(|(_, entry)| entry.message && entry.client == NOBODY);
-            unclaimed.map(|(place, entry)| (*room, place as u64 + 1, entry.request))
+        self.rooms.iter().flat_map(|(id, room)| {
+            let entries = room.entries.iter().enumerate();
+            let unclaimed = entries.filter(|(_, entry)| entry.message && entry.client == NOBODY);
+            unclaimed.map(|(place, entry)| (*id, room.seq(place), entry.request))
         })
     }
 }

@@ -12,6 +12,9 @@ use sha2::Sha256;
 /// When a run began, microseconds since 1970.
 const BEGAN_US: i64 = 1_800_000_000_000_000;
 
+/// The kind of the entry with which a room goes on after a rescue.
+pub(crate) const ROOM_RESTORED: u16 = 114;
+
 /// What became of a send.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) enum Outcome {
@@ -66,6 +69,8 @@ pub(crate) struct Run {
     pub(crate) compared: u64,
     /// The time of day when the clients' clock began, microseconds since 1970.
     pub(crate) began_us: i64,
+    /// What else is known of the cluster.
+    pub(crate) known: Vec<Cluster<'static>>,
 }
 
 /// How large a run is.
@@ -126,6 +131,7 @@ pub(crate) fn run(size: &Size) -> Run {
         voters: ["n0", "n1", "n2"].map(str::to_owned).to_vec(),
         compared,
         began_us: BEGAN_US,
+        known: vec![],
     }
 }
 
@@ -155,6 +161,7 @@ impl Run {
         let voters = self.voters.iter().map(String::as_str).collect();
         out.line(&Cluster::Shard { id: &id(7), voters, entries: self.compared }).unwrap();
         out.line(&Cluster::Clock { at: 0, unix_us: self.began_us }).unwrap();
+        self.known.iter().for_each(|line| out.line(line).unwrap());
         out.finish().unwrap();
     }
 }
@@ -191,10 +198,12 @@ fn write_seen(out: &mut Writer, seen: &[Seen]) {
 fn write_replica(out: &mut Writer, replica: &Replica) {
     let salt = [9; 32];
     let mut tree = Tree::default();
+    let mut heads = std::collections::HashMap::new();
     let lines: Vec<(Vec<u8>, Vec<u8>)> = (0..)
         .zip(&replica.entries)
         .map(|(index, entry)| {
-            let (header, content) = (header(replica.shard, index, entry), content(&entry.text));
+            let kept = heads.insert(entry.room, entry.seq).filter(|_| entry.kind == ROOM_RESTORED);
+            let (header, content) = (header(replica.shard, index, entry, kept), content(&entry.text));
             let mac = Hmac::<Sha256>::new_from_slice(&salt).unwrap().chain_update(&content);
             tree.push(leaf(&header, &mac.finalize().into_bytes().into()));
             (header, content)
@@ -208,11 +217,11 @@ fn write_replica(out: &mut Writer, replica: &Replica) {
     }
 }
 
-fn header(shard: u128, index: u64, entry: &Entry) -> Vec<u8> {
+fn header(shard: u128, index: u64, entry: &Entry, target: Option<u64>) -> Vec<u8> {
     let mut out = vec![1];
     out.extend(entry.kind.to_be_bytes());
     let placed = entry.room != 0;
-    out.extend((if placed { 3_u16 } else { 0 }).to_be_bytes());
+    out.extend((if placed { 3_u16 } else { 0 } | if target.is_some() { 8 } else { 0 }).to_be_bytes());
     out.extend(shard.to_be_bytes());
     out.extend(index.to_be_bytes());
     out.extend((BEGAN_US + index as i64).to_be_bytes());
@@ -223,6 +232,7 @@ fn header(shard: u128, index: u64, entry: &Entry) -> Vec<u8> {
         out.extend(entry.room.to_be_bytes());
         out.extend(entry.seq.to_be_bytes());
     }
+    out.extend(target.into_iter().flat_map(u64::to_be_bytes));
     out
 }
 

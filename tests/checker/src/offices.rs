@@ -1,0 +1,76 @@
+//! Offices that were cut off, and one that burnt: what they may have done meanwhile, and what a rescue may give up.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use crate::report::{Report, Violation};
+use crate::rooms::{Entry, NOBODY, Rooms};
+
+const SECOND: u64 = 1_000_000_000;
+/// For so long after a cut began, no ack is given without a copy outside. The manual says 10 s, which count from the
+/// last word that came over the line.
+const BEYOND: u64 = 8 * SECOND;
+/// So long after a cut began, the record says that the office is alone.
+const NOTICED: u64 = 20 * SECOND;
+
+/// Where a shard is at home, and what the company has set for that office.
+#[derive(Debug)]
+pub(crate) struct Home {
+    pub(crate) site: String,
+    pub(crate) alone_s: u64,
+    pub(crate) beyond: bool,
+}
+
+/// A time in which nothing got to a site or from it.
+#[derive(Debug)]
+pub(crate) struct Cut {
+    pub(crate) site: String,
+    pub(crate) during: Range<u64>,
+    pub(crate) burnt: bool,
+}
+
+/// All homes, by their shards, and all cuts.
+#[derive(Debug, Default)]
+pub(crate) struct Offices {
+    pub(crate) homes: BTreeMap<u128, Home>,
+    pub(crate) cuts: Vec<Cut>,
+}
+
+impl Offices {
+    fn cuts_of(&self, shard: u128) -> impl Iterator<Item = (&Home, &Cut)> {
+        let homes = self.homes.get(&shard).into_iter();
+        homes.flat_map(|home| self.cuts.iter().filter(|cut| cut.site == home.site).map(move |cut| (home, cut)))
+    }
+
+    /// Whether a shard's home burnt, so that its rooms may skip seqs.
+    pub(crate) fn is_burnt(&self, shard: u128) -> bool {
+        self.cuts_of(shard).any(|(_, cut)| cut.burnt)
+    }
+
+    /// Whether a rescue may give up what a shard acked at this time: its office promised no copy outside then.
+    pub(crate) fn may_give_up(&self, shard: u128, acked: u64) -> bool {
+        let unpromised = |home: &Home, cut: &Cut| !home.beyond || acked >= cut.during.start.saturating_add(BEYOND);
+        self.cuts_of(shard).any(|(home, cut)| cut.burnt && unpromised(home, cut))
+    }
+
+    /// Checks what was both begun and acked during a cut of its room's home.
+    pub(crate) fn check(&self, rooms: &Rooms, report: &mut Report) {
+        for (id, room) in &rooms.rooms {
+            for (home, cut) in self.cuts_of(room.shard) {
+                let is_within = |entry: &Entry| entry.client != NOBODY && entry.returned < cut.during.end;
+                for (place, entry) in room.entries.iter().enumerate().filter(|(_, entry)| is_within(entry)) {
+                    let after = entry.invoked.saturating_sub(cut.during.start);
+                    let what = || {
+                        let (seq, seconds) = (room.seq(place), after / SECOND);
+                        format!("seq {seq} of room {id:032x} was sent when {} was cut off for {seconds} s", home.site)
+                    };
+                    if after > home.alone_s.saturating_mul(SECOND) {
+                        report.add(Violation::Overstayed, || format!("{}; its lease is {} s", what(), home.alone_s));
+                    } else if after > NOTICED && !entry.alone {
+                        report.add(Violation::Unmarked, || format!("{}, and the record does not say so", what()));
+                    }
+                }
+            }
+        }
+    }
+}
