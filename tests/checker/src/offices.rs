@@ -7,9 +7,10 @@ use crate::report::{Report, Violation};
 use crate::rooms::{Entry, NOBODY, Rooms};
 
 const SECOND: u64 = 1_000_000_000;
-/// For so long after a cut began, no ack is given without a copy outside. The manual says 10 s, which count from the
-/// last word that came over the line.
-const BEYOND: u64 = 8 * SECOND;
+/// An office that hears nothing goes alone after so long, or after a quarter of its lease if that is less.
+const SILENCE: u64 = 10 * SECOND;
+/// It counts from the last word that came over the line, which may be so much older than the cut.
+const LAST_WORD: u64 = 2 * SECOND;
 /// So long after a cut began, the record says that the office is alone.
 const NOTICED: u64 = 20 * SECOND;
 
@@ -49,7 +50,10 @@ impl Offices {
 
     /// Whether a rescue may give up what a shard acked at this time: its office promised no copy outside then.
     pub(crate) fn may_give_up(&self, shard: u128, acked: u64) -> bool {
-        let unpromised = |home: &Home, cut: &Cut| !home.beyond || acked >= cut.during.start.saturating_add(BEYOND);
+        let unpromised = |home: &Home, cut: &Cut| {
+            let silence = SILENCE.min(home.alone_s.saturating_mul(SECOND / 4));
+            !home.beyond || acked >= cut.during.start.saturating_add(silence.saturating_sub(LAST_WORD))
+        };
         self.cuts_of(shard).any(|(home, cut)| cut.burnt && unpromised(home, cut))
     }
 
