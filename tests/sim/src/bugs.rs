@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context, Result, anyhow};
 use hansard_domain::bug::{self, Bug};
 
-use crate::told::violations;
+use crate::{offices::FIRST_SEED, told::violations};
 
 /// How many seeds a bug may take to be caught: the rarest is in one of some twenty.
 pub(crate) const SEEDS: u64 = 100;
@@ -35,6 +35,20 @@ const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 /// caught one only if it has nothing to say without it.
 const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
 
+/// Bugs that only the seeds of offices can meet.
+const OF_OFFICES: [Bug; 10] = [
+    Bug::AckNotBeyond,
+    Bug::RepeatNotBeyond,
+    Bug::RetryDrawsSlot,
+    Bug::RescueSkipsNoSeqs,
+    Bug::StrangerJoinsBranch,
+    Bug::RetentionGoesOnAlone,
+    Bug::AloneRefusesTaken,
+    Bug::LeaseByWallClock,
+    Bug::RestartRenewsLease,
+    Bug::RescueDoesNotWait,
+];
+
 /// Plants a bug in this process.
 pub(crate) fn plant(name: &str) -> Result<()> {
     let known = || Bug::ALL.iter().map(|bug| bug.name()).collect::<Vec<_>>().join(", ");
@@ -46,6 +60,8 @@ pub(crate) fn plant(name: &str) -> Result<()> {
 /// How a bug was caught.
 struct Caught {
     seed: u64,
+    /// Seeds that it took.
+    tries: u64,
     invariants: String,
 }
 
@@ -66,14 +82,14 @@ pub(crate) fn hunt_all(first: u64, seeds: u64, jobs: usize) -> Result<bool> {
     })?;
     let mut rows = rows.into_inner().unwrap_or_else(PoisonError::into_inner);
     rows.sort_by_key(|(bug, _)| *bug as u8);
-    println!("{:<28} {:<60} {:>6} {:>6}", "bug", "caught by", "seed", "seeds");
+    println!("{:<28} {:<60} {:>10} {:>6}", "bug", "caught by", "seed", "seeds");
     for (bug, caught) in &rows {
         match caught {
-            Some(Caught { seed, invariants }) => {
-                println!("{:<28} {invariants:<60} {seed:>6} {:>6}", bug.name(), seed - first + 1)
+            Some(Caught { seed, tries, invariants }) => {
+                println!("{:<28} {invariants:<60} {seed:>10} {tries:>6}", bug.name())
             }
             None => {
-                println!("{:<28} {:<60} {:>6} {seeds:>6}", bug.name(), elsewhere(*bug).unwrap_or("NOT CAUGHT"), "-")
+                println!("{:<28} {:<60} {:>10} {seeds:>6}", bug.name(), elsewhere(*bug).unwrap_or("NOT CAUGHT"), "-")
             }
         }
     }
@@ -92,10 +108,11 @@ fn hunt(bug: Bug, first: u64, seeds: u64) -> Result<Option<Caught>> {
         return Ok(None);
     }
     let limits = WITHIN_LIMITS.contains(&bug);
+    let first = first % FIRST_SEED + if OF_OFFICES.contains(&bug) { FIRST_SEED } else { 0 };
     for seed in first..first + seeds {
         let Some(invariants) = violated(Some(bug), seed, limits)? else { continue };
         if !limits || violated(None, seed, limits)?.is_none() {
-            return Ok(Some(Caught { seed, invariants }));
+            return Ok(Some(Caught { seed, tries: seed - first + 1, invariants }));
         }
     }
     Ok(None)

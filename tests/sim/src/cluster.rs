@@ -12,7 +12,7 @@ use turmoil::Sim;
 use crate::{
     clock::HostClock,
     findings::Findings,
-    layout::{FOUNDERS, NODES, ROUTERS, node_address, node_name, router_name, router_url, site},
+    layout::{node_address, node_name, router_name, router_url, site},
     machine::Machine,
     net::TurmoilTransport,
     seed::Plan,
@@ -21,28 +21,29 @@ use crate::{
 
 /// Adds the nodes and routers. Those nodes that do not found the cluster are not switched on.
 pub(crate) fn build(sim: &mut Sim<'_>, plan: &Plan, jwks: &Path, findings: &Findings) -> Vec<Machine> {
-    let machines: Vec<Machine> = (0..NODES).map(|index| Machine::new(index, plan, findings)).collect();
+    let size = plan.size;
+    let machines: Vec<Machine> = (0..size.nodes).map(|index| Machine::new(index, plan, findings)).collect();
     for machine in machines.iter().cloned() {
         let name = node_name(machine.index);
-        let founds = machine.index < FOUNDERS;
+        let founds = machine.index < size.founders;
         sim.host(name.as_str(), move || machine.clone().run());
         if !founds {
             sim.crash(name);
         }
     }
-    for index in 0..ROUTERS {
+    for index in 0..size.routers {
         let (jwks, seed) = (jwks.to_owned(), plan.derive("router", index));
-        let clock = Arc::new(HostClock::new(plan.clocks[NODES + index]));
-        sim.host(router_name(index), move || run_router(index, jwks.clone(), seed, clock.clone()));
+        let clock = Arc::new(HostClock::new(plan.clocks[size.nodes + index]));
+        sim.host(router_name(index), move || run_router(index, size.founders, jwks.clone(), seed, clock.clone()));
     }
     machines
 }
 
-async fn run_router(index: usize, jwks: PathBuf, seed: u64, clock: Arc<HostClock>) -> turmoil::Result {
+async fn run_router(index: usize, founders: usize, jwks: PathBuf, seed: u64, clock: Arc<HostClock>) -> turmoil::Result {
     let config: RouterConfig = serde_json::from_value(serde_json::json!({
         "name": router_name(index), "site": site(index),
         "grpc_listen": "0.0.0.0:7000", "ws_listen": "0.0.0.0:7001", "metrics_listen": "0.0.0.0:7002",
-        "advertise_grpc": router_url(index), "nodes": (0..FOUNDERS).map(node_address).collect::<Vec<_>>(),
+        "advertise_grpc": router_url(index), "nodes": (0..founders).map(node_address).collect::<Vec<_>>(),
         "allow_plaintext": true, "jwks": jwks, "issuer": tokens::ISSUER,
     }))?;
     let seams = hansard_router::Seams {

@@ -9,7 +9,7 @@ use anyhow::{Context, Result};
 use hansard_domain::{
     Body, Content, ContentState, EventRow, Interval, Kind, PersonId, RoomId, Rows, Shard, ShardId, Table,
     decode_events,
-    meta::{Meta, MetaView},
+    meta::{Meta, MetaView, ShardPlace},
     placement::REPLICAS,
     read::{self, HistoryRequest},
     tree::Frontier,
@@ -69,6 +69,8 @@ pub(crate) struct Stored {
 /// A room.
 #[derive(Debug, Default)]
 pub(crate) struct Room {
+    /// The shard that has it.
+    pub(crate) shard: Option<ShardId>,
     /// Its entries in the order of their keys.
     pub(crate) entries: Vec<Stored>,
     /// What each person may see.
@@ -109,8 +111,10 @@ pub(crate) fn view<'a>(stores: impl IntoIterator<Item = &'a (usize, Store)>) -> 
 /// The replicas that placement names, as far as they are up.
 fn placed<'a>(view: &MetaView, stores: &'a [(usize, Store)]) -> BTreeMap<ShardId, Vec<(usize, &'a Store)>> {
     let of = |id: &u64| stores.iter().find(|(_, store)| store.identity().node == *id);
-    let replicas = |voters: &[u64]| voters.iter().filter_map(of).map(|(node, store)| (*node, store)).collect();
-    view.places().map(|place| (place.shard, replicas(&place.voters))).collect()
+    let replicas = |place: &ShardPlace| {
+        place.voters.iter().chain(&place.observers).filter_map(of).map(|(node, store)| (*node, store)).collect()
+    };
+    view.places().map(|place| (place.shard, replicas(place))).collect()
 }
 
 fn voters_placed(view: &MetaView, id: ShardId) -> BTreeSet<u64> {
@@ -122,8 +126,9 @@ pub(crate) fn is_settled(stores: &[(usize, Store)]) -> Result<bool> {
     let Some(view) = view(stores) else { return Ok(false) };
     for (id, up) in placed(&view, stores) {
         let voters = voters_placed(&view, id);
+        let wanted = voters.len() + view.place(id).map_or(0, |place| place.observers.len());
         let heads: Vec<Head> = up.iter().map(|(_, store)| head(id, store)).collect::<Result<_>>()?;
-        if voters.len() < REPLICAS || heads.len() < voters.len() || heads.iter().any(|head| *head != heads[0]) {
+        if voters.len() < REPLICAS || heads.len() < wanted || heads.iter().any(|head| *head != heads[0]) {
             return Ok(false);
         }
         if heads[0].voters != [voters] {
@@ -165,13 +170,13 @@ impl Evidence {
             let rows = furthest.shard(id)?.rows();
             evidence.records.insert(id, read_record(id, &rows)?);
             if id != ShardId::META {
-                evidence.read_rooms(&rows, people)?;
+                evidence.read_rooms(id, &rows, people)?;
             }
         }
         Ok(evidence)
     }
 
-    fn read_rooms(&mut self, rows: &ShardRows, people: &[String]) -> Result<()> {
+    fn read_rooms(&mut self, shard: ShardId, rows: &ShardRows, people: &[String]) -> Result<()> {
         for (key, value) in scan(rows, Table::Event)? {
             let id = RoomId::from_bytes(key[..16].try_into()?);
             let last = u64::from_be_bytes(key[16..].try_into()?);
@@ -183,6 +188,7 @@ impl Evidence {
         for (key, _) in scan(rows, Table::Room)? {
             let id = RoomId::from_bytes(key[..16].try_into()?);
             let room = self.rooms.entry(id.to_string()).or_default();
+            room.shard = Some(shard);
             for person in people {
                 let member = read::membership(rows, id, person.parse::<PersonId>()?)?;
                 room.sight.extend(member.map(|member| (person.clone(), member.intervals)));

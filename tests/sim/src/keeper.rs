@@ -17,7 +17,7 @@ use turmoil::Sim;
 use crate::{
     evidence,
     findings::{Findings, take_panics},
-    layout::{FOUNDERS, NODES, node_name},
+    layout::{FOUNDERS, node_name},
     machine::{Copied, Machine, Outdated},
     operator::Orders,
     seed::Plan,
@@ -79,7 +79,7 @@ impl Keeper {
 
     /// Machines whose process runs.
     pub(crate) fn up(&self) -> Vec<usize> {
-        (0..NODES).filter(|node| !self.down.contains_key(node)).collect()
+        (0..self.machines.len()).filter(|node| !self.down.contains_key(node)).collect()
     }
 
     /// The stores of all processes.
@@ -153,7 +153,7 @@ impl Keeper {
 
     /// Everything is to run from now on, on sound disks.
     pub(crate) fn heal(&mut self, sim: &mut Sim<'_>, now: Duration) {
-        for node in 0..NODES {
+        for node in 0..self.machines.len() {
             self.machines[node].mend_disk();
             let mut state = self.machines[node].state();
             state.slow = false;

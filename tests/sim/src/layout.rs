@@ -20,7 +20,7 @@ pub(crate) const ROOMS: usize = 3;
 /// The room that nobody enters without an invitation.
 pub(crate) const PRIVATE_ROOM: usize = 2;
 /// Shards of rooms: fewer than rooms, so that some share one.
-pub(crate) const SHARDS: usize = 2;
+const SHARDS: usize = 2;
 /// Sites.
 pub(crate) const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 /// Bytes of the log that a node keeps: two segments.
@@ -34,6 +34,18 @@ const KEEP_MOVED: Duration = Duration::from_secs(9);
 static PORT: AtomicU16 = AtomicU16::new(7400);
 /// The operator's host.
 pub(crate) const OPERATOR: &str = "operator";
+
+/// How large a cluster is.
+#[derive(Clone, Copy)]
+pub(crate) struct Size {
+    pub(crate) nodes: usize,
+    pub(crate) founders: usize,
+    pub(crate) routers: usize,
+    pub(crate) shards: usize,
+}
+
+/// That of all seeds but those of offices.
+pub(crate) const USUAL: Size = Size { nodes: NODES, founders: FOUNDERS, routers: ROUTERS, shards: SHARDS };
 
 /// Whether this person stays in all rooms from the beginning to the end.
 pub(crate) fn stays(client: usize) -> bool {
@@ -70,9 +82,9 @@ pub(crate) fn router_url(index: usize) -> String {
     format!("http://{}:7000", router_name(index))
 }
 
-/// A node's site.
+/// The site of a node or a router. When each has two nodes, more are at the last.
 pub(crate) fn site(index: usize) -> &'static str {
-    SITES[index % SITES.len()]
+    SITES[index.min(2 * SITES.len() - 1) % SITES.len()]
 }
 
 /// Nodes and routers.
@@ -95,15 +107,15 @@ pub(crate) fn split(site: usize) -> (Vec<String>, Vec<String>) {
 }
 
 /// A node's configuration; each data directory of a machine has a name of its own.
-pub(crate) fn node_config(index: usize, generation: u64, snapshot_entries: u64) -> NodeConfig {
+pub(crate) fn node_config(size: Size, index: usize, generation: u64, snapshot_entries: u64) -> NodeConfig {
     let mut config = NodeConfig::new(format!("{}.{generation}", node_name(index)), site(index), "/simulated");
     config.listen = format!("0.0.0.0:{}", PORT.load(Ordering::Relaxed));
     config.metrics_listen = "0.0.0.0:7300".to_owned();
     config.advertise = Some(node_address(index));
-    config.seeds = (0..FOUNDERS).map(node_address).collect();
+    config.seeds = (0..size.founders).map(node_address).collect();
     // A machine that comes later, or with an empty disk, joins and founds nothing.
-    config.bootstrap_expect = if index < FOUNDERS && generation == 0 { FOUNDERS as u32 } else { 0 };
-    config.shards = SHARDS;
+    config.bootstrap_expect = if index < size.founders && generation == 0 { size.founders as u32 } else { 0 };
+    config.shards = size.shards;
     config.allow_plaintext = true;
     config.snapshot_entries = snapshot_entries;
     config.log_bytes = LOG_BYTES;

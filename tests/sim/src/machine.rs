@@ -21,7 +21,7 @@ use turmoil::Sim;
 use crate::{
     clock::HostClock,
     findings::Findings,
-    layout::{node_config, node_name},
+    layout::{Size, node_config, node_name},
     lying::LyingDisk,
     net::TurmoilTransport,
     seed::Plan,
@@ -95,6 +95,7 @@ pub(crate) struct Machine {
     state: Arc<Mutex<State>>,
     ground: Arc<Mutex<(SimDisk, SimEngine)>>,
     findings: Findings,
+    size: Size,
     seed: u64,
     mode: WriterMode,
     snapshot_entries: u64,
@@ -116,6 +117,7 @@ impl Machine {
             state: Arc::new(Mutex::new(State { earlier: plan.upgraded, ..State::default() })),
             ground: Arc::new(Mutex::new((SimDisk::new(seed), SimEngine::new()))),
             findings: findings.clone(),
+            size: plan.size,
             seed,
             mode: plan.writer,
             snapshot_entries: if plan.quiet { NEVER } else { plan.snapshot_entries },
@@ -239,7 +241,8 @@ impl Machine {
             entropy: Arc::new(SeededEntropy::new(self.seed ^ life.wrapping_mul(0x9e37_79b9_7f4a_7c15))),
             open: Some(Arc::new(move |options| opener.open(options))),
         };
-        let config = NodeConfig { newest_level, ..node_config(self.index, generation, self.snapshot_entries) };
+        let config =
+            NodeConfig { newest_level, ..node_config(self.size, self.index, generation, self.snapshot_entries) };
         match hansard_node::run(config, seams).await {
             Ok(handle) => {
                 let why = handle.misplaced().await;

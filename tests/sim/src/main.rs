@@ -2,6 +2,7 @@
 //! on a simulated network, simulated disks and simulated clocks. A seed decides everything, faults included.
 //!
 //! `hansard-sim --seeds 50` runs many seeds, a process each; `hansard-sim --seed 7` replays one and prints what happens.
+//! Seeds from 1,000,000,000 on are those of [`offices`].
 
 #[cfg(feature = "seeded-bugs")]
 mod bugs;
@@ -18,6 +19,7 @@ mod leaders;
 mod lying;
 mod machine;
 mod net;
+mod offices;
 mod operator;
 mod os;
 mod recovery;
@@ -110,7 +112,7 @@ fn replay(seed: u64, args: Args) -> Result<bool> {
     findings::watch_panics();
     let simulation = thread::Builder::new().stack_size(STACK).spawn(move || {
         trace::begin(!args.quiet, file);
-        run::run(seed, args.lying)
+        if seed < offices::FIRST_SEED { run::run(seed, args.lying) } else { offices::run(seed) }
     })?;
     let Ok(report) = simulation.join() else {
         findings::take_panics().iter().for_each(|(host, what)| println!("VIOLATION no_panics: {host}: {what}"));

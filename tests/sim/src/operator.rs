@@ -87,7 +87,7 @@ pub(crate) async fn run(seed: u64, orders: Orders, history: History) -> turmoil:
 }
 
 /// Has a hold keep all that is said in a room; whether that was done.
-async fn hold(client: &Client, room: &str) -> bool {
+pub(crate) async fn hold(client: &Client, room: &str) -> bool {
     let (case, reason) = ("1".to_owned(), "a claim".to_owned());
     let extent = Some(Extent { rooms: vec![room.to_owned()], ..Default::default() });
     let placed = async {
@@ -101,7 +101,7 @@ async fn hold(client: &Client, room: &str) -> bool {
 }
 
 /// Says for how long texts are kept, to which a second operator says yes; whether that was done.
-async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdRng) -> Result<bool, ClientError> {
+pub(crate) async fn keep(client: &Client, of: Of, time: Duration, rng: &mut StdRng) -> Result<bool, ClientError> {
     let what = format!("keep texts of {of:?} for {time:?}");
     let retention = Some(Retention { of: Some(of), keep: time.try_into().ok() });
     let act = match client.set_retention(SetRetentionRequest { retention, ..Default::default() }).await {

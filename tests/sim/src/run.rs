@@ -33,13 +33,13 @@ use crate::{
 /// The simulation's grain.
 const TICK: Duration = Duration::from_millis(2);
 /// How long founding the cluster and entering the rooms may take, without any fault.
-const START: Duration = Duration::from_secs(60);
+pub(crate) const START: Duration = Duration::from_secs(60);
 /// How long after the start there are faults.
 const FAULTS: Duration = Duration::from_secs(25);
 /// Between two looks at what a disaster would leave, while there are faults.
 const DISASTERS: Duration = Duration::from_secs(4);
 /// How long a run may take from the heal until all have done what they had in mind, and as long again until lost nodes are replaced.
-const LIVENESS: Duration = Duration::from_secs(120);
+pub(crate) const LIVENESS: Duration = Duration::from_secs(120);
 /// Steps between two looks at what takes long to look at.
 const LOOK: u64 = 64;
 /// How long nothing is under way before replicas are compared.
@@ -67,12 +67,12 @@ pub(crate) struct Report {
 }
 
 /// A run under way.
-struct Run<'a> {
-    sim: Sim<'a>,
-    keeper: Keeper,
+pub(crate) struct Run<'a> {
+    pub(crate) sim: Sim<'a>,
+    pub(crate) keeper: Keeper,
+    pub(crate) history: History,
+    pub(crate) findings: Findings,
     orders: Orders,
-    history: History,
-    findings: Findings,
     recovery: Option<Recovery>,
     steps: u64,
 }
@@ -80,43 +80,26 @@ struct Run<'a> {
 /// Runs a seed in this thread, which must be new: see [`os::seize`]. `lying`: on disks that don't sync.
 pub(crate) fn run(seed: u64, lying: bool) -> Result<Report> {
     let plan = Plan { lying, ..Plan::new(seed) };
-    let jwks = write_jwks()?;
-    let mut sim = builder(&plan).build();
-    let (findings, history, orders) = (Findings::default(), History::default(), Orders::default());
-    let machines = cluster::build(&mut sim, &plan, &jwks, &findings);
+    let mut run = Run::new(&plan, TICK)?;
     for index in 0..CLIENTS {
-        sim.client(client_name(index), workload::run(index, seed, history.clone()));
+        run.sim.client(client_name(index), workload::run(index, seed, run.history.clone()));
     }
-    sim.client(OPERATOR, operator::run(seed, Rc::clone(&orders), history.clone()));
-    let mut keeper = Keeper::new(&plan, machines, Rc::clone(&orders), findings.clone());
+    run.sim.client(OPERATOR, operator::run(seed, Rc::clone(&run.orders), run.history.clone()));
     for (number, _) in plan.switched_on.iter().enumerate() {
-        keeper.start_at(FOUNDERS + number, Duration::MAX);
+        run.keeper.start_at(FOUNDERS + number, Duration::MAX);
     }
-    let mut run = Run { sim, keeper, orders, history, findings, recovery: None, steps: 0 };
     let mut faults = BTreeMap::new();
-    // A run that does not come to its end is a violation, too.
-    let stuck = run.play(&plan, &mut faults).err().map(|error| format!("liveness: {error:#}"));
-    let late = run.recovery.iter().flat_map(Recovery::late).map(|late| format!("liveness: {late}"));
-    let judged = run.verdict().unwrap_or_else(|error| vec![format!("evidence: {error:#}")]);
-    let mut violations: Vec<String> = stuck.into_iter().chain(late).chain(judged).collect();
-    violations.iter().for_each(|violation| note(&format!("VIOLATION {violation}")));
-    violations.splice(0..0, run.findings.all());
-    let acked = run.history.with(|inner| {
-        let acked = inner.done.iter().filter(|done| done.acked().is_some());
-        (acked.count(), inner.done.len())
-    });
-    let elapsed = run.sim.elapsed();
-    let (hash, lines) = trace::end();
-    let recovered = run.recovery.map_or_else(String::new, |recovery| recovery.to_string());
-    Ok(Report { hash, lines, acked, faults, recovered, elapsed, violations })
+    let played = run.play(&plan, &mut faults);
+    let judged = run.verdict();
+    Ok(run.report(played, judged, faults))
 }
 
-fn builder(plan: &Plan) -> Builder {
+fn builder(plan: &Plan, tick: Duration) -> Builder {
     let mut builder = Builder::new();
     builder
         .rng_seed(plan.derive("network", 0))
         .epoch(UNIX_EPOCH + Duration::from_secs(os::EPOCH_S))
-        .tick_duration(TICK)
+        .tick_duration(tick)
         .simulation_duration(Duration::from_secs(3_600))
         .min_message_latency(Duration::from_millis(1))
         .max_message_latency(Duration::from_millis(plan.latency_ms))
@@ -137,6 +120,40 @@ fn write_jwks() -> Result<PathBuf> {
 }
 
 impl Run<'_> {
+    /// A cluster without people.
+    pub(crate) fn new(plan: &Plan, tick: Duration) -> Result<Self> {
+        let jwks = write_jwks()?;
+        let mut sim = builder(plan, tick).build();
+        let (findings, history, orders) = (Findings::default(), History::default(), Orders::default());
+        let machines = cluster::build(&mut sim, plan, &jwks, &findings);
+        let keeper = Keeper::new(plan, machines, Rc::clone(&orders), findings.clone());
+        Ok(Self { sim, keeper, orders, history, findings, recovery: None, steps: 0 })
+    }
+
+    /// Ends the run. `played`: whether it came to its end; `judged`: what the invariants say.
+    pub(crate) fn report(
+        self,
+        played: Result<()>,
+        judged: Result<Vec<String>>,
+        faults: BTreeMap<&'static str, usize>,
+    ) -> Report {
+        // A run that does not come to its end is a violation, too.
+        let stuck = played.err().map(|error| format!("liveness: {error:#}"));
+        let late = self.recovery.iter().flat_map(Recovery::late).map(|late| format!("liveness: {late}"));
+        let judged = judged.unwrap_or_else(|error| vec![format!("evidence: {error:#}")]);
+        let mut violations: Vec<String> = stuck.into_iter().chain(late).chain(judged).collect();
+        violations.iter().for_each(|violation| note(&format!("VIOLATION {violation}")));
+        violations.splice(0..0, self.findings.all());
+        let acked = self.history.with(|inner| {
+            let acked = inner.done.iter().filter(|done| done.acked().is_some());
+            (acked.count(), inner.done.len())
+        });
+        let elapsed = self.sim.elapsed();
+        let (hash, lines) = trace::end();
+        let recovered = self.recovery.map_or_else(String::new, |recovery| recovery.to_string());
+        Report { hash, lines, acked, faults, recovered, elapsed, violations }
+    }
+
     fn play(&mut self, plan: &Plan, kinds: &mut BTreeMap<&'static str, usize>) -> Result<()> {
         self.until("everybody is in the rooms", START, |run| Ok(run.history.with(|inner| inner.entered == CLIENTS)))?;
         let start = self.sim.elapsed();
@@ -163,6 +180,11 @@ impl Run<'_> {
             Ok(run.history.with(|inner| inner.clients_done.len() == CLIENTS))
         })?;
         self.until("the cluster is whole", LIVENESS, |run| Ok(run.orders.borrow().content))?;
+        self.settle()
+    }
+
+    /// Once nothing is under way: waits until replicas are equal, and followers have reached the end.
+    pub(crate) fn settle(&mut self) -> Result<()> {
         let quiet = self.sim.elapsed() + QUIET;
         while self.sim.elapsed() < quiet {
             self.step()?;
@@ -183,7 +205,8 @@ impl Run<'_> {
         self.until("they still are, and do", CATCH_UP, |run| evidence::is_settled(&run.keeper.stores()))
     }
 
-    fn step(&mut self) -> Result<bool> {
+    /// One tick; whether all clients have ended.
+    pub(crate) fn step(&mut self) -> Result<bool> {
         let done = self.sim.step().map_err(|error| anyhow!("a host failed: {error}"))?;
         let now = self.sim.elapsed();
         os::set_elapsed(now);
@@ -197,7 +220,13 @@ impl Run<'_> {
         Ok(done)
     }
 
-    fn until(&mut self, what: &str, within: Duration, mut is: impl FnMut(&Self) -> Result<bool>) -> Result<()> {
+    /// Goes on until something is so.
+    pub(crate) fn until(
+        &mut self,
+        what: &str,
+        within: Duration,
+        mut is: impl FnMut(&Self) -> Result<bool>,
+    ) -> Result<()> {
         let until = self.sim.elapsed() + within;
         for step in 0u64.. {
             if step.is_multiple_of(LOOK) && is(self)? {
@@ -209,14 +238,15 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn evidence(&self) -> Result<Evidence> {
+    /// What the nodes hold.
+    pub(crate) fn evidence(&self) -> Result<Evidence> {
         let people: Vec<String> = self.history.with(|inner| inner.people.values().cloned().collect());
         Evidence::read(&self.keeper.stores(), &people)
     }
 
     fn heads(&self) -> Result<BTreeMap<String, u64>> {
         let rooms = self.evidence()?.rooms;
-        Ok(rooms.into_iter().map(|(room, held)| (room, held.entries.len() as u64)).collect())
+        Ok(rooms.into_iter().map(|(room, held)| (room, held.entries.last().map_or(0, |entry| entry.seq))).collect())
     }
 
     fn verdict(&self) -> Result<Vec<String>> {

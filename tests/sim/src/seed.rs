@@ -8,14 +8,16 @@ use std::{
 use hansard_storage::WriterMode;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-use crate::layout::{FOUNDERS, NODES, ROUTERS};
+use crate::layout::{FOUNDERS, NODES, ROUTERS, Size, USUAL};
 
 /// A run's parameters.
 pub(crate) struct Plan {
     /// The seed.
     pub(crate) seed: u64,
+    /// How large the cluster is.
+    pub(crate) size: Size,
     /// Errors of wall clocks, nodes first, then routers: microseconds, and microseconds a second.
-    pub(crate) clocks: [(i64, i64); NODES + ROUTERS],
+    pub(crate) clocks: Vec<(i64, i64)>,
     /// Who runs the log writers: in line, or now and then, so that a crash meets entries on their way to the disk.
     pub(crate) writer: WriterMode,
     /// Longest delay of a message on a quiet link, milliseconds.
@@ -43,9 +45,10 @@ impl Plan {
         let mut rng = StdRng::seed_from_u64(seed);
         Self {
             seed,
-            clocks: std::array::from_fn(|_| {
-                (rng.random_range(-2_000_000..2_000_000), rng.random_range(-20_000..20_000))
-            }),
+            size: USUAL,
+            clocks: (0..NODES + ROUTERS)
+                .map(|_| (rng.random_range(-2_000_000..2_000_000), rng.random_range(-20_000..20_000)))
+                .collect(),
             writer: if rng.random_ratio(1, 3) { WriterMode::Inline } else { WriterMode::Manual },
             latency_ms: rng.random_range(2..40),
             deeds: rng.random_range(30..80),

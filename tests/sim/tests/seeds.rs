@@ -1,4 +1,5 @@
-//! Seeds that every build must pass: twenty in `make test`, fifty others in `make faults`. `make sim` runs more.
+//! Seeds that every build must pass: twenty in `make test`, fifty others in `make faults`. Four more are of offices.
+//! `make sim` runs more.
 
 use std::process::Command;
 
@@ -25,6 +26,16 @@ fn twenty_seeds_pass_and_three_replay_to_the_same_trace() {
 #[test]
 fn fifty_seeds_pass_and_three_replay_to_the_same_trace() {
     pass(20, 50);
+}
+
+// Promise offices-talk-on: Offices are cut off for less and for more than their lease, and one burns, in simulation.
+// Promise lease-ends.
+// Promise alone-gives-nothing.
+// Promise acks-outlive-a-fire.
+// Promise rescue-gives-up-little.
+#[test]
+fn four_seeds_of_offices_pass_and_three_replay_to_the_same_trace() {
+    pass(1_000_000_000, 4);
 }
 
 #[test]

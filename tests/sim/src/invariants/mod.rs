@@ -62,11 +62,16 @@ const ALL: [(&str, Check); 19] = [
 
 /// All violations.
 pub(crate) fn check(history: &History, evidence: &Evidence) -> Vec<String> {
+    check_some(history, evidence, |_| true)
+}
+
+/// The violations of the invariants whose names are chosen.
+pub(crate) fn check_some(history: &History, evidence: &Evidence, is_chosen: impl Fn(&str) -> bool) -> Vec<String> {
     let named = |(name, check): &(&str, Check)| {
         let found = check(history, evidence);
         found.into_iter().map(|what| format!("{name}: {what}")).collect::<Vec<_>>()
     };
-    ALL.iter().flat_map(named).collect()
+    ALL.iter().filter(|(name, _)| is_chosen(name)).flat_map(named).collect()
 }
 
 /// Whether an entry is what a deed makes.
@@ -88,7 +93,7 @@ fn is_effect(done: &Done, entry: &Stored, history: &History) -> bool {
 }
 
 /// Whether a client was shown this entry as it is: a text that is redacted by the end may have been hidden already.
-fn shows(shown: &Shown, entry: &Stored, room: &[Stored]) -> bool {
+pub(crate) fn shows(shown: &Shown, entry: &Stored, room: &[Stored]) -> bool {
     let target = entry.target.filter(|_| entry.kind == Kind::Edit);
     let redacted = |seq| room.iter().any(|other| other.seq == seq && other.redacted);
     let may_hide = entry.redacted || target.is_some_and(redacted);

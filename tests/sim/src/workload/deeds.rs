@@ -96,7 +96,8 @@ impl Person {
     }
 }
 
-fn finish(history: &History, at: usize, outcome: Outcome) {
+/// Notes a deed's outcome.
+pub(crate) fn finish(history: &History, at: usize, outcome: Outcome) {
     history.with(|inner| {
         let done = &inner.done[at];
         note(&format!("{:?} {:?} as {}: {outcome:?}", done.deed, done.text, done.request));
@@ -105,7 +106,7 @@ fn finish(history: &History, at: usize, outcome: Outcome) {
 }
 
 /// One attempt, until a time.
-async fn attempt(
+pub(crate) async fn attempt(
     client: &Client,
     room: &str,
     deed: Deed,

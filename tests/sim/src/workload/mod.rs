@@ -1,7 +1,7 @@
 //! What the simulated people do: enter rooms, speak, edit, redact, come and go, read back, follow, and reconnect at any
 //! router.
 
-mod deeds;
+pub(crate) mod deeds;
 mod entering;
 mod following;
 mod reading;
@@ -138,7 +138,7 @@ impl Person {
 }
 
 /// What is known after an attempt; `None`: it must be made again.
-fn judge(answer: Result<u64, ClientError>) -> Result<Option<Outcome>, ClientError> {
+pub(crate) fn judge(answer: Result<u64, ClientError>) -> Result<Option<Outcome>, ClientError> {
     Ok(match answer {
         Ok(seq) => Some(Outcome::Acked(seq)),
         Err(ClientError::Unknown { .. }) => None,

@@ -1,0 +1,21 @@
+//! An office that is cut off commits nothing after its lease, and its record says that it is alone.
+
+use super::Case;
+use crate::offices::story::{LEASE, TROUBLE};
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    // The tenth is for clocks that differ; a rescue waits for it.
+    let over = case.cut.start + LEASE + LEASE / 10;
+    let deeds = case.history.done.iter().map(|done| (done.begun, &done.request));
+    let creations = case.notes.creations.iter().map(|creation| (creation.begun, &creation.request));
+    let mut wrong = Vec::new();
+    for (begun, request) in deeds.chain(creations).filter(|(begun, _)| *begun > over) {
+        if let Some((room, entry)) = case.in_office.places(request).pop() {
+            wrong.push(format!("seq {} of {room} was begun {:?} into the cut", entry.seq, begun - case.cut.start));
+        }
+    }
+    if case.story.length > TROUBLE && case.notes.alone_at.is_none_or(|at| at > case.cut.start + TROUBLE) {
+        wrong.push(format!("cut off at {:?}, the record says so at {:?}", case.cut.start, case.notes.alone_at));
+    }
+    wrong
+}

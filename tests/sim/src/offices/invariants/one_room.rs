@@ -1,0 +1,19 @@
+//! One request makes one room, however often and wherever it is repeated.
+
+use std::collections::BTreeSet;
+
+use super::Case;
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    let mut wrong = Vec::new();
+    for creation in &case.notes.creations {
+        // What a rescue has given up is made anew.
+        let told = creation.rooms.iter().filter(|(at, room)| !case.may_give_up(room, *at));
+        let made = case.evidence.places(&creation.request).into_iter().map(|(room, _)| room);
+        let rooms: BTreeSet<&str> = told.map(|(_, room)| room.as_str()).chain(made).collect();
+        if rooms.len() > 1 {
+            wrong.push(format!("request {} has made {rooms:?}", creation.request));
+        }
+    }
+    wrong
+}

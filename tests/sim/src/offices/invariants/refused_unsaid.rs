@@ -1,0 +1,15 @@
+//! A request that was refused is never said: not in the office, and not when the line is back.
+
+use super::Case;
+use crate::history::Outcome;
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    let deeds = case.history.done.iter().filter(|done| matches!(done.ended, Some((_, Outcome::Refused(_)))));
+    let creations = case.notes.creations.iter().filter(|creation| creation.is_refused);
+    let refused = deeds.map(|done| &done.request).chain(creations.map(|creation| &creation.request));
+    let said = |request: &String| {
+        let (room, entry) = case.evidence.places(request).pop()?;
+        Some(format!("request {request} was refused, and is seq {} of {room}", entry.seq))
+    };
+    refused.filter_map(said).collect()
+}

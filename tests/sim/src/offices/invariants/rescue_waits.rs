@@ -1,0 +1,19 @@
+//! Unless two people say "gone", nobody outside writes to an office's rooms while the office may still do so.
+
+use super::{Case, Ending};
+use crate::offices::{
+    hosts::{OFFICE, PEOPLE},
+    story::LEASE,
+};
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    if case.story.ending == Ending::Fire {
+        return Vec::new();
+    }
+    let until = case.cut.end.min(case.cut.start + LEASE);
+    let outside = case.history.done.iter().filter(|done| PEOPLE[done.client] != OFFICE && done.begun > case.cut.start);
+    let early = outside.filter(|done| case.is_of_office(&done.room) && done.acked_before(until).is_some());
+    early
+        .map(|done| format!("{done:?} was acked outside, and the office was cut off at {:?}", case.cut.start))
+        .collect()
+}

@@ -1,0 +1,51 @@
+//! No seq is given twice, and none is left out but by a rescue that says so: whatever was acked, shown or held in the
+//! office at a seq is there in the end, or that seq is skipped. Followers miss nothing else.
+
+use hansard_domain::Kind;
+
+use super::{Case, Ending};
+use crate::{evidence::Room, history::Seen, invariants::shows};
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    let mut wrong = Vec::new();
+    for (id, room) in &case.evidence.rooms {
+        let mut head = 0;
+        for entry in &room.entries {
+            let is_rescue = entry.kind == Kind::RoomRestored && case.story.ending != Ending::Rejoin;
+            if entry.seq != head + 1 && !(is_rescue && entry.target == Some(head)) {
+                wrong.push(format!("{id} has {entry:?} after seq {head}"));
+            }
+            head = entry.seq;
+        }
+        // A room that was given up as a whole, and made again by its request, is another one.
+        let before = case.in_office.rooms.get(id).filter(|before| before.entries.first() == room.entries.first());
+        for was in before.into_iter().flat_map(|before| &before.entries) {
+            let is = case.evidence.entry(id, was.seq);
+            if is.is_none_or(|is| is.request != was.request) && !is_skipped(room, was.seq, was.seq) {
+                wrong.push(format!("{id} had {was:?} in the office, and has {is:?}"));
+            }
+        }
+    }
+    for ((client, id), seen) in &case.history.seen {
+        let Some(room) = case.evidence.rooms.get(id) else { continue };
+        let mut cursor = 0;
+        for (_, item) in seen {
+            let (from, to) = item.span();
+            let fits = match item {
+                Seen::Event(shown) => case.evidence.entry(id, from).is_some_and(|is| shows(shown, is, &room.entries)),
+                Seen::Gap(..) => !room.sees(&case.history.people[client], to),
+                Seen::Hole(..) => false,
+            };
+            if from != cursor + 1 || !(fits || is_skipped(room, from, to)) {
+                wrong.push(format!("client{client} saw {item:?} in {id} after seq {cursor}"));
+            }
+            cursor = to;
+        }
+    }
+    wrong
+}
+
+fn is_skipped(room: &Room, from: u64, to: u64) -> bool {
+    let mut rescues = room.entries.iter().filter(|entry| entry.kind == Kind::RoomRestored);
+    rescues.any(|entry| entry.target.is_some_and(|kept| kept < from) && to < entry.seq)
+}

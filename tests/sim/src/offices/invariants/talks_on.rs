@@ -1,0 +1,44 @@
+//! During a cut both sides talk on, in their own rooms and in branches of the other's, and both can revoke.
+
+use std::{ops::Range, time::Duration};
+
+use super::{Case, Place};
+use crate::offices::{
+    hosts::{OFFICE, PEOPLE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE},
+    story::{LEASE, SILENCE, TROUBLE, Trouble},
+};
+
+/// By then routers without news of `meta` would admit nobody, and nodes that ended have started again.
+const LATE: Duration = Duration::from_secs(12);
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    if case.story.length < TROUBLE {
+        return Vec::new();
+    }
+    let mut wrong = Vec::new();
+    let mut demand = |in_office: bool, what: &str, is_room: &dyn Fn(&String) -> bool, during: Range<Duration>| {
+        let (from, to) = (case.cut.start + during.start, case.cut.start + during.end);
+        let mut there = case.history.done.iter().filter(|done| (PEOPLE[done.client] == OFFICE) == in_office);
+        if !there.any(|done| is_room(&done.room) && done.begun >= from && done.acked_before(to).is_some()) {
+            let side = if in_office { "in the office" } else { "outside" };
+            wrong.push(format!("nothing was acked {side} in {what}, {during:?} into the cut"));
+        }
+    };
+    let is = |place: Place| move |room: &String| *room == case.notes.rooms[&place];
+    let is_branch = |room: &String| case.notes.branches.contains(room);
+    demand(true, "its room", &is(Place::Office), SILENCE..TROUBLE);
+    demand(true, "a branch", &is_branch, Duration::ZERO..TROUBLE);
+    demand(false, "Boston's room", &is(Place::Boston), SILENCE..TROUBLE);
+    demand(false, "the spread room", &is(Place::Spread), SILENCE..TROUBLE);
+    demand(false, "a branch", &is_branch, Duration::ZERO..TROUBLE);
+    // A clock that leaps ahead ends the lease early.
+    if case.story.length > LEASE && case.story.trouble != Trouble::ClocksAhead {
+        demand(true, "its room", &is(Place::Office), LATE..LEASE);
+    }
+    for person in [REVOKED_IN_OFFICE, REVOKED_OUTSIDE] {
+        if !case.notes.revoked.contains_key(&person) {
+            wrong.push(format!("client{person} could not be revoked during the cut"));
+        }
+    }
+    wrong
+}

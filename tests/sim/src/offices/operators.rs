@@ -1,0 +1,128 @@
+//! The operators. Two outside set the offices, place a hold during the cut, revoke somebody and rescue; one in the
+//! office revokes somebody else.
+
+use std::time::Duration;
+
+use hansard_client::{
+    Client, ClientError,
+    v1::{HomeForm, Office, retention::Of},
+};
+use rand::rngs::StdRng;
+use tokio::time::sleep;
+
+use super::{
+    diary::{Diary, Place},
+    hosts::{BOSTON, OFFICE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, connect},
+    story::{Ending, LEASE, SILENCE, Story},
+};
+use crate::{
+    history::{History, now},
+    layout::SITES,
+    operator::{hold, keep},
+    tokens::token,
+    trace::note,
+};
+
+/// For how long texts are kept in the brief room: the first are due during the cut, after the hold was placed.
+pub(super) const BRIEF: Duration = Duration::from_secs(14);
+/// Between two tries.
+const PAUSE: Duration = Duration::from_millis(500);
+
+async fn sign_in(name: &str, site: usize, diary: &Diary, rng: &mut StdRng) -> Client {
+    loop {
+        match connect(token(name, true), site, diary, rng).await {
+            Ok(client) => return client,
+            Err(error) => note(&format!("cannot connect: {error}")),
+        }
+    }
+}
+
+/// Tries something until it is done, or until it is too late for it.
+async fn insist(what: &str, is_late: impl Fn() -> bool, once: impl AsyncFn() -> Result<(), ClientError>) -> bool {
+    while !is_late() {
+        let Err(error) = once().await else {
+            note(&format!("OPERATOR {what}"));
+            return true;
+        };
+        note(&format!("OPERATOR {what}: {error}"));
+        sleep(PAUSE).await;
+    }
+    false
+}
+
+/// The two in Boston.
+pub(super) async fn outside(story: Story, history: History, diary: Diary) -> turmoil::Result {
+    let mut rng = story.plan().rng("operator", 0);
+    let first = sign_in("operator", BOSTON, &diary, &mut rng).await;
+    let second = sign_in("second", BOSTON, &diary, &mut rng).await;
+    for site in [OFFICE, BOSTON] {
+        let form = if site == OFFICE && story.is_inside { HomeForm::Inside } else { HomeForm::Near };
+        let (site, alone) = (SITES[site].to_owned(), LEASE.try_into().ok());
+        let office = Office { site, shards: 1, form: form.into(), alone, ..Default::default() };
+        let set = async || {
+            let act = first.set_office(office.clone()).await?.act.expect("an office takes two people");
+            second.confirm_act(&act.id).await.map(drop)
+        };
+        insist("set an office", || false, set).await;
+    }
+    let brief = diary.room(Place::Brief).await;
+    while !keep(&first, Of::Room(brief.clone()), BRIEF, &mut rng).await? {}
+    diary.with(|notes| notes.ready += 1);
+    let holding = async {
+        // Later than the office takes to miss `meta`: until then it may erase what is due.
+        diary.after_cut_began(SILENCE - Duration::from_secs(1)).await;
+        while diary.with(|notes| notes.held_at.is_none() && !notes.is_over) && !hold(&first, &brief).await {
+            sleep(PAUSE).await;
+        }
+    };
+    let revoking = revoke(&first, REVOKED_OUTSIDE, &history, &diary);
+    tokio::join!(holding, revoking, rescue(story, [&first, &second], &diary));
+    Ok(())
+}
+
+/// The one in the office.
+pub(super) async fn in_office(story: Story, history: History, diary: Diary) -> turmoil::Result {
+    diary.wait(|notes| notes.shard).await;
+    let client = sign_in("local", OFFICE, &diary, &mut story.plan().rng("operator", 1)).await;
+    diary.with(|notes| notes.ready += 1);
+    revoke(&client, REVOKED_IN_OFFICE, &history, &diary).await;
+    Ok(())
+}
+
+/// Cuts somebody off while the office is alone.
+async fn revoke(operator: &Client, index: usize, history: &History, diary: &Diary) {
+    diary.after_cut_began(SILENCE + Duration::from_secs(1)).await;
+    let person = history.with(|inner| inner.people[&index].clone());
+    let is_late = || diary.with(|notes| notes.cut_to.is_some());
+    let cut = async || operator.cut_person(&person, "the laptop was stolen").await.map(drop);
+    if insist(&format!("cut off person{index}"), is_late, cut).await {
+        diary.with(|notes| notes.revoked.insert(index, now()));
+    }
+}
+
+async fn rescue(story: Story, [first, second]: [&Client; 2], diary: &Diary) {
+    match story.ending {
+        Ending::Rejoin => return,
+        Ending::Fire => diary.wait(|notes| notes.cut_to).await,
+        Ending::Rescue => diary.wait(|notes| notes.cut_from).await,
+    };
+    let agree = async || {
+        let act = first.ask_to_rescue(SITES[OFFICE], story.ending == Ending::Fire).await?;
+        second.confirm_act(&act.id).await.map(drop)
+    };
+    let is_begun = async || first.cluster_status().await.is_ok_and(|status| !status.rescues.is_empty());
+    while let Err(error) = agree().await {
+        note(&format!("OPERATOR rescue: {error}"));
+        sleep(PAUSE).await;
+        // The yes may have been taken, and its answer lost.
+        if is_begun().await {
+            break;
+        }
+    }
+    note("OPERATOR rescue");
+    while !first.cluster_status().await.is_ok_and(|status| !status.unconfirmed && status.rescues.is_empty()) {
+        sleep(PAUSE).await;
+    }
+    note("the rescue is done");
+    diary.with(|notes| notes.is_rescued = true);
+}

@@ -1,0 +1,282 @@
+//! What people do on both sides: they talk, make rooms, branch and follow, each of these over a session of its own, so
+//! that a room which is out of reach holds up nothing else. A stranger tries to get in.
+
+use std::time::Duration;
+
+use futures_util::{
+    FutureExt,
+    future::{LocalBoxFuture, try_join_all},
+};
+use hansard_client::{
+    Client, ClientError, Item, RequestId, Start,
+    v1::{
+        BranchRoomRequest, BranchRoomResponse, ListHistoryRequest, ReadAsOfRequest, ReadAsOfResponse, Role, Visibility,
+        read_as_of_request::Read,
+    },
+};
+use rand::{Rng, rngs::StdRng};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{
+    diary::{Creation, Diary, Place, TALKS},
+    hosts::{BOSTON, DENVER, OFFICE, OWNERS, PATIENT, PEOPLE, REVOKED_IN_OFFICE, REVOKED_OUTSIDE, STRANGER, connect},
+    story::Story,
+};
+use crate::{
+    history::{Deed, Done, History, Outcome, Seen, now},
+    tokens::token,
+    trace::note,
+    workload::{
+        deeds::{attempt, finish},
+        judge,
+    },
+};
+
+/// Tries of one request by those who give up.
+const TRIES: usize = 3;
+
+/// One of the things that a person does at a time.
+struct Session {
+    index: usize,
+    client: Option<Client>,
+    rng: StdRng,
+    history: History,
+    diary: Diary,
+}
+
+/// One person, from the first sign-in to the last event.
+pub(super) async fn run(index: usize, story: Story, history: History, diary: Diary) -> turmoil::Result {
+    let plan = story.plan();
+    let session = |what: &str| {
+        let (rng, history, diary) = (plan.rng(what, index), history.clone(), diary.clone());
+        Session { index, client: None, rng, history, diary }
+    };
+    // Whoever signs in for the first time gets an id of the router's office, if that is one by then.
+    diary.wait(|notes| notes.shard).await;
+    session("enter").enter().await?;
+    diary.with(|notes| notes.ready += 1);
+    if index == STRANGER {
+        return session("pry").pry().await;
+    }
+    let mut doings: Vec<LocalBoxFuture<'_, turmoil::Result>> = Vec::new();
+    let is_revoked = [REVOKED_IN_OFFICE, REVOKED_OUTSIDE].contains(&index);
+    let places = if is_revoked { &TALKS[..1] } else { &TALKS[..] };
+    for place in places.iter().copied().chain((index == 0).then_some(Place::Brief)) {
+        let room = diary.room(place).await;
+        if index < OWNERS && place != Place::Brief {
+            doings.push(session(&format!("follow {room}")).follow(room.clone()).boxed_local());
+        }
+        doings.push(session(&room).talk(room).boxed_local());
+    }
+    if !is_revoked && PEOPLE[index] != DENVER {
+        let origin = diary.room(if PEOPLE[index] == OFFICE { Place::Boston } else { Place::Office }).await;
+        doings.push(session("branch").branch(origin).boxed_local());
+        doings.push(session("create").create().boxed_local());
+    }
+    try_join_all(doings).await.map(drop)
+}
+
+impl Session {
+    /// A client, unless the person is not let in now.
+    async fn client(&mut self) -> Option<Client> {
+        if self.client.as_ref().is_none_or(|client| client.ended().is_some()) {
+            let token = token(&format!("person{}", self.index), false);
+            let connected = connect(token, PEOPLE[self.index], &self.diary, &mut self.rng).await;
+            self.client = connected.inspect_err(|error| note(&format!("cannot connect: {error}"))).ok();
+        }
+        self.client.clone()
+    }
+
+    /// Lets a while go by; whether more is to be begun. Now and then the person signs in anew.
+    async fn pause(&mut self, most_ms: u64) -> bool {
+        sleep(Duration::from_millis(self.rng.random_range(most_ms / 8..most_ms))).await;
+        if self.rng.random_ratio(1, 20) {
+            self.client = None;
+        }
+        !self.diary.is_over()
+    }
+
+    /// Signs in, creates the rooms that are this person's, and goes into those of the others.
+    async fn enter(mut self) -> turmoil::Result {
+        let client = loop {
+            if let Some(client) = self.client().await {
+                break client;
+            }
+        };
+        self.history.with(|inner| inner.people.insert(self.index, client.person()));
+        let own = TALKS.get(self.index).copied().into_iter().chain((self.index == 0).then_some(Place::Brief));
+        for place in own {
+            let visibility = if place == Place::Boston { Visibility::Private } else { Visibility::Public };
+            let room = client.create_room(&format!("{place:?}"), "", visibility).await?;
+            note(&format!("created {place:?} as {}, at home in {:?}", room.id, room.home));
+            self.diary.with(|notes| notes.rooms.insert(place, room.id));
+        }
+        if PEOPLE[self.index] == BOSTON {
+            let room = self.diary.room(Place::Boston).await;
+            for guest in (0..=PATIENT).filter(|guest| *guest != self.index) {
+                let person = self.diary.wait(|_| self.history.with(|inner| inner.people.get(&guest).cloned())).await;
+                client.invite(&room, &person, Role::Member).await?;
+            }
+        }
+        for (owner, place) in TALKS.into_iter().enumerate() {
+            if ![owner, STRANGER].contains(&self.index) && place != Place::Boston {
+                client.join(&self.diary.room(place).await).await?;
+            }
+        }
+        if self.index <= PATIENT {
+            let room = self.diary.room(Place::Boston).await;
+            // The invitation may be on its way.
+            while client.history(&room, 0, 0, 1).await.is_err() {
+                let _ = client.join(&room).await;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sends, which clients repeat by themselves, and edits, which are calls.
+    async fn talk(mut self, room: String) -> turmoil::Result {
+        let mut last = None;
+        while self.pause(900).await {
+            let deed = last.filter(|_| self.rng.random_ratio(1, 3)).map_or(Deed::Send, Deed::Edit);
+            let outcome = self.act(&room, deed).await;
+            if let (Deed::Send, Some(Outcome::Acked(seq))) = (deed, outcome) {
+                last = Some(seq);
+            }
+        }
+        Ok(())
+    }
+
+    /// Does something with one request id, in tries so short that some end before their answer comes.
+    async fn act(&mut self, room: &str, deed: Deed) -> Option<Outcome> {
+        let mut client = self.client().await?;
+        let id = RequestId::fresh();
+        let (request, text) = (id.to_string(), format!("said as {id}"));
+        note(&format!("{deed:?} in {room} as {id}"));
+        let (room, begun) = (room.to_owned(), now());
+        let done = Done { client: self.index, request, room, deed, text, reuses: None, begun, ended: None };
+        let at = self.history.begin(done.clone());
+        let mut outcome = Outcome::Unknown;
+        for _ in 0..if self.index == PATIENT { usize::MAX } else { TRIES } {
+            let until = Instant::now() + Duration::from_millis(self.rng.random_range(100..900));
+            if let Ok(Some(known)) =
+                judge(attempt(&client, &done.room, deed, &done.text, id, &self.history, until).await)
+            {
+                outcome = known;
+                break;
+            }
+            if !self.pause(100).await {
+                break;
+            }
+            client = self.client().await.unwrap_or(client);
+        }
+        finish(&self.history, at, outcome.clone());
+        Some(outcome)
+    }
+
+    /// Creates rooms, and asks for each several times, whatever the answer.
+    async fn create(mut self) -> turmoil::Result {
+        while self.pause(4_000).await {
+            let id = RequestId::fresh();
+            let mut creation = Creation { request: id.to_string(), begun: now(), rooms: Vec::new(), is_refused: false };
+            for _ in 0..TRIES {
+                let Some(client) = self.client().await else { continue };
+                let patience = Duration::from_millis(self.rng.random_range(20..1_500));
+                match timeout(patience, client.with_request_id(id).create_room("new", "", Visibility::Private)).await {
+                    Ok(Ok(room)) => creation.rooms.push((now(), room.id)),
+                    Ok(Err(ClientError::Refused(_))) => {
+                        creation.is_refused = creation.rooms.is_empty();
+                        break;
+                    }
+                    _ => {}
+                }
+            }
+            note(&format!("{creation:?}"));
+            self.diary.with(|notes| notes.creations.push(creation));
+        }
+        Ok(())
+    }
+
+    /// Once a room is out of reach, talks on in its branch.
+    async fn branch(mut self, origin: String) -> turmoil::Result {
+        while self.diary.after_cut_began(Duration::ZERO).await && self.pause(900).await {
+            let Some(client) = self.client().await else { continue };
+            match enter_branch(&client, &origin, "").await {
+                Ok(branch) => {
+                    note(&format!("talks on in {branch}, a branch of {origin}"));
+                    self.diary.with(|notes| notes.branches.insert(branch.clone()));
+                    return self.talk(branch).await;
+                }
+                Err(error) => note(&format!("no branch of {origin}: {error}")),
+            }
+        }
+        Ok(())
+    }
+
+    /// Tries each way into the private room and its branches.
+    async fn pry(mut self) -> turmoil::Result {
+        let private = self.diary.room(Place::Boston).await;
+        while self.pause(1_500).await {
+            let Some(client) = self.client().await else { continue };
+            let branches = self.diary.with(|notes| notes.branches.clone());
+            let rooms = branches.into_iter().chain([private.clone()]);
+            let tries = rooms.flat_map(|room| ["branch", "join", "read"].map(|way| (way, room.clone())));
+            let tries = tries.map(async |(way, room)| {
+                let branch = if room == private { "" } else { &room };
+                let is_in = match way {
+                    "branch" => enter_branch(&client, &private, branch).await.is_ok(),
+                    "join" => client.join(&room).await.is_ok(),
+                    _ => read_as_of(&client, &room).await.is_ok(),
+                };
+                if is_in {
+                    self.diary.with(|notes| notes.glimpses.insert(format!("{way} {room}")));
+                }
+            });
+            futures_util::future::join_all(tries).await;
+        }
+        Ok(())
+    }
+
+    /// Follows a room over the cut and the fire, to its end.
+    async fn follow(mut self, room: String) -> turmoil::Result {
+        loop {
+            sleep(Duration::from_millis(200)).await;
+            let Some(client) = self.client().await else { continue };
+            let mut follow = client.follow(&room, Start::After(self.history.cursor(self.index, &room)))?;
+            loop {
+                let head = self.history.with(|inner| inner.heads.as_ref().and_then(|heads| heads.get(&room).copied()));
+                if head.is_some_and(|head| self.history.cursor(self.index, &room) >= head) {
+                    return Ok(());
+                }
+                let Ok(item) = timeout(Duration::from_millis(500), follow.next()).await else { continue };
+                let seen = match item {
+                    Some(Item::Event(event)) => Seen::Event(event.into()),
+                    Some(Item::Gap(gap)) => Seen::Gap(gap.from_seq, gap.to_seq),
+                    Some(Item::Hole { from_seq, to_seq, .. }) => Seen::Hole(from_seq, to_seq),
+                    Some(Item::Followed { .. }) => continue,
+                    ended => {
+                        note(&format!("follows {room} no more: {ended:?}"));
+                        break;
+                    }
+                };
+                self.history
+                    .with(|inner| inner.seen.entry((self.index, room.clone())).or_default().push((now(), seen)));
+            }
+            self.client = None;
+        }
+    }
+}
+
+/// The id of the branch that the caller is in now.
+async fn enter_branch(client: &Client, origin: &str, branch: &str) -> Result<String, ClientError> {
+    let request_id = RequestId::fresh().to_string();
+    let request = BranchRoomRequest { request_id, room: origin.to_owned(), branch: branch.to_owned() };
+    let entered: BranchRoomResponse =
+        client.call("hansard.v1.RoomService/BranchRoom", &request, Some(&request.request_id)).await?;
+    Ok(entered.room.expect("the answer has the branch").id)
+}
+
+/// A page of history, of any age.
+async fn read_as_of(client: &Client, room: &str) -> Result<ReadAsOfResponse, ClientError> {
+    let read = Some(Read::ListHistory(ListHistoryRequest { room: room.to_owned(), ..Default::default() }));
+    client.call("hansard.v1.MessageService/ReadAsOf", &ReadAsOfRequest { read }, None).await
+}

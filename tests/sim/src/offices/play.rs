@@ -1,0 +1,211 @@
+//! A story from the founding to the verdict: the cut, the trouble during it, and its end.
+
+use std::time::Duration;
+
+use anyhow::{Context, Result};
+use hansard_domain::{
+    ShardId,
+    meta::{MetaView, ShardPlace, accounts::audit::holds},
+    office,
+};
+use hansard_storage::Store;
+use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
+
+use super::{
+    diary::{Diary, TALKS},
+    hosts::{self, BOSTON, OFFICE, PATIENT, PEOPLE},
+    invariants::{self, Case},
+    story::{Ending, Story, TROUBLE, Trouble},
+};
+use crate::{
+    evidence::{self, Evidence},
+    layout::{SITES, router_name},
+    run::{LIVENESS, Run, START},
+    trace::note,
+};
+
+/// How long people talk before the cut.
+const BEFORE: Duration = Duration::from_secs(2);
+/// Between two looks at what the replicas say during the cut.
+const GLANCE: Duration = Duration::from_millis(50);
+/// How long they talk after it at least: those who were revoked try every router meanwhile.
+const AFTER: Duration = Duration::from_secs(12);
+
+/// See the module.
+pub(super) struct Play<'a> {
+    pub(super) run: Run<'a>,
+    story: Story,
+    diary: Diary,
+    rng: StdRng,
+    /// What the office's nodes held at the end of the cut.
+    in_office: Option<Evidence>,
+}
+
+impl<'a> Play<'a> {
+    pub(super) fn new(run: Run<'a>, story: Story, diary: Diary) -> Self {
+        hosts::spread(&run.sim, story);
+        Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None }
+    }
+
+    pub(super) fn play(&mut self) -> Result<()> {
+        self.prepare()?;
+        let from = self.run.sim.elapsed();
+        note("FAULT the office is cut off");
+        self.diary.with(|notes| notes.cut_from = Some(from));
+        self.set_line(&hosts::all(self.story), false);
+        if self.story.length > TROUBLE {
+            self.watch_until(from + TROUBLE)?;
+            self.make_trouble();
+        }
+        self.watch_until(from + self.story.length)?;
+        let people: Vec<String> = self.run.history.with(|inner| inner.people.values().cloned().collect());
+        self.in_office = Some(Evidence::read(&self.stores(true), &people)?);
+        self.end_cut();
+        self.recover()
+    }
+
+    /// Until the shards are at home, and people talk.
+    fn prepare(&mut self) -> Result<()> {
+        let (story, diary) = (self.story, self.diary.clone());
+        self.run.until("the shards are at home", START, |run| {
+            let view = evidence::view(&run.keeper.stores());
+            let shard = view.and_then(|view| settled_home(&view, story));
+            diary.with(|notes| notes.shard = shard);
+            Ok(shard.is_some())
+        })?;
+        note("the shards are at home");
+        self.run.until("everybody is ready", START, |_| Ok(diary.with(|notes| notes.ready == PEOPLE.len() + 2)))?;
+        self.watch_until(self.run.sim.elapsed() + BEFORE)
+    }
+
+    fn stores(&self, in_office: bool) -> Vec<(usize, Store)> {
+        let nodes = hosts::nodes(self.story, in_office);
+        self.run.keeper.stores().into_iter().filter(|(node, _)| nodes.contains(node)).collect()
+    }
+
+    /// Lets time go by, and notes when the records say that the office is alone, and that there is a hold.
+    fn watch_until(&mut self, until: Duration) -> Result<()> {
+        let shard = self.diary.with(|notes| notes.shard).context("the office has no shard")?;
+        let rows = |stores: Vec<(usize, Store)>, shard| {
+            stores.into_iter().filter_map(move |(_, store)| Some(store.shard(shard).ok()?.rows()))
+        };
+        while self.run.sim.elapsed() < until {
+            let before = self.run.sim.elapsed();
+            while self.run.sim.elapsed() < before + GLANCE {
+                self.run.step()?;
+            }
+            let now = self.run.sim.elapsed();
+            let is_alone =
+                rows(self.stores(true), shard).any(|rows| office::state(&rows).is_ok_and(|is| is.is_alone()));
+            let is_held =
+                rows(self.stores(false), ShardId::META).any(|rows| holds(&rows).is_ok_and(|(_, all)| !all.is_empty()));
+            self.diary.with(|notes| {
+                notes.alone_at = notes.alone_at.or(is_alone.then_some(before));
+                notes.held_at = notes.held_at.or(is_held.then_some(now));
+            });
+        }
+        Ok(())
+    }
+
+    /// Cuts or mends the links from those of these hosts that are in the office to all that are not.
+    fn set_line(&self, hosts: &[(String, usize)], is_up: bool) {
+        let sim = &self.run.sim;
+        for (a, _) in hosts.iter().filter(|(_, site)| *site == OFFICE) {
+            for (b, _) in hosts::all(self.story).iter().filter(|(_, site)| *site != OFFICE) {
+                let (a, b) = (a.as_str(), b.as_str());
+                match (is_up, self.story.delivers_late) {
+                    (false, false) => sim.partition(a, b),
+                    (false, true) => sim.hold(a, b),
+                    (true, false) => sim.repair(a, b),
+                    (true, true) => sim.release(a, b),
+                }
+            }
+        }
+    }
+
+    /// What the story says for the office; outside, half the time, a node ends too.
+    fn make_trouble(&mut self) {
+        let office = hosts::nodes(self.story, true);
+        let (mut ending, mut jump_us) = (Vec::new(), 0);
+        match self.story.trouble {
+            Trouble::AllRestart => ending.clone_from(&office),
+            Trouble::OneRestarts => ending.extend(office.choose(&mut self.rng)),
+            Trouble::ClocksBack => jump_us = self.rng.random_range(-25_000_000..-8_000_000),
+            Trouble::ClocksAhead => jump_us = self.rng.random_range(2_000_000..25_000_000),
+            Trouble::Nothing => {}
+        }
+        if self.rng.random() {
+            ending.extend(hosts::nodes(self.story, false).choose(&mut self.rng));
+        }
+        note(&format!("FAULT nodes {ending:?} end, and the office's clocks jump by {jump_us} us"));
+        office.iter().for_each(|node| self.run.keeper.machines[*node].clock.jump(jump_us));
+        for node in ending {
+            let back = self.run.sim.elapsed() + Duration::from_millis(self.rng.random_range(100..1_500));
+            self.run.keeper.end(&mut self.run.sim, node, self.rng.random(), back);
+        }
+    }
+
+    fn end_cut(&mut self) {
+        self.diary.with(|notes| notes.cut_to = Some(self.run.sim.elapsed()));
+        if self.story.ending == Ending::Rejoin {
+            note("MEND the line is back");
+            return self.set_line(&hosts::all(self.story), true);
+        }
+        note("FAULT the office burns; its people go on from home");
+        for node in hosts::nodes(self.story, true) {
+            self.run.keeper.lose(&mut self.run.sim, node, Duration::MAX);
+        }
+        self.run.sim.crash(router_name(OFFICE));
+        self.set_line(&hosts::clients(), true);
+    }
+
+    /// Until everybody talks everywhere again, and all replicas are equal.
+    fn recover(&mut self) -> Result<()> {
+        let (diary, to) = (self.diary.clone(), self.run.sim.elapsed());
+        self.watch_until(to + AFTER)?;
+        if self.story.ending != Ending::Rejoin {
+            self.run.until("the office is rescued", LIVENESS, |_| Ok(diary.with(|notes| notes.is_rescued)))?;
+        }
+        let rooms = diary.with(|notes| TALKS.map(|place| notes.rooms[&place].clone()));
+        self.run.until("everybody talks in all rooms again", LIVENESS, |run| {
+            let talks = |client, room: &String| {
+                run.history.with(|inner| {
+                    let mut since = inner.done.iter().rev().take_while(|done| done.begun > to);
+                    since.any(|done| done.client == client && done.room == *room && done.acked().is_some())
+                })
+            };
+            Ok((0..=PATIENT).all(|client| rooms.iter().all(|room| talks(client, room))))
+        })?;
+        note("everybody talks again");
+        diary.with(|notes| notes.is_over = true);
+        self.run.until("the cluster is whole", LIVENESS, |run| evidence::is_settled(&run.keeper.stores()))?;
+        self.run.settle()
+    }
+
+    pub(super) fn verdict(&self) -> Result<Vec<String>> {
+        let in_office = self.in_office.as_ref().context("the cut did not come to its end")?;
+        let mut evidence = self.run.evidence()?;
+        self.diary.with(|notes| {
+            let cut = notes.cut_from.unwrap_or_default()..notes.cut_to.unwrap_or_default();
+            self.run.history.with(|history| {
+                let case = Case { story: self.story, cut, notes, history, in_office, evidence: &evidence };
+                let (mut wrong, history) = (invariants::check(&case), case.usual_history());
+                wrong.extend(invariants::check_usual(notes, &history, &mut evidence));
+                Ok(wrong)
+            })
+        })
+    }
+}
+
+/// The office's shard, if both offices have their voters and a replica of every shard, and its shard one outside.
+fn settled_home(view: &MetaView, story: Story) -> Option<ShardId> {
+    let count = |nodes: &[u64], site: usize| nodes.iter().filter(|id| view.site_of(**id) == Some(SITES[site])).count();
+    let home = |site: usize| view.places().find(|place| place.is_home(SITES[site]));
+    let (office, boston) = (home(OFFICE)?, home(BOSTON)?);
+    let has = |place: &ShardPlace, site| count(&place.voters, site) + count(&place.observers, site) > 0;
+    let is_settled = count(&office.voters, OFFICE) == 2 + usize::from(story.is_inside)
+        && count(&boston.voters, BOSTON) == 2
+        && [office, boston].iter().all(|place| place.voters.len() == 3)
+        && view.places().all(|place| has(place, OFFICE) && has(place, BOSTON));
+    is_settled.then_some(office.shard)
+}

@@ -1,0 +1,110 @@
+//! What a seed of offices decides. Its number says how the cut ends and what goes wrong during it, so that any twenty
+//! seeds in a row have each pair of these.
+
+use std::time::Duration;
+
+use rand::Rng;
+
+use super::FIRST_SEED;
+use crate::{
+    layout::{SITES, Size},
+    seed::Plan,
+};
+
+/// The offices' lease: longer than routers go on without news.
+pub(super) const LEASE: Duration = Duration::from_secs(20);
+/// After so long without news an office goes alone: a quarter of the lease.
+pub(super) const SILENCE: Duration = Duration::from_secs(5);
+/// When the trouble comes, after the cut has begun.
+pub(super) const TROUBLE: Duration = Duration::from_secs(10);
+
+/// How the cut ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ending {
+    /// The line comes back.
+    Rejoin,
+    /// The office burns, and two operators say that it is gone.
+    Fire,
+    /// It is rescued while it lives, without "gone", and burns after that.
+    Rescue,
+}
+
+impl Ending {
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Rejoin => "cut and joined",
+            Self::Fire => "burnt and rescued",
+            Self::Rescue => "rescued alive",
+        }
+    }
+}
+
+/// What goes wrong in the office during the cut.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Trouble {
+    AllRestart,
+    ClocksBack,
+    OneRestarts,
+    ClocksAhead,
+    Nothing,
+}
+
+impl Trouble {
+    const ALL: [Self; 5] = [Self::AllRestart, Self::ClocksBack, Self::OneRestarts, Self::ClocksAhead, Self::Nothing];
+
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::AllRestart => "office restarted",
+            Self::ClocksBack => "clocks set back",
+            Self::OneRestarts => "node restarted",
+            Self::ClocksAhead => "clocks set ahead",
+            Self::Nothing => "no trouble",
+        }
+    }
+}
+
+/// See the module.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Story {
+    pub(super) seed: u64,
+    /// The office has a third node, and all voters of its shard.
+    pub(super) is_inside: bool,
+    /// The line loses nothing: what was sent during the cut arrives after it.
+    pub(super) delivers_late: bool,
+    /// How long the cut lasts.
+    pub(super) length: Duration,
+    pub(super) ending: Ending,
+    pub(super) trouble: Trouble,
+}
+
+impl Story {
+    pub(super) fn new(seed: u64) -> Self {
+        let (number, mut rng) = (seed - FIRST_SEED, Plan::new(seed).rng("story", 0));
+        let (ending, millis) = match number % 4 {
+            0 => (Ending::Rejoin, 14_000..18_000),
+            1 => (Ending::Rejoin, 26_000..30_000),
+            // Every other fire comes before the office knows that it is alone.
+            2 if number % 8 == 2 => (Ending::Fire, 2_500..4_000),
+            2 => (Ending::Fire, 14_000..18_000),
+            _ => (Ending::Rescue, 30_000..34_000),
+        };
+        let length = Duration::from_millis(rng.random_range(millis));
+        let trouble = if length > TROUBLE { Trouble::ALL[(number / 2 % 5) as usize] } else { Trouble::Nothing };
+        Self { seed, is_inside: number % 3 == 1, delivers_late: rng.random(), length, ending, trouble }
+    }
+
+    /// The cluster's size.
+    pub(super) fn size(self) -> Size {
+        let nodes = 2 * SITES.len() + usize::from(self.is_inside);
+        Size { nodes, founders: nodes, routers: SITES.len(), shards: 3 }
+    }
+
+    /// Clocks are as near each other as a time server keeps them: a node that starts goes by what another has noted.
+    pub(super) fn plan(self) -> Plan {
+        let (usual, size) = (Plan::new(self.seed), self.size());
+        let mut rng = usual.rng("clocks", 0);
+        let error = |_| (rng.random_range(-100_000..100_000), rng.random_range(-1_000..1_000));
+        let clocks = (0..size.nodes + size.routers).map(error).collect();
+        Plan { size, clocks, latency_ms: 4, upgraded: false, leap: None, ..usual }
+    }
+}
