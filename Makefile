@@ -60,7 +60,7 @@ fuzz: deps ## Feed every reader with mutated inputs: SECONDS=60, SEED=, TARGET=n
 		$(if $(SECONDS),--seconds $(SECONDS)) $(if $(SEED),--seed $(SEED)) \
 		$(if $(TARGET),--target $(TARGET)) $(if $(FIRST),--first $(FIRST)) $(if $(INPUT),--input $(INPUT))
 
-sim: deps ## Simulate the whole stack under faults: SEEDS=50 seeds, from FIRST=0 on; or SEED=7 replays one and prints its trace; TRACE=file keeps all of it; LIMITS=1 adds old disks and clocks far ahead, which are found out within known limits
+sim: deps ## Simulate the whole stack under faults: SEEDS=50 seeds, from FIRST=0 on (FIRST=1000000000: offices); or SEED=7 replays one and prints its trace; TRACE=file keeps all of it; LIMITS=1 adds old disks and clocks far ahead, which are found out within known limits
 	@$(ENV) && scripts/for_tests.sh build --bin hansard-sim && $(if $(LIMITS),HANSARD_SIM_LIMITS=1) exec "$(FOR_TESTS)/hansard-sim" \
 		$(if $(SEED),--seed $(SEED) $(if $(TRACE),--trace $(TRACE)),--seeds $(or $(SEEDS),50) --first $(or $(FIRST),0))
 
@@ -71,7 +71,7 @@ seeded-bugs: deps ## Plant bugs, one after the other, and print which invariant 
 failpoints: deps ## Crash, fail and delay real processes at every durable step and every ack: SEED=1, ONLY= some points or scenes
 	@$(ENV) && scripts/failpoints.sh
 
-chaos: deps-faults ## Real processes under real faults, as root: MINUTES=3, SEED=, RATE=400 messages/s, DRILLS=5 kills of a leader before, ONLY= and ALLOW_SKIP= kinds; CAMPAIGN= one kind, COUNT= times; HANSARD= another build, as target/dist/hansard
+chaos: deps-faults ## Real processes under real faults, as root: MINUTES=3, SEED=, RATE=400 messages/s, DRILLS=5 kills of a leader before, ONLY= and ALLOW_SKIP= kinds; CAMPAIGN= one kind or offices, COUNT= times; HANSARD= another build, as target/dist/hansard
 	@$(ENV) && scripts/for_tests.sh build --bin hansard --bin hansard-chaos && \
 		"$(FOR_TESTS)/hansard-chaos" run --hansard "$${HANSARD:-$(FOR_TESTS)/hansard}" --minutes $(or $(MINUTES),3) $(if $(DRILLS),--drills $(DRILLS))
 

@@ -52,12 +52,19 @@ pub(crate) struct Run {
     /// Messages that the senders try to send per second, all together.
     #[arg(long, default_value_t = 400, env = "RATE")]
     pub(crate) rate: u64,
-    /// Not many kinds at once, but one again and again, each as soon as the cluster is well again; or `corruption`.
+    /// Not many kinds at once, but one again and again, each as soon as the cluster is well again; or `corruption`,
+    /// or `offices`.
     #[arg(long, env = "CAMPAIGN", value_name = "KIND")]
     pub(crate) campaign: Option<String>,
     /// A campaign ends after so many faults, or after its minutes.
     #[arg(long, default_value_t = u64::MAX, env = "COUNT", hide_default_value = true)]
     pub(crate) count: u64,
+    /// The shortest cut of the campaign `offices`, in seconds.
+    #[arg(long, default_value_t = 60, env = "SHORTEST_CUT")]
+    pub(crate) shortest_cut: u64,
+    /// Its longest. The offices' lease ends half way between the two.
+    #[arg(long, default_value_t = 300, env = "LONGEST_CUT")]
+    pub(crate) longest_cut: u64,
     /// Only these kinds of faults, separated by commas [default: all].
     #[arg(long, value_delimiter = ',', env = "ONLY")]
     pub(crate) only: Vec<String>,

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, Result, ensure};
+use hansard_domain::placement::REPLICAS;
 
 use crate::http::metrics;
 use crate::rig::Rig;
@@ -31,10 +32,10 @@ fn gauge(line: &str, name: &str) -> Option<(String, u64)> {
 
 /// How many voters the shard of this name has when none is missing.
 pub(crate) fn voters(name: &str) -> usize {
-    if name == "meta" { 5 } else { 3 }
+    if name == "meta" { 5 } else { REPLICAS }
 }
 
-/// Each shard's voters, by the names of their places, and the entries of its record.
+/// Each shard's voters and observers, by the names of their places, and the entries of its record.
 pub(crate) type Placement = BTreeMap<String, (BTreeSet<String>, u64)>;
 
 /// Who votes where, if all replicas are equal and nothing is under way to change who they are; else what is not so yet.
@@ -51,9 +52,11 @@ pub(crate) fn equal(rig: &Rig) -> Result<Placement> {
         .collect::<Result<_>>()?;
     let mut placement = Placement::new();
     for shard in &status.shards {
-        let voters = shard.voters.iter().map(name_of).collect::<Result<BTreeSet<String>>>()?;
-        let wanted = self::voters(&shard.name);
-        ensure!(voters.len() == wanted, "shard {} has {} voters of {wanted}", shard.name, voters.len());
+        // After the loss of a site there may be too few nodes for five.
+        let (count, wanted) = (shard.voters.len(), voters(&shard.name));
+        let is_enough = count == wanted || replicas.len() < wanted && count >= REPLICAS;
+        ensure!(is_enough, "shard {} has {count} voters of {wanted}", shard.name);
+        let voters = shard.voters.iter().chain(&shard.observers).map(name_of).collect::<Result<BTreeSet<String>>>()?;
         let applied: BTreeSet<Option<&Applied>> =
             voters.iter().map(|name| replicas.get(&**name)?.get(&shard.id)).collect();
         let same = if applied.len() == 1 { applied.first().copied().flatten() } else { None };

@@ -231,7 +231,8 @@ pub(crate) fn router_text(number: usize, nodes: &[String], files: &Path, paths: 
     )
 }
 
-fn router(number: usize, hansard: &str, paths: &Paths) -> Result<Process> {
+/// Makes a router's namespace and settings.
+pub(crate) fn router(number: usize, hansard: &str, paths: &Paths) -> Result<Process> {
     let name = format!("router{number}");
     network::attach(&name, router_site(number), &router_address(number))?;
     configure_router(number, PORTS[0], paths)?;

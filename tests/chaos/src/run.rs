@@ -11,13 +11,14 @@ use hansard_checker::format::{Cluster, Kind};
 use hansard_checker::{Summary, Writer, check_files};
 
 use crate::args;
+use crate::campaign::offices::{self, Offices};
 use crate::drill::drill;
 use crate::expiring::Expiring;
 use crate::files::Files;
 use crate::host::clean::clean;
 use crate::host::network;
 use crate::keeping::Keeping;
-use crate::load::Load;
+use crate::load::{Load, Seat};
 use crate::progress::{Placement, equal};
 use crate::rig::{Paths, Rig};
 use crate::rules::Rules;
@@ -61,6 +62,7 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
     let done = AtomicBool::new(false);
     let outcome = std::thread::scope(|scope| {
         scope.spawn(|| supervisor::supervise(&rig, || done.load(Ordering::SeqCst)));
+        let work = if args.campaign.as_deref() == Some(offices::NAME) { work_in_offices } else { work };
         let outcome = work(&rig, args, seed);
         done.store(true, Ordering::SeqCst);
         outcome
@@ -75,6 +77,9 @@ pub(crate) fn run(args: &args::Run) -> Result<ExitCode> {
         "checked {} entries on {} replicas, {} events of subscribers; {} sends refused, {} unknown",
         checked.entries, checked.replicas, checked.events, checked.refused, checked.unknown
     );
+    if checked.given_up > 0 {
+        println!("the rescue has given up {} acks of the office that was alone", checked.given_up);
+    }
     let verdict = faults.verdict(&checked, &recovery, rig.journal.failures(), &args.allow_skip);
     for why in &verdict.whys {
         println!("failed: {why}");
@@ -101,7 +106,7 @@ fn take_turn() -> Result<std::fs::File> {
 /// Load, drills, faults, heal. How the faults went, how soon all was well again, who votes where at the end, and how many sends were refused
 /// since the rules forbid them.
 fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
-    let mut load = Load::start(rig, args.rate)?;
+    let mut load = Load::start(rig, args.rate, &[Seat::Anywhere])?;
     let expiring = Expiring::start(rig)?;
     let keeping = Keeping::start(rig, &load.rooms()[0], &expiring.room)?;
     let (rules, mut files) = (Rules::start(rig, load.rooms())?, Files::start(rig)?);
@@ -133,6 +138,21 @@ fn work(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Pla
         bail!("interrupted");
     }
     Ok((faults, recovery, placement, forbidden))
+}
+
+/// As [`work`], for the campaign of offices: messages alone, since a fire takes the rest of what an office had in hand.
+fn work_in_offices(rig: &Rig, args: &args::Run, seed: u64) -> Result<(Faults, Recovery, Placement, u64)> {
+    let mut offices = Offices::found(rig, args)?;
+    let mut load = Load::start(rig, args.rate, &offices::SEATS)?;
+    rig.linger(WARM_UP);
+    let faults = offices.run(&load, args, seed)?;
+    network::heal()?;
+    offices.finish()?;
+    let healed = Instant::now();
+    load.finish_sending(rig)?;
+    let (placement, equal) = converge(rig, healed)?;
+    load.finish_following(rig)?;
+    Ok((faults, Recovery { missed: vec![], equal }, placement, 0))
 }
 
 /// Waits until all replicas are equal: who votes where then, and how long after the heal that was.

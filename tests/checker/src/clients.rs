@@ -135,7 +135,9 @@ fn claim(op: u128, sent: &Sent, seq: u64, at: u64, rooms: &mut Rooms, open: &mut
 fn give_up(open: &mut Open, offices: &Offices, rooms: &Rooms) -> u64 {
     let before = open.missing.len();
     open.missing.retain(|_, (room, seq, at)| {
-        !(rooms.is_skipped(*room, *seq, *seq) && offices.may_give_up(rooms.rooms[&*room].shard, *at))
+        let Some(room) = rooms.rooms.get(room) else { return true };
+        // An office that came back a moment ago may be alone by its record still, and then promises no copy outside.
+        !room.rescue_of(*seq).is_some_and(|rescue| rescue.alone || offices.may_give_up(room.shard, *at))
     });
     (before - open.missing.len()) as u64
 }

@@ -166,19 +166,12 @@ pub enum Cluster<'a> {
     Shard {
         /// The shard's id.
         id: &'a str,
-        /// Names of node histories.
+        /// Names of node histories: its voters, and its observers, which must have the same.
         #[serde(borrow)]
         voters: Vec<&'a str>,
         /// Entries that all of them had when they were compared. One that is stopped later may have more: refusals that were
         /// counted are recorded when a shard's leader changes.
         entries: u64,
-    },
-    /// A node that must have a shard as its voters do, and has no vote.
-    Observer {
-        /// The shard's id.
-        shard: &'a str,
-        /// The name of a node history.
-        node: &'a str,
     },
     /// The office in which a shard was at home, until the end or until that burnt.
     Home {

@@ -30,8 +30,6 @@ impl Clock {
 #[derive(Debug, Default)]
 pub(crate) struct Placement {
     shards: BTreeMap<u128, Place>,
-    /// Shards, and the nodes that have them without a vote.
-    observers: BTreeSet<(u128, String)>,
     pub(crate) offices: Offices,
     /// If it is known.
     pub(crate) clock: Option<Clock>,
@@ -54,9 +52,6 @@ impl Placement {
                         let voters = voters.into_iter().map(str::to_owned).collect();
                         placement.shards.insert(hex_id(id)?, Place { voters, entries });
                     }
-                    Cluster::Observer { shard, node } => {
-                        placement.observers.insert((hex_id(shard)?, node.to_owned()));
-                    }
                     Cluster::Home { shard, site, alone_s, beyond } => {
                         placement.offices.homes.insert(hex_id(shard)?, Home { site: site.to_owned(), alone_s, beyond });
                     }
@@ -71,12 +66,9 @@ impl Placement {
         Ok(placement)
     }
 
-    /// Whether a node's replica counts: it votes or observes, or nothing is known of who does. Others may lag or be
-    /// about to go.
+    /// Whether a node's replica counts: it votes, or nothing is known of who does. Others may lag or be about to go.
     pub(crate) fn counts(&self, node: &str, shard: u128) -> bool {
-        self.shards.is_empty()
-            || self.shards.get(&shard).is_some_and(|place| place.voters.contains(node))
-            || self.observers.contains(&(shard, node.to_owned()))
+        self.shards.is_empty() || self.shards.get(&shard).is_some_and(|place| place.voters.contains(node))
     }
 
     /// Entries of a shard that every voter must have, if that is known; else all must have as many.
@@ -84,16 +76,13 @@ impl Placement {
         self.shards.get(&shard).map(|place| place.entries)
     }
 
-    /// Reports voters and observers without a replica.
+    /// Reports voters without a replica.
     pub(crate) fn demand(&self, seen: &BTreeSet<(String, u128)>, report: &mut Report) {
         for (shard, place) in &self.shards {
             for node in place.voters.iter().filter(|node| !seen.contains(&((*node).clone(), *shard))) {
                 report
                     .add(Violation::Replica, || format!("{node} votes in shard {shard:032x} and has no record of it"));
             }
-        }
-        for (shard, node) in self.observers.iter().filter(|(shard, node)| !seen.contains(&(node.clone(), *shard))) {
-            report.add(Violation::Replica, || format!("{node} observes shard {shard:032x} and has no record of it"));
         }
     }
 }

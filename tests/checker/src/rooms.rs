@@ -59,6 +59,11 @@ impl Room {
         usize::try_from(before.fold(seq, |seq, skip| seq.saturating_sub(skip.end - skip.start)).checked_sub(1)?).ok()
     }
 
+    /// The entry of the rescue that has skipped a seq.
+    pub(crate) fn rescue_of(&self, seq: u64) -> Option<&Entry> {
+        self.entries.get(self.place(self.skips.iter().find(|skip| skip.contains(&seq))?.end)?)
+    }
+
     /// The last seq; 0 if there is none.
     pub(crate) fn head(&self) -> u64 {
         self.entries.len().checked_sub(1).map_or(0, |last| self.seq(last))

@@ -2,6 +2,7 @@
 
 mod copies;
 mod corruption;
+pub(crate) mod offices;
 mod outcomes;
 mod repeat;
 

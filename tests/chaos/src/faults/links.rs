@@ -57,7 +57,7 @@ const fn kind(name: &'static str, needs: Needs, longest: u64, draw: fn(&mut StdR
 const TAKES_HOLD: Duration = Duration::from_secs(3);
 
 /// Addresses from which and to which.
-type Pairs = Vec<(String, String)>;
+pub(crate) type Pairs = Vec<(String, String)>;
 
 /// Which pairs, by the numbers of what was given, and how they are called.
 type Choose = fn(&Rig, &[usize]) -> Result<(Pairs, String)>;
@@ -101,7 +101,7 @@ fn pairs(from: &[String], to: &[String]) -> Pairs {
     from.iter().flat_map(|a| to.iter().map(move |b| (a.clone(), b.clone()))).collect()
 }
 
-fn both_ways(from: &[String], to: &[String]) -> Pairs {
+pub(crate) fn both_ways(from: &[String], to: &[String]) -> Pairs {
     [pairs(from, to), pairs(to, from)].concat()
 }
 

@@ -12,7 +12,7 @@ mod full_disk;
 mod io_error;
 mod join;
 mod kill;
-mod links;
+pub(crate) mod links;
 mod memory;
 mod old_machine;
 mod pause;
@@ -25,7 +25,7 @@ mod rolling;
 mod router_kill;
 mod slow_disk;
 mod thin_pipe;
-mod wan_delay;
+pub(crate) mod wan_delay;
 mod wipe;
 
 use std::ops::RangeInclusive;

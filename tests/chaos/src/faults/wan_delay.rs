@@ -28,19 +28,7 @@ struct WanDelay {
 impl Fault for WanDelay {
     fn install(&mut self, rig: &Rig, sites: &[usize]) -> Result<Outcome> {
         let site = sole(sites)?;
-        let [far, near] = part(site)?;
-        let program = std::env::current_exe()?.display().to_string();
-        let delay = self.delay_ms.to_string();
-        let carrier = Process {
-            namespace: switch(),
-            command: [&*program, "carry", "--delay-ms", &delay, &far, &near].map(str::to_owned).to_vec(),
-            environment: Default::default(),
-            cgroups: vec![],
-            log: rig.paths.logs.join("carrier.log"),
-            child: None.into(),
-        };
-        carrier.start()?;
-        self.carrier = Some(carrier);
+        self.carrier = Some(delay(rig, site, self.delay_ms)?);
         let slot = rig.slots.iter().find(|slot| slot.site == site).context("a site has nodes")?;
         // The first try may wait for bridges to learn the new way.
         let tries = (0..3).map(|_| round_trip(&slot.address)).collect::<Result<Vec<Duration>>>()?;
@@ -57,6 +45,23 @@ impl Fault for WanDelay {
         }
         joined
     }
+}
+
+/// Has all that goes in and out of a site take so long; the process that carries it.
+pub(crate) fn delay(rig: &Rig, site: usize, delay_ms: u64) -> Result<Process> {
+    let [far, near] = part(site)?;
+    let program = std::env::current_exe()?.display().to_string();
+    let delay = delay_ms.to_string();
+    let carrier = Process {
+        namespace: switch(),
+        command: [&*program, "carry", "--delay-ms", &delay, &far, &near].map(str::to_owned).to_vec(),
+        environment: Default::default(),
+        cgroups: vec![],
+        log: rig.paths.logs.join("carrier.log"),
+        child: None.into(),
+    };
+    carrier.start()?;
+    Ok(carrier)
 }
 
 /// How long it takes to be answered, if only by a refusal.

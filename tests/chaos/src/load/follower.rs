@@ -13,7 +13,7 @@ use rand::{Rng, SeedableRng};
 use tokio::sync::{Mutex, watch};
 use tokio::time::{Instant, timeout_at};
 
-use super::connect;
+use super::Seat;
 
 /// Items taken at a time.
 const BATCH: usize = 256;
@@ -25,6 +25,7 @@ const STAY: std::ops::Range<u64> = 3..20;
 /// Follows until all of every room is seen. `heads`: their last seqs, once nothing more is sent.
 pub(super) async fn run(
     number: usize,
+    seat: Seat,
     token: String,
     rooms: Arc<Vec<String>>,
     heads: watch::Receiver<Option<Vec<u64>>>,
@@ -34,7 +35,7 @@ pub(super) async fn run(
     let mut cursors = vec![0; rooms.len()];
     let history = Mutex::new(history);
     for visit in 0.. {
-        let client = connect(&token, number + visit).await?;
+        let client = seat.connect(&token, number + visit).await?;
         let stays = number.is_multiple_of(2);
         let stay = Duration::from_secs(if stays { 3_600 } else { dice.random_range(STAY) });
         let until = Instant::now() + stay;

@@ -2,6 +2,7 @@
 
 mod diary;
 mod follower;
+mod seat;
 mod sender;
 mod tally;
 
@@ -18,6 +19,7 @@ use tokio::task::JoinHandle;
 
 use crate::rig::{Rig, router_urls};
 pub(crate) use diary::{Diary, Outcome};
+pub(crate) use seat::Seat;
 use sender::Sender;
 use tally::Tally;
 
@@ -53,25 +55,28 @@ pub(crate) async fn connect(token: &str, first: usize) -> Result<Client, ClientE
     let mut routers = router_urls();
     let count = routers.len();
     routers.rotate_left(first % count);
-    let config = Config {
+    Client::connect(settings(routers, token)).await
+}
+
+fn settings(routers: Vec<String>, token: &str) -> Config {
+    Config {
         connect_deadline: SERVES,
         // Insists until it knows, through all faults but the longest.
         deadline: Duration::from_secs(45),
         ..Config::new(routers, token)
-    };
-    Client::connect(config).await
+    }
 }
 
 impl Load {
-    /// Makes rooms, lets everybody in, and starts them.
-    pub(crate) fn start(rig: &Rig, rate: u64) -> Result<Self> {
+    /// Makes rooms, lets everybody in, and starts them. People take the `seats` in turn, and rooms are made there in turn.
+    pub(crate) fn start(rig: &Rig, rate: u64, seats: &[Seat]) -> Result<Self> {
         let owner = rig.issuer.token("owner", &[])?;
         let senders = (0..SENDERS).map(|n| rig.issuer.token(&format!("sender{n}"), &[])).collect::<Result<Vec<_>>>()?;
         let followers =
             (0..FOLLOWERS).map(|n| rig.issuer.token(&format!("follower{n}"), &[])).collect::<Result<Vec<_>>>()?;
         let everybody: Vec<String> = senders.iter().chain(&followers).cloned().collect();
         let runtime = &rig.operator.runtime;
-        let rooms = Arc::new(rig.block_on(make_rooms(&owner, &everybody)).context("making rooms")?);
+        let rooms = Arc::new(rig.block_on(make_rooms(&owner, &everybody, seats)).context("making rooms")?);
         let tally = Arc::new(Tally::new(ROOMS));
         let enough = Arc::new(AtomicBool::new(false));
         let (heads, known) = tokio::sync::watch::channel(None);
@@ -87,6 +92,7 @@ impl Load {
         for (number, token) in senders.into_iter().enumerate() {
             let sender = Sender {
                 number,
+                seat: seats[number % seats.len()],
                 token,
                 rooms: rooms.clone(),
                 tally: tally.clone(),
@@ -102,7 +108,15 @@ impl Load {
         }
         for (number, token) in followers.into_iter().enumerate() {
             let history = Writer::create(histories, Kind::Follower, &format!("follower{number}"))?;
-            load.followers.push(runtime.spawn(follower::run(number, token, rooms.clone(), known.clone(), history)));
+            let seat = seats[number % seats.len()];
+            load.followers.push(runtime.spawn(follower::run(
+                number,
+                seat,
+                token,
+                rooms.clone(),
+                known.clone(),
+                history,
+            )));
         }
         Ok(load)
     }
@@ -171,10 +185,10 @@ async fn head(client: &Client, room: &str) -> Result<u64> {
     }
 }
 
-async fn make_rooms(owner: &str, everybody: &[String]) -> Result<Vec<String>> {
-    let owner = connect(owner, 0).await?;
+async fn make_rooms(owner: &str, everybody: &[String], seats: &[Seat]) -> Result<Vec<String>> {
+    let owners = futures_util::future::try_join_all(seats.iter().map(|seat| seat.connect(owner, 0))).await?;
     let mut rooms = vec![];
-    for number in 0..ROOMS {
+    for (number, owner) in (0..ROOMS).zip(owners.iter().cycle()) {
         rooms.push(owner.create_room(&format!("room {number}"), "", Visibility::Public).await?.id);
     }
     let entering = everybody.iter().map(async |token| {

@@ -16,7 +16,7 @@ use rand::rngs::StdRng;
 use rand::{Rng, SeedableRng};
 use tokio::time::{Instant, sleep_until};
 
-use super::connect;
+use super::Seat;
 use super::tally::Tally;
 use crate::journal::RunClock;
 use crate::ledger::{Ledger, Said};
@@ -34,6 +34,7 @@ const PATIENCE: Duration = Duration::from_secs(60);
 
 pub(super) struct Sender {
     pub(super) number: usize,
+    pub(super) seat: Seat,
     pub(super) token: String,
     pub(super) rooms: Arc<Vec<String>>,
     pub(super) tally: Arc<Tally>,
@@ -62,7 +63,7 @@ impl Sender {
     /// Sends until it is enough, and all outcomes are known or given up.
     pub(super) async fn run(mut self) -> Result<()> {
         let mut dice = StdRng::seed_from_u64(self.number as u64);
-        let mut client = connect(&self.token, self.number).await?;
+        let mut client = self.seat.connect(&self.token, self.number).await?;
         let (window, burst) = if self.waits { (1, 1) } else { (WINDOW, BURST) };
         let pause = Duration::from_secs_f64(f64::from(burst) / self.rate);
         let mut under_way = FuturesUnordered::new();
@@ -78,7 +79,7 @@ impl Sender {
                 }
             }
             if client.ended().is_some() {
-                client = connect(&self.token, count as usize).await?;
+                client = self.seat.connect(&self.token, count as usize).await?;
             }
             for _ in 0..burst {
                 let room = dice.random_range(0..self.rooms.len());

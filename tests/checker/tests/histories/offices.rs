@@ -3,7 +3,7 @@
 use hansard_checker::format::Cluster;
 use hansard_checker::{Violation, check_files};
 
-use crate::support::{Entry, Outcome, ROOM_RESTORED, Replica, Run, Seen, Send, Size, run};
+use crate::support::{Entry, Outcome, ROOM_RESTORED, Run, Seen, Send, Size, run};
 
 const SHARD: &str = "00000000000000000000000000000007";
 const SECOND: u64 = 1_000_000_000;
@@ -79,6 +79,10 @@ fn a_rescue_gives_up_only_what_was_acked_alone_and_says_so() {
     assert_eq!(found(&rescued(15, 1_000)), (vec![], 1));
     assert_eq!(found(&rescued(2, 1_000)), (vec![Violation::Lost], 0), "the ack had to wait for a copy outside");
     assert_eq!(found(&rescued(15, 3)), (vec![Violation::Lost], 0), "its seq was given out again");
+    let mut still_alone = rescued(2, 1_000);
+    let mark = Entry { op: 0, room: 0, seq: 0, kind: OFFICE_ALONE, text: String::new() };
+    still_alone.nodes.iter_mut().for_each(|node| node[0].entries.insert(0, mark.clone()));
+    assert_eq!(found(&still_alone), (vec![], 1), "the record said so since an earlier cut");
     let mut unburnt = rescued(15, 1_000);
     unburnt.known.pop();
     assert!(found(&unburnt).0.contains(&Violation::Gap));
@@ -96,15 +100,4 @@ fn a_subscriber_misses_only_what_a_rescue_has_skipped() {
     };
     assert_eq!((follows(4), follows(3)), (vec![], vec![]));
     assert_eq!(follows(2), [Violation::Stream]);
-}
-
-#[test]
-fn an_observer_has_what_the_voters_have() {
-    let mut run = cut_off(false);
-    run.known.push(Cluster::Observer { shard: SHARD, node: "n3" });
-    assert_eq!(found(&run).0, [Violation::Replica]);
-    run.nodes.push(run.nodes[0].clone());
-    assert_eq!(found(&run).0, []);
-    run.nodes[3] = vec![Replica { shard: 7, entries: vec![], root: None }];
-    assert_eq!(found(&run).0, [Violation::Replica]);
 }

@@ -1,5 +1,7 @@
 //! Three offices far apart: what an ack costs, and how long nobody is acked when a leader is lost.
 
+mod figures;
+
 use std::{
     net::TcpListener,
     path::Path,
@@ -11,7 +13,7 @@ use std::{
 };
 
 use hansard_client::{
-    Client, Config,
+    Client, Config, Connector, Io,
     v1::{GetClusterStatusResponse, Visibility},
 };
 use hansard_node::{NodeConfig, NodeHandle};
@@ -20,7 +22,7 @@ use hansard_router::{RouterConfig, RouterHandle};
 use hansard_runtime::{OsEntropy, SystemClock};
 use hansard_stack::distance::{FromSite, Map};
 use hansard_tokens::{AUDIENCE, ISSUER, Issuer};
-use tokio::task::JoinHandle;
+use tokio::{net::TcpStream, task::JoinHandle};
 
 const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 
@@ -42,7 +44,8 @@ struct World {
     nodes: Vec<NodeHandle>,
     ids: Vec<u64>,
     routers: Vec<RouterHandle>,
-    token: String,
+    issuer: Issuer,
+    shards: usize,
     addresses: Vec<String>,
     dir: tempfile::TempDir,
 }
@@ -64,19 +67,25 @@ fn free_address() -> String {
 impl World {
     /// Three nodes, one in each office, with one shard; a router in Boston and one in Denver.
     async fn start() -> World {
+        World::of(SITES.len(), 2, 1).await
+    }
+
+    /// So many nodes and routers, each at the next site.
+    async fn of(nodes: usize, routers: usize, shards: usize) -> World {
+        let with_routers = &SITES[..routers];
         let map = one_way();
         let dir = tempfile::tempdir().unwrap();
-        let addresses: Vec<String> = SITES.iter().map(|_| free_address()).collect();
-        addresses.iter().zip(SITES).for_each(|(address, site)| map.place(address, site));
+        let addresses: Vec<String> = (0..nodes).map(|_| free_address()).collect();
+        addresses.iter().zip(SITES.into_iter().cycle()).for_each(|(address, site)| map.place(address, site));
         let mut nodes = Vec::new();
-        for n in 0..SITES.len() {
-            nodes.push(start_node(n, &addresses, dir.path(), &map).await);
+        for n in 0..addresses.len() {
+            nodes.push(start_node(n, shards, &addresses, dir.path(), &map).await);
         }
         let issuer = Issuer::new().expect("a key");
         let jwks = dir.path().join("jwks.json");
         issuer.write_jwks(&jwks).expect("a key set file");
         let mut routers = Vec::new();
-        for site in &SITES[..2] {
+        for site in with_routers {
             let config = RouterConfig {
                 name: format!("router-{site}"),
                 site: (*site).to_owned(),
@@ -112,8 +121,7 @@ impl World {
             routers.push(hansard_router::run(config, seams).await.expect("a router"));
         }
         let ids = nodes.iter().map(|node| node.id).collect();
-        let token = issuer.token("alice", &["operator"]).expect("a token");
-        World { map, nodes, ids, routers, token, addresses, dir }
+        World { map, nodes, ids, routers, issuer, shards, addresses, dir }
     }
 
     /// Ends a node's process; the others need not wait until it has tidied up.
@@ -123,7 +131,7 @@ impl World {
 
     /// Starts a node again that was killed.
     async fn revive(&mut self, n: usize) {
-        let node = start_node(n, &self.addresses, self.dir.path(), &self.map).await;
+        let node = start_node(n, self.shards, &self.addresses, self.dir.path(), &self.map).await;
         let deadline = Instant::now() + Duration::from_secs(60);
         while !node.ready() {
             assert!(Instant::now() < deadline, "the node in {} does not get ready", SITES[n]);
@@ -132,9 +140,23 @@ impl World {
         self.nodes.insert(n, node);
     }
 
-    /// A person in the office of a router.
+    /// An operator in the office of a router.
     async fn client(&self, router: usize) -> Client {
-        let mut config = Config::new([format!("http://{}", self.routers[router].grpc_addr)], self.token.clone());
+        self.person(router, "alice", &["operator"]).await
+    }
+
+    /// A person in the office of a router. All routers are equally near here, so the SDK is kept from choosing.
+    async fn person(&self, router: usize, name: &str, roles: &[&str]) -> Client {
+        let address = self.routers[router].grpc_addr.to_string();
+        let mut config = Config::new([format!("http://{address}")], self.issuer.token(name, roles).expect("a token"));
+        config.connector = Some(Connector(Arc::new(move |_| {
+            let connecting = TcpStream::connect(address.clone());
+            Box::pin(async move {
+                let stream = connecting.await?;
+                stream.set_nodelay(true)?;
+                Ok(Box::new(stream) as Box<dyn Io>)
+            })
+        })));
         config.connect_deadline = Duration::from_secs(60);
         Client::connect(config).await.expect("a session")
     }
@@ -150,25 +172,26 @@ impl World {
 }
 
 /// Starts the node of an office.
-async fn start_node(n: usize, addresses: &[String], dir: &Path, map: &Arc<Map>) -> NodeHandle {
-    let site = SITES[n];
+async fn start_node(n: usize, shards: usize, addresses: &[String], dir: &Path, map: &Arc<Map>) -> NodeHandle {
+    let site = SITES[n % SITES.len()];
     let config = NodeConfig {
         listen: addresses[n].clone(),
         metrics_listen: "127.0.0.1:0".to_owned(),
         seeds: addresses.to_vec(),
-        bootstrap_expect: 3,
-        shards: 1,
-        ..NodeConfig::new(format!("node{}", n + 1), site, dir.join(site))
+        bootstrap_expect: addresses.len() as u32,
+        shards,
+        ..NodeConfig::new(format!("node{}", n + 1), site, dir.join(n.to_string()))
     };
     let transport = Arc::new(FromSite { site, map: map.clone() });
     let (clock, entropy) = (Arc::new(SystemClock), Arc::new(OsEntropy));
     hansard_node::run(config, hansard_node::Seams { transport, clock, entropy, open: None }).await.expect("a node")
 }
 
-/// The shard's name, and who leads it.
+/// The name of the shard without a home, and who leads it.
 async fn shard_and_leader(operator: &Client) -> Option<(String, u64)> {
     let status: GetClusterStatusResponse = operator.cluster_status().await.expect("a status");
-    let shard = status.shards.into_iter().find(|shard| shard.name != "meta" && shard.leader != 0)?;
+    let shard =
+        status.shards.into_iter().find(|shard| shard.name != "meta" && shard.home.is_empty() && shard.leader != 0)?;
     Some((shard.name, shard.leader))
 }
 

@@ -1,0 +1,192 @@
+//! Three distant sites of two nodes and a router, two of them offices with shards at home. One office after the other
+//! is cut off, for less and for more than its lease, while people talk at every router. At last one burns, and is
+//! rescued.
+
+use std::ops::RangeInclusive;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use hansard_checker::Writer;
+use hansard_checker::format::{Cluster, Kind};
+use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office};
+use rand::rngs::StdRng;
+use rand::{Rng, SeedableRng};
+
+use crate::args;
+use crate::faults::Outcome;
+use crate::faults::links::both_ways;
+use crate::faults::wan_delay::delay;
+use crate::host::network::{Filter, SITES, dropped, filter, unfilter};
+use crate::host::process::Process;
+use crate::load::{Load, Seat, connect};
+use crate::members::start_at;
+use crate::rig::{FOUNDERS, Rig, router, router_address};
+use crate::verdict::Faults;
+
+/// The campaign's name.
+pub(crate) const NAME: &str = "offices";
+/// People sit at these routers in turn, and so are rooms made.
+pub(crate) const SEATS: [Seat; 3] = [Seat::At(ROUTER), Seat::At(0), Seat::At(1)];
+
+/// The sites that are offices, in the order in which they are cut off. The first burns.
+const OFFICES: [usize; 2] = [2, 0];
+/// The number of the router in Bangalore: the next one there after that of a cluster that is made beside.
+const ROUTER: usize = 5;
+/// From each site to the middle, one way: round trips between them take 40, 220 and 240 ms.
+const WAYS_MS: [u64; 3] = [5, 15, 105];
+/// Of the six shards, so many are at home in each office.
+const SHARDS: u32 = 2;
+/// How long replicas may take to be where they belong, and a rescue to be done.
+const PATIENCE: Duration = Duration::from_secs(300);
+/// What is sent so long after a cut began shows that people talk on: by then the office is alone.
+const ALONE: Duration = Duration::from_secs(12);
+/// The shortest cut in which that can be seen, in seconds.
+const SHORTEST: u64 = 20;
+/// How long the line stays up between two cuts, once all rooms take messages.
+const CALM: Duration = Duration::from_secs(10);
+
+/// What the campaign adds to the cluster.
+pub(crate) struct Offices<'a> {
+    rig: &'a Rig,
+    router: Process,
+    carriers: Vec<Process>,
+    /// How long cuts last, in seconds. The lease ends in the middle.
+    seconds: RangeInclusive<u64>,
+    history: Writer,
+}
+
+impl<'a> Offices<'a> {
+    /// Starts the sixth node and the third router, brings the shards home, and moves the sites apart.
+    pub(crate) fn found(rig: &'a Rig, args: &args::Run) -> Result<Self> {
+        let seconds = args.shortest_cut..=args.longest_cut;
+        ensure!(
+            args.shortest_cut >= SHORTEST && args.longest_cut >= args.shortest_cut + SHORTEST,
+            "the shortest cut must last {SHORTEST} s at least, and the longest {SHORTEST} s more"
+        );
+        start_at(rig, &rig.slots[FOUNDERS])?;
+        let router = router(ROUTER, &rig.hansard, &rig.paths)?;
+        router.start()?;
+        let history = Writer::create(&rig.paths.histories, Kind::Cluster, NAME)?;
+        let mut offices = Self { rig, router, carriers: vec![], seconds, history };
+        let alone_s = offices.lease_s();
+        rig.block_on(set(rig, alone_s)).context("setting the offices")?;
+        let is_home = rig.wait(PATIENCE, || rig.operator.status().is_ok_and(|status| are_home(&status)));
+        ensure!(is_home, "the shards were not at home within {PATIENCE:?}");
+        for shard in rig.operator.status()?.shards.iter().filter(|shard| !shard.home.is_empty()) {
+            offices.history.line(&Cluster::Home { shard: &shard.id, site: &shard.home, alone_s, beyond: true })?;
+        }
+        for (site, way_ms) in WAYS_MS.into_iter().enumerate() {
+            offices.carriers.push(delay(rig, site, way_ms)?);
+        }
+        rig.journal.say(format!("the shards are at home; the lease is {alone_s} s"));
+        Ok(offices)
+    }
+
+    fn lease_s(&self) -> u64 {
+        self.seconds.start().midpoint(*self.seconds.end())
+    }
+
+    /// Cuts until there were so many or the time is over, two at least; then the fire.
+    pub(crate) fn run(&mut self, load: &Load, args: &args::Run, seed: u64) -> Result<Faults> {
+        let (rig, faults, mut dice) = (self.rig, Faults::default(), StdRng::seed_from_u64(seed));
+        let until = Instant::now() + Duration::from_secs_f64(args.minutes * 60.0);
+        let (shortest, longest) = (*self.seconds.start(), *self.seconds.end());
+        let third = (longest - shortest) / 3;
+        for number in (0..args.count).take_while(|number| (*number < 2 || Instant::now() < until) && !rig.ending()) {
+            let range = if number % 2 == 0 { shortest..=shortest + third } else { longest - third..=longest };
+            let site = OFFICES[number as usize / 2 % OFFICES.len()];
+            faults.note("office_cut", &self.cut(load, site, dice.random_range(range), false)?);
+            self.await_talk(load, "the line is back");
+            rig.linger(CALM);
+        }
+        faults.note("office_burnt", &self.cut(load, OFFICES[0], shortest, true)?);
+        rig.block_on(rescue(rig)).context("asking for the rescue")?;
+        let is_done = rig.wait(PATIENCE, || rig.operator.status().is_ok_and(|status| status.rescues.is_empty()));
+        ensure!(is_done, "the rescue was not done within {PATIENCE:?}");
+        self.await_talk(load, "the rescue is done");
+        Ok(faults)
+    }
+
+    /// Ends what was added.
+    pub(crate) fn finish(self) -> Result<()> {
+        self.carriers.iter().try_for_each(Process::kill)?;
+        self.history.finish()
+    }
+
+    /// Cuts a site off for so long. Each room is within reach of some router, so each must take messages meanwhile.
+    fn cut(&mut self, load: &Load, site: usize, seconds: u64, burnt: bool) -> Result<Outcome> {
+        let rig = self.rig;
+        let hosts = rig.addresses().into_iter().chain([(ROUTER % SITES.len(), router_address(ROUTER))]);
+        let (inside, outside): (Vec<_>, Vec<_>) = hosts.partition(|(at, _)| *at == site);
+        let [inside, outside] = [inside, outside].map(|side| side.into_iter().map(|(_, a)| a).collect::<Vec<_>>());
+        let (pairs, before) = (both_ways(&inside, &outside), dropped(Filter::Cut)?);
+        filter(Filter::Cut, &pairs, seconds + PATIENCE.as_secs())?;
+        let (from, acked) = (rig.journal.now(), load.acked());
+        rig.journal.say(format!("{} is cut off for {seconds} s", SITES[site]));
+        load.watch_from(from + u64::try_from(ALONE.as_nanos())?);
+        rig.linger(Duration::from_secs(seconds));
+        if load.all_rooms_took().is_none() && !rig.ending() {
+            rig.journal.fail(format!("some room took no message while {} was cut off", SITES[site]));
+        }
+        rig.journal.say(format!("{} sends were acked during the cut", load.acked() - acked));
+        if burnt {
+            self.burn(site)?;
+        }
+        self.history.line(&Cluster::Cut { site: SITES[site], from, to: rig.journal.now(), burnt })?;
+        unfilter(Filter::Cut, &pairs);
+        let what = SITES[site].to_owned();
+        Ok(if dropped(Filter::Cut)? > before { Outcome::Installed(what) } else { Outcome::Indeterminate(what) })
+    }
+
+    fn burn(&self, site: usize) -> Result<()> {
+        self.rig.journal.say(format!("{} burns", SITES[site]));
+        for slot in self.rig.slots.iter().filter(|slot| slot.site == site) {
+            let _hands = self.rig.claims.take_first(slot.number, PATIENCE).context("a node is in other hands")?;
+            self.rig.claims.set_serving(slot.number, false);
+            slot.wipe()?;
+        }
+        self.router.kill()
+    }
+
+    fn await_talk(&self, load: &Load, after: &str) {
+        let (rig, since) = (self.rig, Instant::now());
+        load.watch_from(rig.journal.now());
+        match rig.wait(PATIENCE, || load.all_rooms_took().is_some()) {
+            true => rig.journal.say(format!("{after}; all rooms took messages within {:.1?}", since.elapsed())),
+            false => rig.journal.fail(format!("{after}, and some room took no message for {PATIENCE:?}")),
+        }
+    }
+}
+
+async fn operators(rig: &Rig) -> Result<[hansard_client::Client; 2]> {
+    let first = connect(&rig.issuer.token("operator", &["operator"])?, 0).await?;
+    Ok([first, connect(&rig.issuer.token("second", &["operator"])?, 1).await?])
+}
+
+async fn set(rig: &Rig, alone_s: u64) -> Result<()> {
+    let [first, second] = operators(rig).await?;
+    for site in OFFICES {
+        let (site, alone) = (SITES[site].to_owned(), Some(Duration::from_secs(alone_s).try_into()?));
+        let office = Office { site, shards: SHARDS, form: HomeForm::Near.into(), alone, ..Default::default() };
+        second.confirm_act(&first.set_office(office).await?.act.context("an office takes two people")?.id).await?;
+    }
+    Ok(())
+}
+
+async fn rescue(rig: &Rig) -> Result<()> {
+    let [first, second] = operators(rig).await?;
+    second.confirm_act(&first.ask_to_rescue(SITES[OFFICES[0]], true).await?.id).await?;
+    Ok(())
+}
+
+/// Whether each shard with a home has two of its three voters there, and is led from there.
+fn are_home(status: &GetClusterStatusResponse) -> bool {
+    let homed: Vec<_> = status.shards.iter().filter(|shard| !shard.home.is_empty()).collect();
+    homed.len() == OFFICES.len() * SHARDS as usize
+        && homed.iter().all(|shard| {
+            let is_home = |id: &u64| status.nodes.iter().any(|node| node.id == *id && node.site == shard.home);
+            shard.voters.len() == 3
+                && shard.voters.iter().filter(|id| is_home(id)).count() == 2
+                && is_home(&shard.leader)
+        })
+}
