@@ -106,7 +106,7 @@ bugs! {
     StrangerJoinsBranch = "stranger-joins-branch";
     /// Contents expire in an office that is alone, and can't hear of holds.
     RetentionGoesOnAlone = "retention-goes-on-alone";
-    /// A request that an office has taken is called refused when its lease is over.
+    /// A router that is alone refuses a request for good, though an earlier try may have reached its shard.
     AloneRefusesTaken = "alone-refuses-taken";
     /// An office counts its lease by the time of day alone.
     LeaseByWallClock = "lease-by-wall-clock";

@@ -6,6 +6,7 @@ use std::{collections::BTreeMap, time::Duration};
 use futures_util::future::join_all;
 use hansard_domain::{
     NodeId, ShardId,
+    bug::{self, Bug},
     limits::MAX_SHARDS,
     meta::{
         MetaAction, MetaView, Node as NodeRow, NodeState, SiteName,
@@ -55,7 +56,8 @@ impl Rescues {
             let first = Seen { fenced_us: rescue.fenced_us, since: Moment::now(clock), obstacle: String::new() };
             seen.insert(site.to_owned(), first);
         }
-        Duration::from_millis(rescue.wait_ms).saturating_sub(seen[site].since.uptime_elapsed(clock))
+        let wait_ms = if bug::is(Bug::RescueDoesNotWait) { 0 } else { rescue.wait_ms };
+        Duration::from_millis(wait_ms).saturating_sub(seen[site].since.uptime_elapsed(clock))
     }
 
     fn note(&self, site: &str, obstacle: String) {

@@ -2,7 +2,8 @@
 
 use bytes::Bytes;
 use hansard_domain::{
-    Origin, Outcome, PersonId, Refusal, RequestId, RoomId, ShardId,
+    Origin, Outcome, PersonId, Refusal, RequestId, Role, RoomId, ShardId,
+    bug::{self, Bug},
     meta::MetaView,
     read::{self, branches},
 };
@@ -50,11 +51,14 @@ pub(super) async fn enter(
         _ => {}
     }
     let office = office.unwrap_or_default();
-    let Told { origin: told, is_out_of_reach } = match origins::read(&node.member, view, origin, &[person]).await {
+    let Told { origin: mut told, is_out_of_reach } = match origins::read(&node.member, view, origin, &[person]).await {
         Ok(told) => told,
         Err(Untold::OutOfReach) => return refuse(Refusal::OutOfReach).await,
         Err(Untold::NotNow) => return Err(reply::not_leader(None)),
     };
+    if bug::is(Bug::StrangerJoinsBranch) {
+        told.seats.push(branches::Seat { person, role: Role::Member, from: 1 });
+    }
     let branch = match known.filter(|known| named.is_some() || !known.origin.rejoined) {
         Some(known) => (known.branch, Some(known.origin)),
         None => {

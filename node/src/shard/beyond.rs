@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::{Outcome, Refusal, read};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::sync::{Notify, oneshot};
@@ -84,7 +85,7 @@ impl HomeGuard {
     /// # Errors
     /// The outcome is unknown to them: the entry is committed, and would be lost with the office.
     pub(super) async fn copied(&self, index: u64, answers: usize) -> Result<(), ProposeError> {
-        if self.copied_index().ok_or(NO_COPY)? >= index {
+        if self.copied_index().ok_or(NO_COPY)? >= index || bug::is(Bug::AckNotBeyond) {
             return Ok(());
         }
         let wait = self.pending.add(index, answers);

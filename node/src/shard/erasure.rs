@@ -72,10 +72,14 @@ impl ShardHandle {
     /// Returns `None` if the shard already has a newer one. Fails while this node does not hear `meta`, where a hold may
     /// have been placed.
     pub(super) async fn held(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
-        if !self.guard.lease.hears_meta() {
+        if !self.hears_of_holds() {
             return Err(ProposeError::MetaUnheard);
         }
         self.known_holds().await
+    }
+
+    fn hears_of_holds(&self) -> bool {
+        self.guard.lease.hears_meta() || bug::is(Bug::RetentionGoesOnAlone)
     }
 
     async fn known_holds(&self) -> Result<Option<(u64, Vec<Reach>)>, ProposeError> {
@@ -236,7 +240,7 @@ impl ShardHandle {
             wake_us = wake_us.min(late_us);
         } else if !seqs.is_empty() {
             // A cut may have begun since the holds were read.
-            if !self.guard.lease.hears_meta() {
+            if !self.hears_of_holds() {
                 return None;
             }
             // The progress is recorded so that a later leader does not scan from the start.

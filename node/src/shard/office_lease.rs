@@ -7,9 +7,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::{MetaView, NodeState};
 use hansard_domain::office::silence;
-use hansard_runtime::{Clock, Moment};
+use hansard_runtime::{Clock, Moment, clock::ManualClock};
 use tokio::sync::watch;
 
 use crate::raft::NodeInfo;
@@ -111,6 +112,10 @@ impl OfficeLease {
     /// How long ago `meta` was last heard, at most. `None` if it has not been since this process began.
     pub(crate) fn age(&self) -> Option<Duration> {
         let confirmed = self.questions.lock().confirmed;
+        if bug::is(Bug::LeaseByWallClock) {
+            // This clock has no uptime.
+            return confirmed.map(|confirmed| confirmed.elapsed(&ManualClock::new(self.clock.now_us())));
+        }
         confirmed.map(|confirmed| confirmed.elapsed(self.clock()))
     }
 
@@ -187,8 +192,8 @@ impl Inherited {
         alone_s: u64,
     ) -> Option<Duration> {
         let (now_us, last_us) = (clock.now_us(), last_us.max(heard_us));
-        let first_read =
-            Self { heard_us, read_at: Moment::now(clock), age_then: between(heard_us, now_us), is_void: false };
+        let age_then = if bug::is(Bug::RestartRenewsLease) { Duration::ZERO } else { between(heard_us, now_us) };
+        let first_read = Self { heard_us, read_at: Moment::now(clock), age_then, is_void: false };
         let it = known.insert(known.filter(|known| known.heard_us == heard_us).unwrap_or(first_read));
         // Clocks differ a little. This much is half of what a rescue waits beyond the lease.
         it.is_void |= between(now_us, last_us) > Duration::from_secs(alone_s) / 20;
@@ -207,8 +212,6 @@ pub(super) fn micros(time: Duration) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use hansard_runtime::clock::ManualClock;
-
     use super::*;
 
     const SECOND: i64 = 1_000_000;

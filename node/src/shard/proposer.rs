@@ -3,9 +3,12 @@
 //!
 //! While entries of the node are synced and replicated, the next ones fill (see [`super::pacer`]).
 
+use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_domain::Outcome;
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::limits::MAX_BATCH_BYTES;
 use openraft::errors::{ClientWriteError, ForwardToLeader};
 use openraft::impls::OneshotResponder;
@@ -213,7 +216,11 @@ impl<T: Item> AppliedEntry<T> {
     async fn answer(self, guard: Option<&HomeGuard>) {
         let AppliedEntry { index, outcomes, answers } = self;
         assert!(outcomes.len() >= answers.len(), "each command has one outcome");
+        let is_repeat = |of: &T::Outcome| {
+            matches!(<dyn Any>::downcast_ref::<Outcome>(of), Some(Outcome::Committed { repeated: true, .. }))
+        };
         if let Some(guard) = guard
+            && !(bug::is(Bug::RepeatNotBeyond) && outcomes.iter().all(is_repeat))
             && let Err(error) = guard.copied(index, answers.len()).await
         {
             return answer_all::<T>(answers, &error);

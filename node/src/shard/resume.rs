@@ -1,5 +1,6 @@
 //! The seqs at which rooms go on after a restore or a rescue: beyond all that may have been given out and lost.
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::{Action, RoomId, Rows, Table, read};
 use hansard_storage::{ShardRows, StoreError};
 
@@ -28,6 +29,9 @@ pub(crate) fn resumes(rows: &ShardRows, now_us: i64, until_us: i64, drawn: u64) 
 /// Returns the seq at which a room resumes, given its newest restored seq `kept` and the lost period `lost_us`. `drawn`
 /// is a random offset that separates two restores made at the same moment.
 fn next_seq(kept: u64, now_us: i64, lost_us: i64, drawn: u64) -> u64 {
+    if bug::is(Bug::RescueSkipsNoSeqs) {
+        return kept + 1;
+    }
     let seconds = |us: i64| u64::try_from(us).unwrap_or(0) / 1_000_000;
     let by_time = seconds(now_us).saturating_sub(FIRST_SECOND).saturating_mul(SEQS_A_SECOND);
     let by_head = kept + (seconds(lost_us) + SLACK_S).saturating_mul(ENTRIES_A_SECOND);

@@ -1,6 +1,7 @@
 //! `RoomService`.
 
 use bytes::Bytes;
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::SiteName;
 use hansard_domain::{Action, ClusterId, Content, Kind, PersonId, Refusal, RequestId, Role, RoomId, Visibility};
 use hansard_proto::cluster::v1::node_call::Call;
@@ -41,6 +42,8 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
     let derive = |cluster| RoomId::derive_room(cluster, cx.who.person, request);
     let wanted = wanted_slot(cx, &asked.home, derive(ClusterId::default()))?;
     let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
+    let drawn = || wanted_slot(cx, &asked.home, RoomId::from_bytes(cx.edge.entropy.id()));
+    let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
     let room = place(cx, |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot))).await?;
     let action = Action::CreateRoom { room, visibility, peer: None };
     cx.commit(Proposal { request, room, action, content: content.encode() }).await?;
