@@ -1,7 +1,7 @@
 //! The client: what programs hold.
 
 use std::{
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
@@ -58,6 +58,8 @@ pub struct Stats {
 
 struct Handle {
     core: Arc<Core>,
+    /// The request id that was drawn last, until a request is made: no earlier try can have had it.
+    unused: Mutex<Option<RequestId>>,
     deadline: Duration,
     config: Config,
 }
@@ -96,7 +98,12 @@ impl Client {
         let (connected, standing) = oneshot::channel();
         let last_error = Arc::new(Mutex::new("none answered".to_owned()));
         let deadline = config.connect_deadline;
-        let handle = Arc::new(Handle { core: core.clone(), deadline: config.deadline, config: config.clone() });
+        let handle = Arc::new(Handle {
+            core: core.clone(),
+            unused: Mutex::default(),
+            deadline: config.deadline,
+            config: config.clone(),
+        });
         let client = Self { handle, request: None };
         let keeper = core.clone();
         tokio::spawn(async move { keeper.keep_deadlines().await });
@@ -130,7 +137,11 @@ impl Client {
 
     /// What the next intent is sent with.
     pub(crate) fn request_id(&self) -> RequestId {
-        self.request.unwrap_or_else(RequestId::fresh)
+        self.request.unwrap_or_else(|| *self.unused().insert(RequestId::fresh()))
+    }
+
+    fn unused(&self) -> MutexGuard<'_, Option<RequestId>> {
+        self.handle.unused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Says something with a given id, which must be new, or that of the same message sent before; until a deadline.
@@ -181,9 +192,17 @@ impl Client {
         let deadline = Instant::now() + self.handle.deadline;
         let (method, body) = (method.to_owned(), Some(any::pack(request)));
         let frame = |id| connect_request::Frame::Call(Call { id, method, body });
+        let is_new = request_id.is_none_or(|id| self.unused().is_some_and(|unused| unused.to_string() == id));
         let request_id = request_id.map(str::to_owned);
-        let submit = |core: &Core| core.submit_call(request_id, frame, deadline);
-        match self.settle(&self.core().calls, deadline, submit).await?.0 {
+        let submit = |core: &Core| core.submit_call(request_id.clone(), frame, deadline);
+        let answer = match self.settle(&self.core().calls, deadline, submit).await {
+            // An office that is alone can't know what came of the caller's earlier tries.
+            Err(ClientError::Refused(detail)) if detail.reason == hansard_proto::reason::OFFICE_ALONE && !is_new => {
+                Err(ClientError::Unknown { detail, request_id })
+            }
+            answer => answer,
+        };
+        match answer?.0 {
             Answer::Reply(body) => any::unpack(&body).map_err(|error| ClientError::Protocol(error.to_string())),
             Answer::Ack { .. } => Err(ClientError::Protocol("a call was answered by an ack".into())),
         }
@@ -196,6 +215,7 @@ impl Client {
         deadline: Instant,
         submit: impl FnOnce(&Core) -> Result<(Key, oneshot::Receiver<Outcome>), ClientError>,
     ) -> Outcome {
+        *self.unused() = None;
         let core = self.core();
         let _slot = match slots.try_acquire() {
             Ok(slot) => slot,

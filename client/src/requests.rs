@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use hansard_proto::{rpc::Status, status};
+use hansard_proto::{reason, rpc::Status, status};
 use prost::bytes::Bytes;
 use prost_types::{Any, Timestamp};
 use tokio::{sync::oneshot, time::Instant};
@@ -156,6 +156,12 @@ impl Requests {
 
     /// The server sent an error. Returns when to send the request again, if it should be.
     pub(crate) fn fail(&mut self, key: Key, error: Status) -> Option<Duration> {
+        // A cut may last for hours. Sends wait for its end; whoever has made a call, and but once, is told at once.
+        let is_first_call = matches!(key, Key::Call(_)) && self.pending.get(&key).is_some_and(|call| call.sent == 1);
+        if is_first_call && status::has_reason(&error, reason::OFFICE_ALONE) {
+            self.reject(key, ClientError::Refused(Box::new(Detail::of(&error))));
+            return None;
+        }
         if is_retryable(&error)
             && let Some(pending) = self.pending.get_mut(&key)
         {

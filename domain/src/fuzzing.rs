@@ -97,6 +97,8 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         Table::Review => ReviewItem::decode(bytes)?.encode(),
         Table::OfficeState => OfficeState::decode(bytes)?.encode(),
         Table::Cut => Cut::decode(bytes)?.encode(),
+        Table::Deferred => meta::deferred::Deferred::decode(bytes)?.encode(),
+        Table::DeferredHead => meta::deferred::DeferredHead::decode(bytes)?.encode(),
         Table::PersonRoom
         | Table::Leaves
         | Table::Subtree

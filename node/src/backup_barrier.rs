@@ -1,5 +1,6 @@
 //! Pauses all shards that this node leads at once, so that a backup captures them at a single moment.
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Weak};
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use tokio::sync::OwnedRwLockWriteGuard;
 use tokio::time::{Instant, sleep_until, timeout_at};
 
 use crate::{
+    member::ClusterMember,
     raft::RecordHead,
     shard::{Replica, ShardHost},
     sync::Mutex,
@@ -111,6 +113,26 @@ impl State {
         let now = Instant::now();
         self.not_before = Some(now + (now - since) * GO_ON);
     }
+}
+
+/// Says why there can be no backup, if a shard is out of reach in a cluster with offices. Each try would else pause the
+/// shards on this side of a cut for as long as it waits for the others.
+pub(crate) fn check_offices(node: &ClusterMember) -> Result<(), String> {
+    let Some(view) = node.view().filter(|view| !view.offices.is_empty()) else { return Ok(()) };
+    let mut sites = BTreeSet::new();
+    for place in view.places() {
+        let lost: Vec<_> = place.voters.iter().filter(|voter| !node.reachable(**voter)).collect();
+        if lost.len() * 2 >= place.voters.len() {
+            sites.extend(lost.into_iter().filter_map(|voter| view.nodes.get(voter)).map(|lost| &*lost.info.site));
+        }
+    }
+    if sites.is_empty() {
+        return Ok(());
+    }
+    let (here, sites) = (&node.local.site, Vec::from_iter(sites).join(", "));
+    Err(format!(
+        "a backup needs all shards at one moment, and {here} can't reach those in {sites}: see docs/cut-off.md"
+    ))
 }
 
 async fn hold(replica: Replica) -> Result<PausedShard, String> {

@@ -19,6 +19,7 @@ use crate::{
     links::directory,
     member::leader_contact,
     meta::{expiry, lease, levels, time},
+    office,
     placement::{balance, controller, hosting, replica_reports, rescue},
     raft::{Tuning, abandoned_snapshots, detector},
     shard::{SWEEP_PERIOD, cuts, disk_scrub, log_bound},
@@ -179,6 +180,20 @@ const TABLE: &[Row] = &[
         purpose: "links branches to their origins and follows their members, in each shard that this node leads",
         period: |_| Some(rejoin::PERIOD),
         start: Start::Spawn(|node| Box::pin(async move { rejoin::run(&node.member).await })),
+    },
+    Row {
+        name: "office-news",
+        purpose: "tells the routers of an office that it is alone and what it has revoked, while leading its first shard",
+        period: |_| Some(directory::HEARTBEAT),
+        start: Start::Spawn(|node| {
+            Box::pin(async move { office::news::run(&node.member, &node.deferrals, &node.routers.directory).await })
+        }),
+    },
+    Row {
+        name: "office-rejoin",
+        purpose: "passes on to meta what an office did while it was alone, and records who was revoked and spoke there",
+        period: |_| Some(office::rejoin::PERIOD),
+        start: Start::Spawn(|node| Box::pin(async move { office::rejoin::run(&node.member, &node.deferrals).await })),
     },
     Row {
         name: "log-bound",

@@ -23,6 +23,7 @@ mod links;
 mod member;
 mod meta;
 mod metrics;
+mod office;
 mod outbox;
 mod placement;
 mod rpc;

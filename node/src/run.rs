@@ -389,6 +389,7 @@ fn assemble(
         checkpoints,
         placement,
         routers: Arc::new(Routers::new(fanout)),
+        deferrals: Default::default(),
         search_workers: SearchWorkers::default(),
         throttles,
         counters,

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use crate::{
     backup_barrier::BackupBarrier, checkpoints::Checkpoints, counters::Counters, drain_turns::Tickets,
-    incarnations::Ledger, links::Routers, member::ClusterMember, placement::Placement, search_workers::SearchWorkers,
-    throttles::Throttles,
+    incarnations::Ledger, links::Routers, member::ClusterMember, office::Deferrals, placement::Placement,
+    search_workers::SearchWorkers, throttles::Throttles,
 };
 
 /// A running node. Modules below this one take the parts that they need, never the whole.
@@ -17,6 +17,7 @@ pub(crate) struct Node {
     pub(crate) checkpoints: Checkpoints,
     pub(crate) placement: Placement,
     pub(crate) routers: Arc<Routers>,
+    pub(crate) deferrals: Deferrals,
     pub(crate) search_workers: SearchWorkers,
     pub(crate) throttles: Throttles,
     pub(crate) counters: Counters,

@@ -60,6 +60,8 @@ pub const OVERLOADED: &str = "OVERLOADED";
 pub const DRAINING: &str = "DRAINING";
 /// The router's news of revocations is stale, so it admits nobody.
 pub const DIRECTORY_STALE: &str = "DIRECTORY_STALE";
+/// The router's office is cut off, and this needs what is out of its reach. This try did nothing.
+pub const OFFICE_ALONE: &str = "OFFICE_ALONE";
 /// The shard's leader is not known now.
 pub const NO_LEADER: &str = "NO_LEADER";
 /// Inside the cluster: nothing was done, this node does not lead the shard.

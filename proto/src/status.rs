@@ -163,6 +163,20 @@ impl From<tonic::Status> for Status {
     }
 }
 
+/// What a call is told that needs more than an office has which is cut off. An earlier try may have been done.
+pub fn office_alone() -> Status {
+    let text = "this office is cut off from the rest of the company, and this needs what is out of its reach: this try did \
+                nothing; ask again when the line is back";
+    retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(1))
+}
+
+/// What is told to whoever signs in at an office that has been cut off for longer than people may.
+pub fn sign_in_over() -> Status {
+    let text = "this office has been cut off from the rest of the company for too long to let anybody sign in: sign in when \
+                the line is back";
+    retryable(Code::Unavailable, crate::reason::OFFICE_ALONE, text, Duration::from_secs(5))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use hansard_domain::{Action, PersonId, RoomId};
 use hansard_proto::cluster::v1::Signal;
-use hansard_proto::convert::bytes;
+use hansard_proto::convert::{bytes, timestamp};
+use hansard_proto::v1;
 use hansard_router_base::directory::{Directory, Target};
 use hansard_router_base::inbox::{CloseOrder, SoftEvent, Sweep};
 use hansard_router_base::metrics::Metrics;
@@ -104,6 +105,13 @@ impl Edge {
     /// Tells a room's local followers that a person types. Returns whether it was passed on.
     pub(crate) fn heard_typing(&self, room: RoomId, person: PersonId) -> bool {
         self.hubs.typing(room, person, Instant::now())
+    }
+
+    /// What clients are told while the office is alone.
+    pub(crate) fn office_alone(&self) -> Option<v1::OfficeAlone> {
+        let alone = self.directory.alone()?;
+        let until_us = self.clock.now_us().saturating_add(i64::try_from(alone.left.as_micros()).ok()?);
+        Some(v1::OfficeAlone { since: Some(timestamp(alone.since_us)), until: Some(timestamp(until_us)) })
     }
 
     /// Closes all sessions when the directory has been stale for too long.

@@ -7,10 +7,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
+use hansard_proto::v1::OfficeAlone;
 use hansard_router_base::limits::{JWKS_URL_INTERVAL, REFUSALS_INTERVAL};
 use hansard_router_identity::ldap::LEASE_RENEWAL;
 use hansard_runtime::net::Incoming;
 use hansard_runtime::{Drain, Health, Job};
+use prost_types::Timestamp;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -157,6 +159,7 @@ async fn watch(edge: Arc<Edge>, health: Health) {
     loop {
         let keys = edge.identity.auth.check_settled();
         health.set_ready(edge.directory.check_fresh().map_err(|stale| stale.message).and(keys));
+        health.set_remark(edge.office_alone().and_then(remark).unwrap_or_default());
         edge.check_dead();
         edge.sessions.expire(edge.clock.now_us().div_euclid(1_000_000));
         edge.sweep.run(Instant::now());
@@ -173,4 +176,10 @@ async fn watch(edge: Arc<Edge>, health: Health) {
         }
         tokio::time::sleep(WATCH_INTERVAL).await;
     }
+}
+
+/// What `/readyz` says of an office that is alone.
+fn remark(alone: OfficeAlone) -> Option<String> {
+    let whole = |time: Timestamp| Timestamp { nanos: 0, ..time };
+    Some(format!("this office is alone since {}, and goes on until {}", whole(alone.since?), whole(alone.until?)))
 }

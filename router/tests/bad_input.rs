@@ -91,7 +91,7 @@ async fn malformed_and_oversized_frames() {
         assert_eq!(grpc.end().await, "FRAME_TOO_LARGE", "{bytes}");
     }
     witness.say(Ask::Ping(Ping { nonce: 7 })).await;
-    assert!(matches!(witness.frame().await, Frame::Pong(Pong { nonce: 7 })), "others are not harmed");
+    assert!(matches!(witness.frame().await, Frame::Pong(Pong { nonce: 7, .. })), "others are not harmed");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -226,7 +226,7 @@ def check_words(place: str, line: Line) -> None:
         raise Wrong(f"{place}: beside what was recorded it has a content that was not")
     if unknown := line.get("content", {}).keys() - VALUES.keys():
         raise Wrong(f"{place}: this reader is older than the export, and does not know what {', '.join(sorted(unknown))} is")
-    withheld = line["kind"] in ("refused", "claimed", "slot_claimed") and line["level"] >= 2 and line["shard"] != META
+    withheld = line["kind"] in ("refused", "claimed", "slot_claimed", "deferred") and line["level"] >= 2 and line["shard"] != META
     if "commitment" in line and "blackened" not in line and line["state"] != ("withheld" if withheld else "erased"):
         raise Wrong(f"{place}: its text is missing, and nothing says that it was erased")
     if line["shard"] == META and line["kind"] != "refused":

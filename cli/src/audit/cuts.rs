@@ -8,6 +8,7 @@ use super::compliance::PAGE;
 use super::show::{Show, time};
 use crate::connect::ConnectArgs;
 use crate::lookup::people::NameCache;
+use crate::output::render;
 
 /// `audit cuts`
 #[derive(Debug, Args)]
@@ -24,6 +25,7 @@ pub(super) async fn list(options: &ConnectArgs, args: CutsArgs) -> Result<()> {
     let mut cuts = Vec::new();
     loop {
         let page = client.cuts(&request).await?;
+        render::note_incomplete(page.incomplete);
         cuts.extend(page.cuts);
         request.page_token = page.next_page_token;
         if request.page_token.is_empty() {

@@ -116,7 +116,17 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
             eprintln!("{} is cut off. `hansard operator readmit` lets them in again.", who.person);
             warn_of_bots(&client, &person).await?;
             let action = if redact { SentAction::Redact(&reason) } else { SentAction::List(&reason) };
-            show(&client, &who.options, &person, since.time(), action).await
+            match show(&client, &who.options, &person, since.time(), action).await {
+                // The cut holds; the look at what was sent needs an entry of the cluster's own record.
+                Err(error) if !redact && is_office_alone(&error) => {
+                    eprintln!(
+                        "This office is alone: the cut holds here now, and everywhere when the line is back. `hansard \
+                         operator sent` shows then what they have sent."
+                    );
+                    Ok(())
+                }
+                shown => shown,
+            }
         }
         AbuseCommand::Readmit(who) => {
             let (client, person) = who.find().await?;
@@ -145,6 +155,10 @@ pub(crate) async fn run(command: AbuseCommand) -> anyhow::Result<()> {
             Ok(client.set_reach(&person, talks).await?)
         }
     }
+}
+
+fn is_office_alone(error: &anyhow::Error) -> bool {
+    error.downcast_ref().and_then(hansard_client::ClientError::reason) == Some(hansard_proto::reason::OFFICE_ALONE)
 }
 
 /// Bots go on without their owner, and whoever had the account could make tokens for them.

@@ -96,6 +96,7 @@ pub(crate) async fn unread(args: &UnreadArgs) -> anyhow::Result<()> {
     let (mut all, mut token) = (Vec::<Unread>::new(), String::new());
     loop {
         let page = client.unread(&wanted, 1_000, &token).await?;
+        render::note_incomplete(page.incomplete);
         all.extend(page.unread);
         token = page.next_page_token;
         if token.is_empty() {

@@ -12,7 +12,7 @@ use hansard_client::{
 use super::people::{NameCache, is_id, normalized};
 use super::suggestions::Suggestions;
 use crate::exit::Failure;
-use crate::output::waiting::waiting_for;
+use crate::output::{render, waiting::waiting_for};
 
 /// How many rooms a page asks for.
 const PAGE: i32 = 1_000;
@@ -22,6 +22,7 @@ pub(crate) async fn rooms(client: &Client, filter: RoomFilter) -> Result<Vec<Roo
     let (mut rooms, mut token) = (Vec::new(), String::new());
     loop {
         let page = client.list_rooms_as_of(filter, PAGE, &token).await?;
+        render::note_incomplete(page.incomplete);
         rooms.extend(page.rooms);
         token = page.next_page_token;
         if token.is_empty() {

@@ -200,6 +200,13 @@ fn bold(text: &str) -> String {
     }
 }
 
+/// Says on standard error that a list lacks something, if it does.
+pub(crate) fn note_incomplete(incomplete: bool) {
+    if incomplete {
+        eprintln!("note: an office is cut off, and what is out of reach is left out");
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -165,7 +165,7 @@ pub(super) fn read(line: &[u8]) -> Result<ParsedEntry, String> {
 /// Whether an entry can be in a state. Of what was refused, and of claims, the record never had more than the commitment; else a text is there unless
 /// it was erased.
 fn fits(state: &str, has_commitment: bool, header: &Header) -> bool {
-    let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed);
+    let withheld = matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred);
     match state {
         "withheld" => has_commitment && withheld && header.level >= COMMITMENTS_ALONE && header.shard != ShardId::META,
         "erased" => has_commitment && header.kind.is_erasable() && header.seq.is_some(),

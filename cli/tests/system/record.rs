@@ -24,7 +24,7 @@ pub fn worker(cluster: &Cluster, args: &[&str]) -> Command {
     command
 }
 
-fn export(cluster: &Cluster, folder: &Path, more: &[&str]) -> Output {
+pub fn export(cluster: &Cluster, folder: &Path, more: &[&str]) -> Output {
     worker(cluster, &["export"]).arg("--folder").arg(folder).args(more).output().unwrap()
 }
 
@@ -39,7 +39,7 @@ impl Drop for Following {
 }
 
 /// The lines of an export's files, in their order.
-fn lines(folder: &Path) -> Vec<Vec<Value>> {
+pub fn lines(folder: &Path) -> Vec<Vec<Value>> {
     let files = std::fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
     let mut files: Vec<PathBuf> = files.filter(|path| path.extension().is_some_and(|end| end == "jsonl")).collect();
     files.sort();

@@ -143,7 +143,11 @@ fn write(entry: &RecordEntry, left: Option<Remainder>, leaf: &Hash, out: &mut Ve
         subject_shard: header.subject_shard.map(|id| id.to_string()),
         epoch: header.epoch,
         state: match entry.state {
-            _ if erased && matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed) => "withheld",
+            _ if erased
+                && matches!(header.kind, Kind::Refused | Kind::Claimed | Kind::SlotClaimed | Kind::Deferred) =>
+            {
+                "withheld"
+            }
             _ if erased => "erased",
             ContentState::Shown => "shown",
             ContentState::Edited => "edited",

@@ -78,6 +78,9 @@ pub fn check(level: u64, actor: PersonId, action: &Action, content: &Content) ->
         action,
         Action::RaiseLevel { .. }
             | Action::TakeBook { .. }
+            | Action::Defer { .. }
+            | Action::PassOn { .. }
+            | Action::NoteRevokedSpoke { .. }
             | Action::MoveCursor { .. }
             | Action::EndCursor { .. }
             | Action::Restore {}

@@ -212,6 +212,12 @@ kinds! {
     ResetMailed = 131, "reset_mailed";
     /// Somebody was approved for a room, whoever is there.
     RoomAllowed = 130, "room_allowed";
+    /// An office that is cut off has taken a revocation or a browser's session, which waits for `meta`.
+    Deferred = 150, "deferred";
+    /// `meta` has answered such a command.
+    PassedOn = 151, "passed_on";
+    /// Somebody was revoked while the office was cut off, and spoke here in that time.
+    RevokedSpoke = 152, "revoked_spoke";
     /// An auditor made a collection of messages, or said anew what it is for.
     CollectionSaved = 120, "collection_saved";
     /// An auditor put messages into a collection, or took them out.

@@ -25,6 +25,7 @@ mod claim;
 mod close;
 mod create_room;
 mod cursor;
+mod defer;
 mod edit;
 mod erase;
 pub(crate) mod erase_contents;
@@ -137,6 +138,9 @@ fn apply_outside(stage: &mut Stage<'_>, allowed: &Allowed<'_>) -> Result<Done, R
     match allowed.command.action {
         Action::Claim { method } => claim::apply(stage, allowed, method),
         Action::ClaimSlot { slot } => claim::with_slot(stage, allowed, slot),
+        Action::Defer { .. } => defer::keep(stage, allowed),
+        Action::PassOn { index } => defer::pass_on(stage, allowed, index),
+        Action::NoteRevokedSpoke { person } => Ok(defer::note_spoke(stage, allowed, person)),
         Action::Refused { .. } => Ok(refused::apply(stage, allowed)),
         Action::RaiseLevel { level } => Ok(level::apply(stage, allowed, level)),
         Action::TakeBook { version } => Ok(book::apply(stage, allowed, version)),

@@ -59,7 +59,7 @@ pub(super) fn apply(
 }
 
 /// Changes the state, or not at all.
-fn effect(
+pub(super) fn effect(
     stage: &mut Stage<'_>,
     view: &mut MetaView,
     command: &MetaCommand,

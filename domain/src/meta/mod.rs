@@ -8,6 +8,7 @@ mod apply;
 pub mod book;
 pub mod brake;
 mod command;
+pub mod deferred;
 mod homes;
 mod nodes;
 mod office;

@@ -26,7 +26,7 @@ use crate::store::rows::MemRows;
 use crate::testkit::{ANN, BOB, CID, ROOM, SHARD, World, command, named};
 
 /// Lines of `name hex` must be what the file says. With HANSARD_BLESS=1 the file is written instead.
-pub(super) fn golden(file: &str, lines: &[(String, Vec<u8>)]) {
+pub(crate) fn golden(file: &str, lines: &[(String, Vec<u8>)]) {
     let mut text = String::new();
     for (name, bytes) in lines {
         let hex: String = bytes.iter().map(|b| format!("{b:02x}")).collect();
@@ -61,7 +61,7 @@ fn every_action() -> Vec<(Action, Content)> {
     ]
 }
 
-pub(super) fn rows_of(rows: &MemRows) -> Vec<(String, Vec<u8>)> {
+pub(crate) fn rows_of(rows: &MemRows) -> Vec<(String, Vec<u8>)> {
     rows.iter()
         .map(|(table, key, value)| {
             let key: String = key.iter().map(|b| format!("{b:02x}")).collect();

@@ -4,7 +4,7 @@ mod branches;
 mod codecs;
 mod cuts;
 mod determinism;
-mod golden;
+pub(crate) mod golden;
 mod homes;
 mod requests;
 mod rescue;

@@ -224,6 +224,31 @@ actions! {
         /// Where the room begins. It is not compared when the request is repeated.
         slot: u16,
     } makes SlotClaimed, takes Takes::ANYTHING, since 3;
+    /// Keeps a command for `meta`, which is its content, while the office is cut off.
+    Defer {
+        /// The kind of entry that it is to make there.
+        kind: u16,
+        /// The rule that permitted it.
+        rule: u16,
+        /// Whom it is about.
+        holder: Option<PersonId>,
+        /// Their epoch.
+        epoch: u64,
+        /// What they signed in by.
+        standing: u64,
+    } makes Deferred, takes Takes::only(&[Value::Text], &[]), since 3;
+
+    /// Lets go of a deferred command, which `meta` has answered.
+    PassOn {
+        /// The index of its entry.
+        index: u64,
+    } makes PassedOn, takes NOTHING, since 3;
+
+    /// Notes that somebody was revoked while the office was cut off, and spoke in this shard in that time.
+    NoteRevokedSpoke {
+        /// Who.
+        person: PersonId,
+    } makes RevokedSpoke, takes NOTHING, since 3;
 
     /// Records refusals that a proposer or a router has counted.
     Refused {

@@ -64,6 +64,19 @@ pub fn next_room<R: Rows>(rows: &R, person: PersonId, mut after: Option<RoomId>)
     Ok(None)
 }
 
+/// Whether somebody has said something in this shard between two times, be it redacted by now.
+pub fn spoke_between<R: Rows>(rows: &R, person: PersonId, from_us: i64, until_us: i64) -> Result<bool, R::Error> {
+    let (mut after, mut spoke) = (None, false);
+    while !spoke && let Some(room) = next_room(rows, person, after)? {
+        events::visit(rows, room, (1, u64::MAX), true, &mut |_, row| {
+            spoke = row.actor == person && row.kind.is_message() && (from_us..=until_us).contains(&row.time_us);
+            !spoke && row.time_us >= from_us
+        })?;
+        after = Some(room);
+    }
+    Ok(spoke)
+}
+
 /// The next thing above `after` in which somebody has asked for something.
 fn next_scope<R: Rows>(rows: &R, person: PersonId, after: Option<RoomId>) -> Result<Option<RoomId>, R::Error> {
     let from = match after {

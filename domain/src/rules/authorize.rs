@@ -83,6 +83,9 @@ pub fn authorize(actor: PersonId, action: &Action, facts: &Facts<'_>) -> Result<
     }
     match *action {
         Action::Claim { .. } | Action::ClaimSlot { .. } => Ok(RuleId::PeopleClaim),
+        Action::Defer { .. } | Action::PassOn { .. } | Action::NoteRevokedSpoke { .. } => {
+            Ok(RuleId::ClusterKeepsItself)
+        }
         Action::Refused { .. } => Ok(RuleId::RefusalsAreRecorded),
         Action::RaiseLevel { .. } | Action::TakeBook { .. } | Action::FollowHolds { .. } | Action::ForgetMarks {} => {
             Ok(RuleId::ClusterKeepsItself)

@@ -196,6 +196,10 @@ tables! {
     OfficeState = 88,
     /// index of an `office_alone` -> since when the office was alone, and where its `office_back` is.
     Cut = 89,
+    /// index of its entry -> a command that waits for `meta`, as the office is cut off.
+    Deferred = 91,
+    /// One row: how many such commands wait.
+    DeferredHead = 92,
     /// meta: site -> its newest rescue.
     Rescue = 94,
     /// meta: shard -> the copy that it went on from at its newest rescue.

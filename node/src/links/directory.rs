@@ -1,10 +1,14 @@
 //! Sends every linked router the directory (placement, leaders, revocations): first in full, then each change.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, atomic::Ordering},
+    time::Duration,
+};
 
 use hansard_domain::{ShardId, meta::MetaView};
 use hansard_proto::{
-    cluster::v1::{Directory, Leader, LinkHello},
+    cluster::v1::{Directory, Leader, LinkHello, OfficeNews, OfficeRevocations},
     convert::bytes,
 };
 use tokio::{sync::Notify, time::Instant};
@@ -114,6 +118,27 @@ impl DirectoryHub {
         // Send the confirmed state before the notice that it is fresh.
         self.applied(view);
         self.tell(&Directory { revision, fresh: true, ..Directory::default() });
+    }
+
+    /// Tells the routers of this node's site how their office stands, and gives its revocations to those that do not
+    /// have the ones of `changed_us`. Both come after all that `meta` has revoked.
+    pub(crate) fn tell_office(
+        &self,
+        node: &ClusterMember,
+        news: Option<OfficeNews>,
+        changed_us: i64,
+        revoked: impl Fn() -> OfficeRevocations,
+    ) {
+        let Some(view) = node.view() else { return };
+        self.applied(view);
+        let _state = self.state.lock();
+        for link in self.links.all().into_iter().filter(|link| link.site == node.local.site) {
+            let is_new = link.office_revoked_us.swap(changed_us, Ordering::Relaxed) != changed_us;
+            if is_new || news.is_some() {
+                let (office, office_revoked) = (news.clone(), is_new.then(&revoked));
+                link.outbox.directory(Directory { office, office_revoked, ..Directory::default() });
+            }
+        }
     }
 
     fn tell(&self, news: &Directory) {

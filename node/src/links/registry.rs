@@ -4,7 +4,7 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering},
+        atomic::{AtomicI64, AtomicU64, Ordering},
     },
 };
 
@@ -33,6 +33,8 @@ pub(crate) struct Link {
     pub(crate) outbox: Arc<Outbox>,
     /// The rooms that it is fed.
     pub(crate) feed: Arc<LinkFeed>,
+    /// When the office's revocations that it was last sent had changed, microseconds UTC.
+    pub(super) office_revoked_us: AtomicI64,
 }
 
 /// All open links, and the presence that they have reported.
@@ -60,6 +62,7 @@ impl Links {
             client_ws_address: hello.client_ws_address.clone(),
             outbox: outbox.clone(),
             feed: LinkFeed::new(id, outbox),
+            office_revoked_us: AtomicI64::new(0),
         });
         let mut state = self.state.lock();
         if state.links.len() >= MAX_LINKS {

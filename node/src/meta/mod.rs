@@ -6,7 +6,9 @@ pub(crate) mod expiry;
 pub(crate) mod lease;
 pub(crate) mod levels;
 mod proposing;
+mod reading;
 pub(crate) mod time;
 
 pub(crate) use commands::{by_system, command, is_present, listed, other_name};
 pub(crate) use proposing::{propose, register, targets as leaders_of_meta};
+pub(crate) use reading::{is_alone, read};

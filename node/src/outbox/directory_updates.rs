@@ -76,11 +76,11 @@ fn revoked_since(before: &MetaView, now: &MetaView) -> Vec<Revocation> {
     tokens.chain(people.map(|(person, epoch)| revoked_person(*person, *epoch))).collect()
 }
 
-pub(super) fn revoked_token(token: &str, expires_s: i64) -> Revocation {
+pub(crate) fn revoked_token(token: &str, expires_s: i64) -> Revocation {
     Revocation { token_id: token.to_owned(), expires_s, ..Revocation::default() }
 }
 
-pub(super) fn revoked_person(person: PersonId, epoch: PersonEpoch) -> Revocation {
+pub(crate) fn revoked_person(person: PersonId, epoch: PersonEpoch) -> Revocation {
     let PersonEpoch { epoch, not_before_s } = epoch;
     Revocation { person: bytes(person), not_before_s, epoch, ..Revocation::default() }
 }

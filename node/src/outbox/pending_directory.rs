@@ -55,6 +55,8 @@ impl PendingDirectory {
         if news.notice.is_some() {
             waiting.notice = news.notice;
         }
+        waiting.office = news.office.or(waiting.office.take());
+        waiting.office_revoked = news.office_revoked.or(waiting.office_revoked.take());
         if !news.routers.is_empty() {
             waiting.routers = news.routers;
             waiting.ws_routers = news.ws_routers;

@@ -24,11 +24,12 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{
     calls::{Principal, limit, nobody},
-    people::{read_inside, replica, view},
+    deferrals,
+    people::{read_inside, read_meta, replica, view},
     refusals, reply,
     visibility::Visibility,
 };
-use crate::{error::invalid, meta, placement::rescue, state::Node};
+use crate::{error::invalid, meta, office, placement::rescue, state::Node};
 
 /// The most index chunks, of thousands of words each, that one search scans for people visible to the caller.
 const PARTS: usize = 8;
@@ -69,6 +70,9 @@ pub(super) async fn change(
         permit.rule().number()
     };
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
+    if let Some(office) = office::standing_in(&node.member) {
+        return deferrals::take(node, office, command).await;
+    }
     let (time_us, repeated) = match replica.propose(command).await.map_err(reply::proposing)? {
         MetaOutcome::Committed { time_us, repeated, .. } => (time_us, repeated),
         MetaOutcome::Refused(refusal) => return Err(status::from_refusal(refusal)),
@@ -130,7 +134,7 @@ pub(super) async fn find(
         };
         Ok(accounts::SearchPage { items: sight.found(found.into_iter().collect())?, next: Vec::new() })
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let found = read_meta(node, look).await?;
     let people = found.items.into_iter().map(view).collect();
     Ok(wire::PersonPage { people, more: !found.next.is_empty(), next: found.next.into(), total: 0 })
 }
@@ -180,8 +184,7 @@ pub(super) async fn credentials(
     let mut ids: Vec<CredentialId> = wanted.ids.iter().map(|id| id_of_bytes("ids", id)).collect::<Result<_, _>>()?;
     if !wanted.session.is_empty() {
         let session = wanted.session.clone();
-        let found = replica.read(move |rows| accounts::credential_by_session(rows, &session)).await;
-        ids.extend(found.map_err(reply::reading)?);
+        ids.extend(read_meta(node, move |rows| accounts::credential_by_session(rows, &session)).await?);
     }
     let look = |ids: Vec<CredentialId>| {
         move |rows: &ShardRows| -> Result<Vec<_>, StoreError> {
@@ -200,11 +203,11 @@ pub(super) async fn credentials(
         false => replica.read_applied(look(ids.clone())).await.map_err(reply::reading)?,
     };
     if found.len() < ids.len() {
-        found = replica.read(look(ids)).await.map_err(reply::reading)?;
+        found = read_meta(node, look(ids)).await?;
     }
     let now_s = node.member.seams.clock.now_us().div_euclid(1_000_000);
     let credentials = found.into_iter().map(|(id, row, person)| {
-        if is_first_use(&row, now_s) {
+        if is_first_use(&row, now_s) && !meta::is_alone(&node.member) {
             note_use(node, id);
         }
         wire::CredentialView { id: bytes(id), row: row.encode().into(), person: person.map(view) }
@@ -227,7 +230,7 @@ pub(super) async fn credentials_of(
             false => Ok(None),
         }
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let found = read_meta(node, look).await?;
     let (found, own) = found.ok_or_else(|| status::from_refusal(Refusal::NotOperator))?;
     if !own {
         super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
@@ -343,7 +346,7 @@ pub(super) async fn notes(
         let found = people.iter().map(|person| accounts::notes(rows, *person, kind));
         found.collect::<Result<Vec<_>, _>>()
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let found = read_meta(node, look).await?;
     let notes = found.into_iter().map(|(revision, text)| wire::NotesView { revision, text }).collect();
     Ok(wire::NotesPage { notes })
 }

@@ -27,7 +27,7 @@ use tokio::time::Instant;
 use super::{
     audit_search,
     calls::{Principal, limit},
-    people::replica,
+    people::{read_meta, replica},
     refusals, reply,
 };
 use crate::{
@@ -97,7 +97,11 @@ pub(super) async fn list(
         found.retain(|row| officer || !names_room(row));
         Ok(Ok((found, next)))
     };
-    let found = replica(node)?.read(look).await.map_err(reply::reading)?;
+    let found = match listed {
+        // What everybody is shown.
+        Listed::Notices | Listed::Retention | Listed::LeastTimes => read_meta(node, look).await?,
+        _ => replica(node)?.read(look).await.map_err(reply::reading)?,
+    };
     let (rows, next) = found.map_err(status::from_refusal)?;
     if listed == Listed::Acceptances {
         note_look(node, principal, "who has accepted the notice".to_owned()).await?;
@@ -174,6 +178,9 @@ fn check_readable(node: &Node, action: &MetaAction) -> Result<(), Status> {
 }
 
 async fn propose(node: &Arc<Node>, request: RequestId, permit: MetaPermit) -> Result<i64, Status> {
+    if meta::is_alone(&node.member) {
+        return Err(status::office_alone());
+    }
     let (person, rule) = (permit.actor(), permit.rule().number());
     let command = MetaCommand { rule, ..meta::command(&node.member, permit.actor(), request, permit.into_action()) };
     match meta::propose(&node.member, command).await {

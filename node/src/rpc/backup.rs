@@ -15,7 +15,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status};
 
 use super::handshake;
-use crate::{error::HandshakeError, raft::blocking::blocking, shard::Replica, state::Node};
+use crate::{backup_barrier, error::HandshakeError, raft::blocking::blocking, shard::Replica, state::Node};
 
 /// Chunks that were read and wait to be sent.
 const AHEAD: usize = 4;
@@ -73,6 +73,7 @@ impl BackupService for Backup {
     ) -> Result<Response<wire::HoldShardsResponse>, Status> {
         self.admit(&request)?;
         let node = &self.node;
+        backup_barrier::check_offices(&node.member).map_err(Status::unavailable)?;
         let stands = node
             .backup_barrier
             .hold(&node.member.host, request.into_inner().hold)

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use hansard_domain::{
     Action, PersonId, Refusal, RequestId, RoomId, ShardId,
     limits::{DEFAULT_PAGE, MAX_PAGE, MAX_PAGE_BYTES, MAX_STALENESS_MS},
-    meta::MetaView,
+    meta::{MetaView, deferred::LOCKED_OUT},
     read::{self, HistoryRequest},
 };
 use hansard_proto::{
@@ -21,12 +21,14 @@ use hansard_storage::{ShardRows, StoreError};
 use tonic::Code;
 
 use super::{
-    abuse, accounts, audit, audit_search, branches, claims, coordination, erasure, files, follower_reads, legacy,
-    looks, operate, ownerless_bots, people, policy, quarantine,
+    abuse, accounts, audit, audit_search, branches, claims, coordination, deferrals, erasure, files, follower_reads,
+    legacy, looks, operate, ownerless_bots, people, policy, quarantine,
     reads::{self, ReadContext},
     refusals, rehearsal, reply, reviews, status_view, views,
 };
 use crate::{
+    meta,
+    office::{self, Waiting},
     shard::{ProposeError, ProposeRequest, RefusalReport, ShardHandle},
     state::Node,
     throttles::brake::{self, HeldMessage},
@@ -91,6 +93,7 @@ impl RoutedProposal {
 pub(super) struct BatchContext {
     node: Arc<Node>,
     view: Option<Arc<MetaView>>,
+    deferred: Arc<Waiting>,
     shards: Vec<ShardHandle>,
     /// The time by which the brake counts.
     now_s: u32,
@@ -102,6 +105,7 @@ impl BatchContext {
         BatchContext {
             node: node.clone(),
             view: node.member.view(),
+            deferred: node.deferrals.waiting(),
             shards: Vec::new(),
             now_s: node.throttles.brake.now_s(),
         }
@@ -111,7 +115,7 @@ impl BatchContext {
     /// message if the brake holds it.
     pub(super) fn shard_for(&mut self, wanted: &RoutedProposal) -> Result<(&ShardHandle, Option<HeldMessage>), Status> {
         let view = self.view.as_ref().ok_or_else(|| reply::not_leader(None))?;
-        check_person(wanted.request.actor, wanted.person_epoch, view)?;
+        check_person(wanted.request.actor, wanted.person_epoch, view, &self.deferred)?;
         check_epoch(view, wanted.shard, wanted.epoch)?;
         let room = wanted.request.action.room().unwrap_or_default();
         if view.shard_of(room).map(|place| place.shard) != Some(wanted.shard) {
@@ -140,8 +144,27 @@ pub(super) fn proposed(node: &Node, outcome: Result<hansard_domain::Outcome, Pro
 
 /// Answers any call that is not a proposal.
 pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
+    let shard = ShardId::from_slice(&call.shard).unwrap_or(ShardId::META);
+    match dispatch(node, call).await {
+        // This is the right node to ask, so the leader that is missing is meta's.
+        Err(why) if status::has_reason(&why, reason::NOT_LEADER) && serves_alone(node, shard) => {
+            Err(status::office_alone())
+        }
+        answer => answer,
+    }
+}
+
+/// Whether this node answers for a shard in an office that is alone.
+fn serves_alone(node: &Node, shard: ShardId) -> bool {
+    match shard {
+        ShardId::META => office::standing_in(&node.member).is_some(),
+        _ => meta::is_alone(&node.member) && node.member.host.get(shard).is_some_and(|shard| shard.is_leader()),
+    }
+}
+
+async fn dispatch(node: &Arc<Node>, call: wire::NodeCall) -> Result<Outcome, Status> {
     let view = node.member.view().ok_or_else(|| reply::not_leader(None))?;
-    let principal = call.principal.as_ref().map(|principal| check(principal, &view)).transpose()?;
+    let principal = call.principal.as_ref().map(|principal| check(node, principal, &view)).transpose()?;
     let asked = call.call.as_ref().ok_or_else(|| crate::error::invalid("the call is empty"))?;
     if let Call::ResolvePerson(wanted) = asked {
         return people::resolve(node, principal, wanted).await.map(Outcome::Person);
@@ -155,6 +178,9 @@ pub(super) async fn answer(node: &Arc<Node>, call: wire::NodeCall) -> Result<Out
         Call::CountGuess(tried) => return coordination::count_guess(node, tried).await.map(Outcome::Guess),
         Call::CountLeavers(wanted) => {
             return coordination::count_leavers(node, principal, wanted).await.map(Outcome::Leavers);
+        }
+        Call::ReadCredentials(wanted) if ShardId::from_slice(&call.shard).is_ok_and(|shard| shard != ShardId::META) => {
+            return deferrals::session(node, &addressed(node, &view, &call)?, wanted).await.map(Outcome::Credentials);
         }
         Call::ReadCredentials(wanted) => {
             return accounts::credentials(node, principal, wanted).await.map(Outcome::Credentials);
@@ -244,17 +270,18 @@ pub(super) fn nobody() -> Status {
     crate::error::invalid("the call names no principal")
 }
 
-fn check(principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
+fn check(node: &Node, principal: &wire::Principal, view: &MetaView) -> Result<Principal, Status> {
     let person: PersonId = id_of_bytes("person", &principal.person)?;
-    check_person(person, principal.epoch, view)?;
+    check_person(person, principal.epoch, view, &node.deferrals.waiting())?;
     Ok(Principal { person, operator: principal.operator, provision: principal.provision })
 }
 
-fn check_person(person: PersonId, epoch: u64, view: &MetaView) -> Result<(), Status> {
+fn check_person(person: PersonId, epoch: u64, view: &MetaView, deferred: &Waiting) -> Result<(), Status> {
     if person == PersonId::SYSTEM {
         return Err(crate::error::invalid("the system is nobody's principal"));
     }
-    if epoch < view.epoch_of(person).epoch {
+    // A router may have taken over the epoch of somebody who is cut off here.
+    if epoch < view.epoch_of(person).epoch.max(deferred.epoch_of(person)) || epoch == LOCKED_OUT {
         let why = "the person's sessions were revoked after this one was admitted";
         return Err(status::new(Code::Unauthenticated, reason::PERSON_EPOCH_STALE, why));
     }

@@ -1,6 +1,6 @@
 //! Calls by which routers coordinate through a node: turns, counts of wrong passwords and of lockouts, and the identity
 //! provider's keys. The state behind them is in memory. All but the keys is kept by the leader of meta alone, and
-//! starts anew when the leader changes.
+//! starts anew when the leader changes. In an office that is alone, the leader of its first shard counts passwords.
 
 use std::sync::Arc;
 
@@ -15,6 +15,7 @@ use super::{
 };
 use crate::{
     error::invalid,
+    office,
     state::Node,
     throttles::{Throttles, mass_lockout},
 };
@@ -43,7 +44,10 @@ pub(super) async fn count_guess(node: &Node, tried: &wire::CountGuess) -> Result
     if account.len() > TEXT_BYTES || address.len() > TEXT_BYTES {
         return Err(invalid("nobody has so long a name"));
     }
-    confirm(node).await?;
+    match office::standing_in(&node.member) {
+        Some((first, _)) => first.read_index().await.map_err(reply::reading)?,
+        None => confirm(node).await?,
+    }
     let (Throttles { password_attempts: guesses, directory_lockouts: lockouts, .. }, now) =
         (&node.throttles, Instant::now());
     let told = match (*most > 0, *right) {

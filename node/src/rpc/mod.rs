@@ -11,6 +11,7 @@ mod calls;
 mod claims;
 mod coordination;
 mod cut_off;
+mod deferrals;
 mod digest;
 mod drain_io;
 mod edge;

@@ -21,11 +21,11 @@ use hansard_proto::{
 use hansard_storage::ShardRows;
 use tonic::Code;
 
-use super::{calls::Principal, refusals, reply};
+use super::{calls::Principal, deferrals, refusals, reply};
 use crate::{
     error::invalid,
     meta::{self, levels},
-    placement,
+    office, placement,
     shard::{MetaShard, ProposeError, name_of},
     state::Node,
 };
@@ -39,6 +39,11 @@ pub(super) async fn operate(
     if !principal.operator {
         refusals::note(node, principal.person, Refusal::NotOperator).await;
         return Err(status::from_refusal(Refusal::NotOperator));
+    }
+    if let Some(office) = office::standing_in(&node.member) {
+        let request = id_of_bytes("request_id", &wanted.request_id)?;
+        let command = meta::command(&node.member, principal.person, request, revocation(wanted)?);
+        return deferrals::take(node, office, command).await.map(|_| wire::Done::default());
     }
     let replica = node.member.host.meta().ok_or_else(|| reply::not_leader(None))?;
     let led = *replica.leadership().borrow();
@@ -97,6 +102,19 @@ pub(super) async fn operate(
         }
     };
     put(node, &replica, principal.person, request, action).await
+}
+
+/// The commands of operators that an office takes while it is alone.
+fn revocation(wanted: &wire::Operate) -> Result<MetaAction, Status> {
+    match &wanted.command {
+        Some(Command::RevokeToken(token)) => {
+            Ok(MetaAction::RevokeToken { token: token.token_id.clone(), expires_s: token.expires_s })
+        }
+        Some(Command::RevokePerson(person)) => {
+            Ok(MetaAction::RevokePerson { person: id_of_bytes("revoke_person", person)?, not_before_s: 0 })
+        }
+        _ => Err(status::office_alone()),
+    }
 }
 
 /// Revokes all of a person's tokens. An earlier attempt of the request may be applied between the read and the proposal

@@ -266,7 +266,7 @@ impl PeerService for Peer {
             |leader: Option<u64>| wire::CountSendingResponse { leader: leader.unwrap_or(0), ..Default::default() };
         let Some(meta) = self.0.member.host.meta() else { return Ok(Response::new(elsewhere(None))) };
         let led = *meta.leadership().borrow();
-        if !led.serving {
+        if !brake::counts_here(&self.0.member, &meta) {
             return Ok(Response::new(elsewhere(led.leader.filter(|leader| *leader != self.0.member.local.id))));
         }
         let refusal = brake::count(&self.0.member, &self.0.throttles.brake, &meta, &request).await;

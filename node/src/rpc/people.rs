@@ -42,7 +42,7 @@ pub(super) async fn resolve(
     if sight.is_limited() {
         // A person hidden by the rule book is reported as unknown, and a restricted caller's lookup never creates a
         // person.
-        let found = known(&replica, wanted).await?;
+        let found = known(node, wanted).await?;
         let person = id_of_bytes("person", &found.person)?;
         let sees = replica.read_applied(move |_| sight.sees(person)).await.map_err(reply::reading)?;
         return if sees { Ok(found) } else { Err(status::from_refusal(Refusal::PersonUnknown)) };
@@ -58,7 +58,7 @@ pub(super) async fn resolve(
         };
         Ok((known, before))
     };
-    let found = if wanted.confirmed { replica.read(look).await } else { replica.read_applied(look).await };
+    let found = if wanted.confirmed { meta::read(&node.member, look).await } else { replica.read_applied(look).await };
     match found.map_err(reply::reading)? {
         (Some(known), before) if before.as_ref().is_none_or(|before| before.person == known.person) => {
             let signs_in = by.is_none() && !wanted.only_known;
@@ -79,7 +79,7 @@ pub(super) async fn resolve(
         (_, None) => {}
     }
     if wanted.only_known {
-        return known(&replica, wanted).await;
+        return known(node, wanted).await;
     }
     let births = node.member.view().map(|view| Births::of(&view)).unwrap_or_default();
     let person = births.person(&wanted.site, PersonId::from_bytes(node.member.random_bytes()));
@@ -111,14 +111,14 @@ async fn known_after(
 ) -> Result<wire::PersonView, Status> {
     match replica.propose(meta::by_system(&node.member, MetaAction::Account(change))).await.map_err(reply::proposing)? {
         MetaOutcome::Refused(refusal) => Err(status::from_refusal(refusal)),
-        _ => known(replica, wanted).await,
+        _ => known(node, wanted).await,
     }
 }
 
 /// Looks up an existing person. A miss is never reported from a replica that may lag.
-async fn known(replica: &MetaShard, wanted: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
+async fn known(node: &Node, wanted: &wire::ResolvePerson) -> Result<wire::PersonView, Status> {
     let (issuer, subject) = (wanted.issuer.clone(), wanted.subject.clone());
-    let found = replica.read(move |rows| domain::find_person(rows, &issuer, &subject)).await.map_err(reply::reading)?;
+    let found = read_meta(node, move |rows| domain::find_person(rows, &issuer, &subject)).await?;
     found.map(view).ok_or_else(|| status::from_refusal(Refusal::PersonUnknown))
 }
 
@@ -184,14 +184,22 @@ pub(super) fn page(
     Ok((sight.found(items)?, last))
 }
 
-/// Reads meta's rows as a quorum has confirmed them, with the filter of whom the caller may see.
+/// Like [`read_meta`], with the filter of whom the caller may see.
 pub(super) async fn read_as<T: Send + 'static>(
     node: &Node,
     who: Principal,
     look: impl FnOnce(&ShardRows, &Visibility) -> Result<T, StoreError> + Send + 'static,
 ) -> Result<T, Status> {
     let sight = Visibility::of(node, Some(who));
-    replica(node)?.read(move |rows| look(rows, &sight)).await.map_err(reply::reading)
+    read_meta(node, move |rows| look(rows, &sight)).await
+}
+
+/// See [`meta::read`].
+pub(super) async fn read_meta<T: Send + 'static>(
+    node: &Node,
+    look: impl FnOnce(&ShardRows) -> Result<T, StoreError> + Send + 'static,
+) -> Result<T, Status> {
+    meta::read(&node.member, look).await.map_err(reply::reading)
 }
 
 /// Like [`read_as`], for what people from outside may not list, such as the company's groups: they get `None`.

@@ -21,7 +21,12 @@ use hansard_proto::{
 };
 use hansard_storage::{ShardRows, StoreError};
 
-use super::{audit, calls::Principal, people::replica, reply};
+use super::{
+    audit,
+    calls::Principal,
+    people::{read_meta, replica},
+    reply,
+};
 use crate::{
     error::invalid,
     shard::{ShardHandle, leaving},
@@ -70,7 +75,7 @@ pub(super) async fn version(node: &Node, who: Principal, version: u64) -> Result
         0 => book::in_force(rows),
         version => Ok(book::book(rows, version)?.map(|row| (version, row))),
     };
-    replica(node)?.read(look).await.map_err(reply::reading)
+    read_meta(node, look).await
 }
 
 async fn book_of(node: &Node, who: Principal, wanted: u64) -> Result<wire::PolicyView, Status> {
@@ -104,7 +109,7 @@ async fn explain(node: &Arc<Node>, who: Principal, wanted: &wire::PairAt) -> Res
             Ok(view)
         }
     };
-    replica(node)?.read(look).await.map_err(reply::reading)
+    read_meta(node, look).await
 }
 
 fn verdict<R: hansard_domain::Rows>(

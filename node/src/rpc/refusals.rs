@@ -6,7 +6,7 @@ use hansard_domain::{NodeId, PersonId, Refusal, ShardId, meta::ShardPlace};
 use hansard_proto::{cluster::v1 as wire, convert::bytes, status};
 use tonic::{Code, Status};
 
-use crate::{shard::ProposeError, state::Node};
+use crate::{meta, shard::ProposeError, state::Node};
 
 /// How long the home shard's leader is looked for. The person is answered after that.
 const SEARCH: Duration = Duration::from_secs(2);
@@ -17,7 +17,9 @@ const PAUSE: Duration = Duration::from_millis(50);
 /// Records that a person was refused. Routers refuse and report most cases themselves; this covers the rest.
 pub(super) async fn note(node: &Arc<Node>, person: PersonId, reason: Refusal) {
     let Some(view) = node.member.view() else { return };
-    let Some(home) = view.home_of(person) else { return };
+    // The person's home may be out of reach of an office that is alone.
+    let near = view.shards_at(&node.member.local.site).next().filter(|_| meta::is_alone(&node.member));
+    let Some(home) = near.or_else(|| view.home_of(person)) else { return };
     let why = match tokio::time::timeout(SEARCH, note_at_leader(node, home, person, reason)).await {
         Ok(Ok(())) => return,
         Ok(Err(why)) => why,

@@ -12,6 +12,7 @@ mod beyond;
 mod branches;
 mod containment;
 pub(crate) mod cuts;
+mod deferral;
 pub(crate) mod disk_scrub;
 mod enforcement;
 mod erasure;

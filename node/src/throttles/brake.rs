@@ -1,6 +1,6 @@
 //! The brake, which stops one account from sending the same thing to many. Each node watches who sends where; once a
 //! person repeats something in a few rooms, it asks the leader of meta, which counts for the whole cluster. A stop is
-//! committed, so that the next leader knows of it.
+//! committed, so that the next leader knows of it. In an office that is alone, the leader of its first shard counts.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -21,7 +21,8 @@ use tokio::time::Instant;
 
 use crate::{
     member::ClusterMember,
-    meta,
+    meta, office,
+    raft::NodeInfo,
     shard::{MetaShard, ProposeError, ProposeRequest, ShardHandle},
     sync::Mutex,
 };
@@ -187,10 +188,10 @@ async fn ask(
     let until = Instant::now() + PATIENCE;
     let mut hint = None;
     loop {
-        if let Some(meta) = node.host.meta().filter(|meta| meta.leadership().borrow().serving) {
+        if let Some(meta) = node.host.meta().filter(|meta| counts_here(node, meta)) {
             return count(node, brake, &meta, &request).await.map_err(|()| later());
         }
-        for target in meta::leaders_of_meta(node, hint.take()) {
+        for target in counters(node, hint.take()) {
             let Ok(mut client) = node.peer_clients.client(&target.address) else { continue };
             match tokio::time::timeout(ATTEMPT, client.count_sending(request.clone())).await {
                 Ok(Ok(answer)) => {
@@ -203,7 +204,7 @@ async fn ask(
                 Ok(Err(error)) => tracing::debug!(%error, node = %target, "it was not counted there"),
                 Err(_) => {}
             }
-            if hint.is_some() {
+            if hint.is_some() && !meta::is_alone(node) {
                 break;
             }
         }
@@ -212,6 +213,21 @@ async fn ask(
         }
         tokio::time::sleep(PAUSE).await;
     }
+}
+
+/// Whether this node keeps the counts.
+pub(crate) fn counts_here(node: &ClusterMember, meta: &MetaShard) -> bool {
+    let leads = meta.leadership().borrow().serving;
+    leads || office::standing_in(node).is_some()
+}
+
+/// The nodes that may keep them.
+fn counters(node: &ClusterMember, hint: Option<u64>) -> Vec<NodeInfo> {
+    let mut nodes = meta::leaders_of_meta(node, hint);
+    if meta::is_alone(node) {
+        nodes.retain(|other| other.site == node.local.site);
+    }
+    nodes
 }
 
 fn later() -> ProposeError {

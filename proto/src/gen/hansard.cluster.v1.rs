@@ -6616,6 +6616,12 @@ pub struct Directory {
     /// The same routers with their sites, one for each link; said with `routers`.
     #[prost(message, repeated, tag = "22")]
     pub linked_routers: ::prost::alloc::vec::Vec<LinkedRouter>,
+    /// To the routers of an office, from the leader of its first shard. Not said before the last of `revoked`.
+    #[prost(message, optional, tag = "60")]
+    pub office: ::core::option::Option<OfficeNews>,
+    /// Likewise; on a link's first such message, and whenever it has changed.
+    #[prost(message, optional, tag = "61")]
+    pub office_revoked: ::core::option::Option<OfficeRevocations>,
     /// The notice that is in force, if one was published.
     #[prost(message, optional, tag = "50")]
     pub notice: ::core::option::Option<NoticeHead>,
@@ -6631,6 +6637,56 @@ impl ::prost::Name for Directory {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.cluster.v1.Directory".into()
+    }
+}
+/// How an office stands, as the quorum of its first shard has confirmed within the last second. Said while it is alone within its lease, and
+/// for as long as commands wait there for meta.
+#[derive(Clone, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OfficeNews {
+    /// That shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// Since when it is alone, microseconds UTC.
+    #[prost(int64, tag = "2")]
+    pub since_us: i64,
+    /// For how long it goes on alone yet; 0 if it is not alone.
+    #[prost(uint64, tag = "3")]
+    pub left_ms: u64,
+    /// Until when people may sign in, microseconds UTC.
+    #[prost(int64, tag = "4")]
+    pub sign_in_until_us: i64,
+}
+impl ::prost::Name for OfficeNews {
+    const NAME: &'static str = "OfficeNews";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.OfficeNews".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.OfficeNews".into()
+    }
+}
+/// All that an office has revoked while it was alone, and has not passed on to meta yet.
+#[derive(Clone, PartialEq, ::prost::Message)]
+pub struct OfficeRevocations {
+    /// The office's first shard, 16 bytes.
+    #[prost(bytes = "bytes", tag = "1")]
+    pub shard: ::prost::bytes::Bytes,
+    /// When this last changed, microseconds UTC: the latest list takes the place of all others.
+    #[prost(int64, tag = "2")]
+    pub changed_us: i64,
+    /// The list. The epoch of a person who is cut off is the highest number.
+    #[prost(message, repeated, tag = "3")]
+    pub revoked: ::prost::alloc::vec::Vec<Revocation>,
+}
+impl ::prost::Name for OfficeRevocations {
+    const NAME: &'static str = "OfficeRevocations";
+    const PACKAGE: &'static str = "hansard.cluster.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.cluster.v1.OfficeRevocations".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.cluster.v1.OfficeRevocations".into()
     }
 }
 /// Where rooms are.

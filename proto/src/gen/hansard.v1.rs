@@ -537,6 +537,9 @@ pub struct Welcome {
     /// Some rooms are at home in an office, and so may be out of reach while others are not: see ReadAsOf.
     #[prost(bool, tag = "9")]
     pub has_homes: bool,
+    /// Absent unless the router's office is alone.
+    #[prost(message, optional, tag = "20")]
+    pub alone: ::core::option::Option<OfficeAlone>,
 }
 impl ::prost::Name for Welcome {
     const NAME: &'static str = "Welcome";
@@ -566,6 +569,26 @@ impl ::prost::Name for RouterAddress {
     }
     fn type_url() -> ::prost::alloc::string::String {
         "/hansard.v1.RouterAddress".into()
+    }
+}
+/// The router's office is cut off from the rest of the company, and goes on by itself: see docs/cut-off.md.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, ::prost::Message)]
+pub struct OfficeAlone {
+    /// Since when.
+    #[prost(message, optional, tag = "1")]
+    pub since: ::core::option::Option<::prost_types::Timestamp>,
+    /// When it stops, unless the line is back by then.
+    #[prost(message, optional, tag = "2")]
+    pub until: ::core::option::Option<::prost_types::Timestamp>,
+}
+impl ::prost::Name for OfficeAlone {
+    const NAME: &'static str = "OfficeAlone";
+    const PACKAGE: &'static str = "hansard.v1";
+    fn full_name() -> ::prost::alloc::string::String {
+        "hansard.v1.OfficeAlone".into()
+    }
+    fn type_url() -> ::prost::alloc::string::String {
+        "/hansard.v1.OfficeAlone".into()
     }
 }
 /// Says something in a room. Answered by `ack` or `refusal`.
@@ -914,6 +937,9 @@ pub struct Pong {
     /// The ping's nonce.
     #[prost(uint64, tag = "1")]
     pub nonce: u64,
+    /// Absent unless the router's office is alone.
+    #[prost(message, optional, tag = "2")]
+    pub alone: ::core::option::Option<OfficeAlone>,
 }
 impl ::prost::Name for Pong {
     const NAME: &'static str = "Pong";
@@ -2110,6 +2136,9 @@ pub struct ListRoomsResponse {
     /// For the next page; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for ListRoomsResponse {
     const NAME: &'static str = "ListRoomsResponse";
@@ -4511,6 +4540,9 @@ pub struct ListMentionsResponse {
     /// For the next page; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for ListMentionsResponse {
     const NAME: &'static str = "ListMentionsResponse";
@@ -4619,6 +4651,9 @@ pub struct ListSavedResponse {
     /// For the next page; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for ListSavedResponse {
     const NAME: &'static str = "ListSavedResponse";
@@ -4731,6 +4766,9 @@ pub struct ListUnreadResponse {
     /// For the next page; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// Rooms that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for ListUnreadResponse {
     const NAME: &'static str = "ListUnreadResponse";
@@ -12396,6 +12434,9 @@ pub struct ListCutsResponse {
     /// For the next page; empty on the last.
     #[prost(string, tag = "2")]
     pub next_page_token: ::prost::alloc::string::String,
+    /// Shards that are out of reach, since an office is cut off, are left out.
+    #[prost(bool, tag = "3")]
+    pub incomplete: bool,
 }
 impl ::prost::Name for ListCutsResponse {
     const NAME: &'static str = "ListCutsResponse";

@@ -18,8 +18,8 @@ use crate::directory::Target;
 use crate::limits::{REFUSALS, REFUSALS_INTERVAL, REFUSALS_ROUND};
 use crate::metrics::Metrics;
 use crate::principal::Principal;
-use crate::reason;
 use crate::upstream::Upstream;
+use crate::{reason, refuse};
 
 #[derive(Debug, Clone)]
 struct Counted {
@@ -180,7 +180,7 @@ impl Refusals {
 /// What a failed call says of the report.
 fn fate(why: &Status) -> Fate {
     match status::code_of(why) {
-        _ if status::has_reason(why, reason::NO_LEADER) => Fate::NotDone,
+        _ if status::has_reason(why, reason::NO_LEADER) || refuse::is_alone(why) => Fate::NotDone,
         Code::ResourceExhausted if status::retry_after(why).is_some() => Fate::NotDone,
         _ if status::is_unknown_outcome(why) => Fate::Unknown,
         _ => Fate::Refused,

@@ -77,6 +77,11 @@ pub fn unavailable(reason: &str, message: impl Into<String>) -> Status {
     status::retryable(Code::Unavailable, reason, message, Duration::from_secs(1))
 }
 
+/// Whether a call came to nothing because the office is cut off from what it needs.
+pub fn is_alone(status: &Status) -> bool {
+    status::has_reason(status, reason::OFFICE_ALONE)
+}
+
 /// A unary call was not answered in time.
 pub fn unanswered() -> Status {
     let text = "no answer in time; the outcome is unknown: send again with the same request id";

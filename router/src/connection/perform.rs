@@ -13,6 +13,8 @@ use hansard_proto::cluster::v1::node_reply::Outcome;
 use hansard_proto::convert::bytes;
 use hansard_proto::rpc::Status;
 use hansard_proto::status;
+use hansard_proto::v1::connect_response::Frame;
+use hansard_proto::v1::{Pong, Welcome};
 use hansard_router_base::directory::{NoticeStanding, Target};
 use hansard_router_base::inbox::{Inbox, ProposalOutcome};
 use hansard_router_base::limits::{FIRST_PAGE_BYTES, FIRST_PAGE_ENTRIES, PAGE_BYTES, PAGE_ENTRIES};
@@ -116,7 +118,12 @@ impl Performer {
     fn perform_all(&mut self, effects: &mut Vec<Effect>, out: &mut Outbound) -> Option<End> {
         for effect in effects.drain(..) {
             match effect {
-                Effect::Send(frame) => out.push(self.connection.codec.encode_bounded(*frame)),
+                Effect::Send(mut frame) => {
+                    if let Frame::Welcome(Welcome { alone, .. }) | Frame::Pong(Pong { alone, .. }) = &mut *frame {
+                        *alone = self.connection.edge.office_alone();
+                    }
+                    out.push(self.connection.codec.encode_bounded(*frame));
+                }
                 Effect::Ack(tag, committed) => out.push(self.connection.codec.ack(tag, committed)),
                 Effect::Event(event) => out.push(event.encoded(self.connection.codec)),
                 Effect::Admit(token) => self.admit(token),

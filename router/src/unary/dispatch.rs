@@ -42,13 +42,15 @@ macro_rules! placed {
         serve!($request, |asked, cx| {
             type Response = <v1::$request as Unary>::Response;
             let (asked, size) = (&asked, fields::page_size(asked.page_size)? as usize);
+            let reach = &lists::Reach::default();
             let read = |shard, page_token| async move {
-                let page = cx.read(Target::Ordinal(shard), &v1::$request { page_token, ..asked.clone() }).await?;
+                let page =
+                    reach.read(cx, Target::Ordinal(shard), &v1::$request { page_token, ..asked.clone() }).await?;
                 Ok((page.$items, page.next_page_token))
             };
             let shards = cx.edge.directory.shards();
             let ($items, next_page_token) = lists::$join(shards, size, &asked.page_token, read, $key).await?;
-            Ok(Response { $items, next_page_token })
+            Ok(Response { $items, next_page_token, incomplete: reach.is_incomplete() })
         });
     };
 }

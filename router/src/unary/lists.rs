@@ -1,20 +1,50 @@
 //! Joins the pages of all shards into one. `read` asks one shard, by its ordinal, with that shard's own page token.
 
 use std::cmp::Reverse;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures_util::{StreamExt, TryStreamExt, stream};
+use hansard_domain::Refusal;
 use hansard_domain::limits::MAX_PAGE_BYTES;
 use hansard_proto::convert::micros;
 use hansard_proto::fields::{self, TimePosition};
+use hansard_proto::methods::Unary;
+use hansard_proto::reason;
+use hansard_router_base::directory::Target;
 use hansard_router_base::refuse::Fault;
 use prost::Message;
 use prost_types::Timestamp;
+
+use super::Cx;
 
 /// Shards that are asked at once.
 pub(super) const AT_ONCE: usize = 16;
 
 /// Items, and the token of the next page, which is empty after the last.
 pub(super) type Page<T> = (Vec<T>, String);
+
+/// Whether a list lacks shards, as they are on the other side of a cut.
+#[derive(Default)]
+pub(super) struct Reach(AtomicBool);
+
+impl Reach {
+    /// A shard's page; an empty one if the shard is out of reach.
+    pub(super) async fn read<M: Unary>(&self, cx: &Cx<'_>, target: Target, request: &M) -> Result<M::Response, Fault> {
+        if cx.as_of.is_some() || !cx.edge.upstream.has_lost_home_of(target) {
+            match cx.read(target, request).await {
+                Err(fault) if fault.has_reason(reason::OFFICE_ALONE) => {}
+                Err(fault) if fault.has_reason(Refusal::OutOfReach.reason()) => {}
+                page => return page,
+            }
+        }
+        self.0.store(true, Ordering::Relaxed);
+        Ok(M::Response::default())
+    }
+
+    pub(super) fn is_incomplete(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
+}
 
 /// Lists one shard after the other. A page token is a shard's ordinal and that shard's token; `token_after` gives the
 /// latter for an item.

@@ -3,6 +3,7 @@
 
 mod births;
 mod branches;
+mod cut_off;
 mod demonstration;
 
 use crate::harness::Cluster;
@@ -10,16 +11,22 @@ use crate::harness::Cluster;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
     let cluster = Cluster::offices();
+    let visitors = cut_off::visitors_come(&cluster).await;
     demonstration::all_three_talk_in_one_room(&cluster);
     births::rooms_begin_where_they_are_wanted(&cluster);
     branches::a_room_within_reach_gets_no_branch(&cluster).await;
 
     cluster.dev(&["cut", "bangalore"]);
     demonstration::both_sides_talk_on(&cluster).await;
+    cut_off::people_come_in_and_work(&cluster, &visitors).await;
+    cut_off::the_brake_counts_in_the_office(&visitors).await;
+    cut_off::a_backup_says_why_it_fails(&cluster);
+    cut_off::it_takes_away_and_gives_nothing(&cluster, &visitors).await;
     births::colleagues_begin_rooms_in_the_cut(&cluster);
     let branch = branches::both_sides_read_the_other_and_bangalore_branches(&cluster).await;
 
     demonstration::the_join_finds_all_that_was_acked(&cluster);
+    cut_off::the_rejoin_settles_both_sides(&cluster, &visitors).await;
     branches::the_origin_links_to_its_branch(&cluster, &branch).await;
 
     demonstration::a_fire_leaves_nothing(&cluster);

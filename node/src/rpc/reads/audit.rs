@@ -17,7 +17,7 @@ use hansard_proto::{
 use tonic::Code;
 
 use super::{Read, ReadContext};
-use crate::rpc::{audit, people::replica, reply};
+use crate::rpc::{audit, people::read_meta};
 
 /// A page of the rows that the caller may see as `show` converts them, with the token of the next one.
 async fn page<T>(
@@ -112,7 +112,7 @@ impl Read for v1::GetNoticeRequest {
         let (mut newest, _) = page(cx, Listed::Notices, RecordFilter::default(), 1, "", shown::notice).await?;
         let Some(notice) = newest.pop() else { return Ok(v1::GetNoticeResponse::default()) };
         let who = cx.who.person;
-        let person = replica(cx.node)?.read(move |rows| meta::person(rows, who)).await.map_err(reply::reading)?;
+        let person = read_meta(cx.node, move |rows| meta::person(rows, who)).await?;
         let accepted = person.is_some_and(|person| person.notice >= notice.version);
         Ok(v1::GetNoticeResponse { notice: Some(notice), accepted })
     }

@@ -15,7 +15,7 @@ use hansard_proto::{
 use hansard_storage::{ShardRows, StoreError};
 
 use super::{Read, ReadContext, next_token};
-use crate::rpc::{audit, calls::Principal, people::replica, reply};
+use crate::rpc::{audit, calls::Principal, people::read_meta};
 
 impl Read for v1::ListContactsRequest {
     async fn read(self, cx: &ReadContext<'_>) -> Result<v1::ListContactsResponse, Status> {
@@ -70,7 +70,7 @@ async fn read<T: Send + 'static>(
 ) -> Result<T, Status> {
     let who = cx.who;
     let look = move |rows: &ShardRows| (!all || may_see_all(rows, who)?).then(|| look(rows)).transpose();
-    let found = replica(cx.node)?.read(look).await.map_err(reply::reading)?;
+    let found = read_meta(cx.node, look).await?;
     let found = found.ok_or_else(|| status::from_refusal(Refusal::NotApprover))?;
     if all && who.operator {
         audit::note_look(cx.node, who, what.to_owned()).await?;

@@ -40,7 +40,7 @@ impl Read for v1::ListCutsRequest {
                 });
             }
             let next_page_token = next_token(&cuts, found.more, |cut| cut.alone_index.clone());
-            Ok(v1::ListCutsResponse { cuts, next_page_token })
+            Ok(v1::ListCutsResponse { cuts, next_page_token, incomplete: false })
         })
         .await
     }

@@ -38,7 +38,7 @@ impl Read for v1::ListUnreadRequest {
             thread_messages: unread.thread_messages,
             mention_seqs: unread.mentions,
         });
-        Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token })
+        Ok(v1::ListUnreadResponse { unread: unread.collect(), next_page_token, incomplete: false })
     }
 }
 
@@ -93,7 +93,7 @@ impl Read for v1::ListMentionsRequest {
             unread: mention.unread,
             time: Some(timestamp(mention.told_us)),
         });
-        Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token })
+        Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token, incomplete: false })
     }
 }
 
@@ -112,6 +112,6 @@ impl Read for v1::ListSavedRequest {
             saved: Some(timestamp(bookmark.saved_us)),
             remind_at: (bookmark.remind_us > 0).then(|| timestamp(bookmark.remind_us)),
         });
-        Ok(v1::ListSavedResponse { messages: messages.collect(), next_page_token })
+        Ok(v1::ListSavedResponse { messages: messages.collect(), next_page_token, incomplete: false })
     }
 }

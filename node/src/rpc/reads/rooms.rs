@@ -86,7 +86,7 @@ impl Read for v1::ListRoomsRequest {
                 let rooms: Vec<v1::Room> = rooms.into_iter().map(|room| with_home(cx, room)).collect();
                 // The token names a room that was shown: a hidden one must not be given away by it.
                 let next_page_token = next_token(&rooms, more, |room| room.id.clone());
-                return Ok(v1::ListRoomsResponse { rooms, next_page_token });
+                return Ok(v1::ListRoomsResponse { rooms, next_page_token, incomplete: false });
             }
             // All these rooms are hidden from the caller. The largest pages skip them in few reads.
             (after, scanned) = (last, MAX_PAGE);

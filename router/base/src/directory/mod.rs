@@ -1,6 +1,9 @@
 //! The router's view of the cluster: which shard has a room, which node leads it, which tokens are revoked, and how
 //! fresh all that is.
 
+mod office;
+#[cfg(test)]
+mod office_tests;
 mod reports;
 mod revoked;
 mod routers;
@@ -16,6 +19,7 @@ use hansard_proto::cluster::v1 as edge;
 use hansard_proto::rpc::Status;
 use hansard_runtime::Clock;
 
+pub use office::OfficeAlone;
 pub use routers::Alternates;
 pub use state::{Changes, NoticeStanding, Route, State, Target};
 
@@ -147,8 +151,38 @@ impl Directory {
         if self.read().admits(&*self.clock) {
             return Ok(());
         }
-        let text = "this router has had no sure news of revocations for 10 s, so it admits nobody; try another router";
+        let text = match self.read().office.is_over(&*self.clock) {
+            true => "this office is cut off from the rest of the company and its lease is over, so it admits nobody",
+            false => {
+                "this router has had no sure news of revocations for 10 s, so it admits nobody; try another router"
+            }
+        };
         Err(refuse::unavailable(reason::DIRECTORY_STALE, text))
+    }
+
+    /// See [`State::alone`].
+    pub fn alone(&self) -> Option<OfficeAlone> {
+        self.read().alone(&*self.clock)
+    }
+
+    /// See [`State::route_now`].
+    pub(crate) fn route_now(&self, target: Target) -> Result<Option<Route>, OfficeAlone> {
+        self.read().route_now(target, &*self.clock)
+    }
+
+    /// See [`State::deferring`].
+    pub fn deferring(&self) -> Option<Target> {
+        self.read().deferring(&*self.clock)
+    }
+
+    /// The epoch below which the office has ended a person's sessions by itself.
+    pub fn office_epoch(&self, person: PersonId) -> u64 {
+        self.read().office.epoch_of(person)
+    }
+
+    /// Whether the office has ended a token or a credential by itself.
+    pub fn office_has_revoked(&self, token_id: &str) -> bool {
+        self.read().office.has_revoked(token_id)
     }
 
     /// Whether sessions must be closed.

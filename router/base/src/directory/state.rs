@@ -9,6 +9,7 @@ use hansard_domain::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use hansard_proto::cluster::v1 as edge;
 use hansard_runtime::{Clock, Moment};
 
+use super::office::{OfficeAlone, OfficeState};
 use super::reports::NodeReports;
 use super::revoked::Revoked;
 use super::routers::RouterList;
@@ -18,6 +19,10 @@ use crate::principal::Principal;
 
 /// Lower bound on the count used to schedule sweeps of expired tokens; a small set is not worth sweeping.
 const FORGET_FROM: usize = 1_024;
+
+/// For how long after `meta` has confirmed the directory a router counts as connected, whatever its office says: three
+/// heartbeats.
+const CONNECTED: Duration = Duration::from_millis(1_500);
 
 /// Where a call goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -105,6 +110,7 @@ pub struct State {
     logins: HashMap<PersonId, Revoked>,
     /// When a quorum of meta last confirmed this state.
     fresh: Option<Moment>,
+    pub(super) office: OfficeState,
     words: NodeReports,
     /// Since when meta's quorum has confirmed an earlier revision, while no linked node knows the current one.
     doubted: Option<Moment>,
@@ -146,9 +152,16 @@ impl State {
         let newest = message.revision >= self.revision;
         if message.fresh && newest {
             self.fresh = Some(Moment::now(clock));
+            self.office.hear_meta();
         }
         for revocation in message.revoked {
             self.revoke(revocation, clock, &mut changes);
+        }
+        if let Some(list) = message.office_revoked {
+            self.office.replace(list, clock, &mut changes);
+        }
+        if let Some(news) = &message.office {
+            self.office.hear(news, clock);
         }
         self.forget_expired(seconds(clock));
         for leader in message.leaders {
@@ -270,23 +283,56 @@ impl State {
 
     /// Whether people may be admitted.
     pub(crate) fn admits(&self, clock: &dyn Clock) -> bool {
-        self.placement.is_some() && self.age(clock).is_some_and(|age| age < DIRECTORY_STALE)
+        let is_fresh = self.age(clock).is_some_and(|age| age < DIRECTORY_STALE);
+        self.placement.is_some() && (is_fresh || self.office.alone(clock).is_some())
     }
 
     /// Whether the state is so stale that sessions must be closed. It goes by uptime, so a wall clock that jumps
     /// forward closes none.
     pub fn is_dead(&self, clock: &dyn Clock) -> bool {
-        self.fresh.is_some_and(|fresh| fresh.uptime_elapsed(clock) >= DIRECTORY_DEAD)
+        let by_meta = self.fresh.map(|fresh| fresh.uptime_elapsed(clock) < DIRECTORY_DEAD);
+        by_meta.max(self.office.keeps_sessions(clock)) == Some(false)
+    }
+
+    /// How the office stands, if this router goes by its word and not by `meta`'s.
+    pub fn alone(&self, clock: &dyn Clock) -> Option<OfficeAlone> {
+        self.office.alone(clock).filter(|_| self.age(clock).is_none_or(|age| age >= CONNECTED))
+    }
+
+    /// Where a call goes now. While the office is alone, the leader of its first shard stands in for `meta`'s.
+    ///
+    /// # Errors
+    /// The office is alone, and the shard is not at home in it.
+    pub(crate) fn route_now(&self, target: Target, clock: &dyn Clock) -> Result<Option<Route>, OfficeAlone> {
+        match (self.alone(clock), self.route(target)) {
+            (Some(alone), Some(route)) if target == Target::Meta => {
+                Ok(Some(Route { leader: self.leader(alone.shard), ..route }))
+            }
+            (Some(alone), Some(route)) if self.home_of(route.shard) != self.home_of(alone.shard) => Err(alone),
+            (_, route) => Ok(route),
+        }
+    }
+
+    /// The office's first shard, while it may have sessions that `meta` has not.
+    pub(crate) fn deferring(&self, clock: &dyn Clock) -> Option<Target> {
+        let shard = self.office.deferring(clock)?;
+        self.placement.as_ref()?.shards.iter().position(|place| *place.shard == *shard.as_bytes()).map(Target::Ordinal)
+    }
+
+    fn home_of(&self, shard: ShardId) -> Option<&str> {
+        home_in(self.placement.as_ref()?, shard)
     }
 
     /// Whether a token is revoked by its id.
     pub fn token_revoked(&self, token_id: &str) -> bool {
-        self.tokens.contains_key(token_id)
+        self.tokens.contains_key(token_id) || self.office.has_revoked(token_id)
     }
 
     /// The second before which this person's tokens are revoked (0 if none are), and their highest known epoch.
     pub fn person_revoked(&self, person: PersonId, clock: &dyn Clock) -> (i64, u64) {
-        let told = [self.people.get(&person), self.logins.get(&person)].into_iter().flatten();
+        let told = [self.people.get(&person), self.logins.get(&person), self.office.revocation_of(person)]
+            .into_iter()
+            .flatten();
         told.fold((0, 0), |(not_before_s, epoch), told| {
             (told.not_before_s(clock).max(not_before_s), told.epoch().max(epoch))
         })
@@ -363,6 +409,7 @@ impl State {
             .iter()
             .filter_map(|moved| Some((RoomId::from_slice(&moved.room).ok()?, usize::try_from(moved.shard).ok()?)));
         self.moved = moved.collect();
+        self.office.keep_if(|shard| home_in(&placement, shard).is_some());
         self.placement = Some(placement);
     }
 
@@ -398,6 +445,12 @@ impl State {
             self.unexpired = self.tokens.len();
         }
     }
+}
+
+/// The site at which a shard is at home.
+fn home_in(placement: &edge::Placement, shard: ShardId) -> Option<&str> {
+    let place = placement.shards.iter().find(|place| *place.shard == *shard.as_bytes())?;
+    Some(place.home.as_str()).filter(|home| !home.is_empty())
 }
 
 /// Seconds since 1970, for what ends at a date.

@@ -281,12 +281,13 @@ impl Upstream {
     }
 
     fn led_by(&self, target: Target) -> Option<NodeId> {
-        self.directory.route(target)?.leader
+        self.directory.route_now(target).ok()??.leader
     }
 
     /// Where a call goes, and the link there.
     fn aim(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), Again> {
-        let route = self.directory.route(target).ok_or_else(|| elsewhere("the placement is not known yet"))?;
+        let route = self.directory.route_now(target).map_err(|_| Again::Refused(status::office_alone()))?;
+        let route = route.ok_or_else(|| elsewhere("the placement is not known yet"))?;
         let leader = hint.or(route.leader).ok_or_else(|| elsewhere("the shard's leader is not known"))?;
         let conn = self.conn(leader).ok_or_else(|| elsewhere("the shard's leader cannot be reached"))?;
         Ok((route, conn))
@@ -362,6 +363,7 @@ fn judge_status(status: Status) -> Again {
     let reason = status::reason_of(&status).unwrap_or_default();
     match reason.as_str() {
         reason::NOT_LEADER | reason::NO_LEADER | reason::STALE_EPOCH => Again::Elsewhere(status),
+        reason::OFFICE_ALONE => Again::Refused(status),
         _ if matches!(status::code_of(&status), Code::Unavailable | Code::Aborted) => Again::Unknown,
         _ => Again::Refused(status),
     }

@@ -80,6 +80,11 @@ impl Upstream {
         self.directory.births()
     }
 
+    /// The directory by which calls are routed.
+    pub fn directory(&self) -> &Directory {
+        &self.directory
+    }
+
     /// Completes once the placement has changed, which may have added or removed nodes.
     pub fn review_due(&self) -> Notified<'_> {
         self.review.notified()
@@ -107,6 +112,12 @@ impl Upstream {
     pub fn load(&self) -> (usize, usize) {
         let conns = self.conns();
         (conns.len(), conns.iter().map(|conn| conn.in_flight()).sum())
+    }
+
+    /// Whether the target's shard is at home in another office, of whose nodes none is linked.
+    pub fn has_lost_home_of(&self, target: Target) -> bool {
+        let home = self.directory.home_site(target).filter(|home| *home != self.hello.site);
+        home.is_some_and(|home| self.directory.nodes_at(&home).into_iter().all(|node| self.conn(node).is_none()))
     }
 
     /// The ids of the open links.

@@ -17,6 +17,7 @@ use hansard_domain::meta::accounts::{
     Account, AccountAction, Attribute, Attributes, Credential, CredentialKind, OWN_ISSUER, passkey_id, password_id,
 };
 use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::{CredentialId, Kind, PersonId, Refusal, RequestId};
 use hansard_proto::cluster::v1 as wire;
 use hansard_proto::cluster::v1::node_call::Call;
@@ -206,7 +207,7 @@ impl<'a> Accounts<'a> {
         let (id, person) = (secret.id(), holder.person);
         let kind = CredentialKind::Browser;
         let make = AccountAction::MakeCredential { id, kind, person, attributes, data: "".into() };
-        self.change(Some(&holder.principal()), request, &make).await?;
+        self.change(Some(&self.principal(holder)?), request, &make).await?;
         Ok((secret, expires_s))
     }
 
@@ -234,7 +235,7 @@ impl<'a> Accounts<'a> {
     ) -> Result<Vec<(CredentialId, Credential)>, Status> {
         let wanted = wire::ReadCredentials { person: bytes(holder.person), ..wire::ReadCredentials::default() };
         let call = Call::ReadCredentials(wanted);
-        let Outcome::Credentials(page) = self.upstream.call(Some(&holder.principal()), Target::Meta, call).await?
+        let Outcome::Credentials(page) = self.upstream.call(Some(&self.principal(holder)?), Target::Meta, call).await?
         else {
             return Err(wrong_answer().into_status());
         };
@@ -255,7 +256,7 @@ impl<'a> Accounts<'a> {
 
     /// Ends a credential of the person's.
     pub async fn end(&self, holder: &Holder, request: RequestId, id: CredentialId) -> Result<(), Status> {
-        self.change(Some(&holder.principal()), request, &AccountAction::EndCredential(id)).await.map(drop)
+        self.change(Some(&self.principal(holder)?), request, &AccountAction::EndCredential(id)).await.map(drop)
     }
 
     /// Revokes all of the person's existing sessions and tokens. Passwords and passkeys stay valid.
@@ -263,7 +264,7 @@ impl<'a> Accounts<'a> {
         let command = wire::operate::Command::RevokePerson(bytes(holder.person));
         let call = Call::Operate(wire::Operate { request_id: bytes(request), command: Some(command) });
         // Revoking is an operator's command, but people may apply it to themselves.
-        let who = Principal { operator: true, ..holder.principal() };
+        let who = Principal { operator: true, ..self.principal(holder)? };
         self.upstream.call(Some(&who), Target::Meta, call).await.map(drop)
     }
 
@@ -332,7 +333,7 @@ impl<'a> Accounts<'a> {
     ) -> Result<(), Status> {
         let (person, data) = (holder.person, data.to_vec().into());
         let make = AccountAction::MakeCredential { id, kind, person, attributes, data };
-        self.change(Some(&holder.principal()), request, &make).await.map(drop)
+        self.change(Some(&self.principal(holder)?), request, &make).await.map(drop)
     }
 
     /// Accepts an invitation under this user name. `password` is a hash, or empty if the person creates a passkey
@@ -395,6 +396,14 @@ impl<'a> Accounts<'a> {
         }
     }
 
+    /// A holder as the caller. `meta`'s rows lack what the office has revoked while it is alone.
+    fn principal(&self, holder: &Holder) -> Result<Principal, Status> {
+        match self.upstream.directory().office_epoch(holder.person) {
+            LOCKED_OUT => Err(status::from_refusal(Refusal::PersonInactive)),
+            epoch => Ok(Principal { epoch: epoch.max(holder.epoch), ..holder.principal() }),
+        }
+    }
+
     async fn credential(&self, id: CredentialId) -> Result<Option<HeldCredential>, Status> {
         credential(self.upstream, id, false).await
     }
@@ -416,12 +425,23 @@ pub async fn credential(
 }
 
 async fn read_credential(upstream: &Upstream, wanted: wire::ReadCredentials) -> Result<Option<HeldCredential>, Status> {
-    let call = Call::ReadCredentials(wanted);
-    let Outcome::Credentials(page) = upstream.call(None, Target::Meta, call).await? else {
-        return Err(wrong_answer().into_status());
-    };
-    let Some(found) = page.credentials.first() else { return Ok(None) };
+    let mut found = None;
+    // The office is asked first, as it lets go of a session only once meta has it.
+    for target in upstream.directory().deferring().into_iter().chain([Target::Meta]) {
+        let Outcome::Credentials(page) = upstream.call(None, target, Call::ReadCredentials(wanted.clone())).await?
+        else {
+            return Err(wrong_answer().into_status());
+        };
+        found = page.credentials.into_iter().next();
+        if found.is_some() {
+            break;
+        }
+    }
+    let Some(found) = found else { return Ok(None) };
     let id = CredentialId::from_slice(&found.id).map_err(|_| wrong_answer().into_status())?;
+    if upstream.directory().office_has_revoked(&id.to_string()) {
+        return Ok(None);
+    }
     let credential = Credential::decode(&found.row).map_err(|_| wrong_answer().into_status())?;
     Ok(Some(HeldCredential { id, credential, holder: found.person.as_ref().map(Holder::read).transpose()? }))
 }

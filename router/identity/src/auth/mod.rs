@@ -20,6 +20,7 @@ use std::time::Duration;
 
 use hansard_domain::meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, OWN_ISSUER};
 use hansard_domain::meta::book::Zone;
+use hansard_domain::meta::deferred::LOCKED_OUT;
 use hansard_domain::{PersonId, Refusal};
 use hansard_proto::cluster::v1::node_call::Call;
 use hansard_proto::cluster::v1::node_reply::Outcome;
@@ -212,6 +213,11 @@ impl Auth {
             Presented::Own(token) => return self.identify_own(token, upstream).await,
             Presented::Signed(checked) => checked,
         };
+        // Whoever brings a token that the provider has issued since then is signing in.
+        let issued_us = checked.issued_s.saturating_mul(1_000_000);
+        if self.directory.alone().is_some_and(|alone| issued_us > alone.sign_in_until_us) {
+            return Err(status::sign_in_over());
+        }
         let known = self.resolve(&checked, upstream).await?;
         let operator = (checked.operator && !known.denied) || known.operator;
         let principal = Principal {
@@ -320,7 +326,7 @@ impl Auth {
             return Err(TokenError::RevokedUntil { good_from_s, now_s });
         }
         let by_id = principal.token_id.as_deref().is_some_and(|id| self.directory.token_revoked(id));
-        let by_person = good_from_s > principal.issued_s || epoch > principal.epoch;
+        let by_person = good_from_s > principal.issued_s || epoch > principal.epoch || epoch == LOCKED_OUT;
         if by_id || by_person { Err(TokenError::Revoked) } else { Ok(()) }
     }
 

@@ -39,6 +39,8 @@ pub(super) async fn take_over(
         let request = RequestId::from_bytes(identity.entropy.id());
         let action = match known {
             Some(holder) if changes.is_empty() => return Ok(holder),
+            // In an office that is alone people sign in as they are known. The sync brings the news later.
+            Some(holder) if !readmits && identity.directory.alone().is_some() => return Ok(holder),
             Some(holder) => {
                 AccountAction::ChangeAccount { person: holder.person, revision: holder.account.revision, changes }
             }

@@ -52,8 +52,8 @@ pub(super) async fn finish_using(State(sign_in): State<Arc<SignIn>>, own: OwnPag
     let now = used.check(&kept, &ExpectedClientData { challenge, origin: &origin, host: own.site.host() })?;
     let known = &held.credential.attributes;
     // Write only if the state changed. Writing just to add the id, which passkeys of earlier releases lack, would reset
-    // the passkey's date.
-    if now != kept {
+    // the passkey's date. An office that is alone writes no passkeys; the count only grows, so the next one will do.
+    if now != kept && sign_in.identity.directory.alone().is_none() {
         let (request, label) = (RequestId::from_bytes(sign_in.identity.entropy.id()), known.text(Attribute::Label));
         sign_in.identity.accounts().add_passkey(&holder, request, &id, label, &now.to_bytes()).await?;
     }

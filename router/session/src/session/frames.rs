@@ -59,7 +59,9 @@ impl Open {
                 Err(fault) => refused("", &typing.room, fault.into(), out),
             },
             RequestFrame::Presence(presence) => set_presence(&presence, out),
-            RequestFrame::Ping(ping) => out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce })))),
+            RequestFrame::Ping(ping) => {
+                out.push(Effect::Send(Box::new(Frame::Pong(Pong { nonce: ping.nonce, alone: None }))))
+            }
             RequestFrame::Call(call) => self.call(call, out),
             RequestFrame::Hello(_) => unreachable!("the session takes hellos itself"),
         }

@@ -187,6 +187,7 @@ impl Session {
             site: alternates.site,
             ping_interval: Some(convert::duration(PING_INTERVAL)),
             expires: Some(convert::timestamp_s(principal.expires_s)),
+            alone: None,
             for_load_tests,
             has_homes,
         };

@@ -48,7 +48,7 @@ pub(super) async fn list(
         if !page.rooms.is_empty() || !page.more {
             let rooms: Vec<_> = page.rooms.iter().map(convert::room_view).collect();
             let next_page_token = next_token(&rooms, page.more, |room| room.id.clone());
-            return Ok(v1::ListRoomsResponse { rooms, next_page_token });
+            return Ok(v1::ListRoomsResponse { rooms, next_page_token, incomplete: false });
         }
         // All rooms of the page are hidden from the caller. The largest pages skip them in few calls.
         (after, limit) = (page.last, MAX_PAGE as u32);
@@ -95,7 +95,7 @@ pub(super) async fn unread(
     });
     let unread: Vec<_> = unread.collect();
     let next_page_token = next_token(&unread, page.more, |unread| unread.room.clone());
-    Ok(v1::ListUnreadResponse { unread, next_page_token })
+    Ok(v1::ListUnreadResponse { unread, next_page_token, incomplete: false })
 }
 
 pub(super) async fn thread(
@@ -152,5 +152,5 @@ pub(super) async fn mentions(
             time: Some(convert::timestamp(mention.told_us)),
         })
     });
-    Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token })
+    Ok(v1::ListMentionsResponse { mentions: mentions.collect(), next_page_token, incomplete: false })
 }

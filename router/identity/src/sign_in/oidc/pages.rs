@@ -160,7 +160,8 @@ async fn keep_profile(sign_in: &SignIn, holder: &Holder, told: &ProviderSignIn) 
     {
         changes.set(attribute, text);
     }
-    if changes.is_empty() || known.has(Attribute::Managed) {
+    // An office that is alone leaves the news to the next sign-in.
+    if changes.is_empty() || known.has(Attribute::Managed) || sign_in.identity.directory.alone().is_some() {
         return Ok(());
     }
     let action = AccountAction::ChangeAccount { person: holder.person, revision: 0, changes };

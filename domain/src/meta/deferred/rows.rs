@@ -1,0 +1,129 @@
+//! The rows of commands that wait for `meta`, and the form in which a shard's command carries one.
+
+use std::fmt::Write as _;
+
+use crate::base::ids::{PersonId, RequestId};
+use crate::base::kind::Kind;
+use crate::base::wire::{CodecError, Reader, Write};
+use crate::limits::MAX_TEXT_BYTES;
+use crate::meta::command::MetaAction;
+use crate::model::content::Content;
+use crate::model::field::Field;
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+const VERSION: u8 = 1;
+
+/// A command that waits for `meta`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Deferred {
+    /// The index of its entry in the shard's record.
+    pub index: u64,
+    /// That entry's time, microseconds UTC.
+    pub time_us: i64,
+    /// Who asked for it.
+    pub actor: PersonId,
+    /// By which request.
+    pub request: RequestId,
+    /// The rule that permitted it.
+    pub rule: u16,
+    /// Whose tokens or session it is about; not known of a provider's token.
+    pub holder: Option<PersonId>,
+    /// The holder's epoch in `meta`, as the office knew it.
+    pub epoch: u64,
+    /// See [`Deferred::still_stands`].
+    pub standing: u64,
+    /// What `meta` is to do.
+    pub action: MetaAction,
+}
+
+/// How many commands wait in a shard, and when that last changed.
+#[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
+pub struct DeferredHead {
+    /// How many.
+    pub count: u64,
+    /// The time of the entry that changed it, microseconds UTC; 0 if none ever waited.
+    pub changed_us: i64,
+}
+
+pub(crate) fn key(index: u64) -> [u8; 8] {
+    index.to_be_bytes()
+}
+
+/// How many wait.
+pub fn head<R: Rows>(rows: &R) -> Result<DeferredHead, R::Error> {
+    let row = rows.get(Table::DeferredHead, keys::SINGLE)?;
+    Ok(row.map(|row| expect_intact(DeferredHead::decode(&row), Table::DeferredHead)).unwrap_or_default())
+}
+
+/// All that wait, oldest first.
+pub fn all<R: Rows>(rows: &R) -> Result<Vec<Deferred>, R::Error> {
+    let mut found = Vec::new();
+    rows.scan(Table::Deferred, &[], &keys::end_of(&[]), false, &mut |_, row| {
+        found.push(expect_intact(Deferred::decode(row), Table::Deferred));
+        true
+    })?;
+    Ok(found)
+}
+
+/// An action of `meta` as the content of a shard's command. Content is text, so its bytes are written in digits.
+pub(super) fn content_of(action: &MetaAction) -> Content {
+    let mut digits = String::new();
+    for byte in action.content() {
+        write!(digits, "{byte:02x}").expect("strings take all");
+    }
+    Content::text(digits)
+}
+
+/// Reads what [`content_of`] wrote of an action of this kind.
+pub(crate) fn read_content(kind: u16, content: &[u8]) -> Option<MetaAction> {
+    let pairs = Content::text_in(content)?.as_bytes().chunks(2);
+    let bytes: Option<Vec<u8>> = pairs.map(|pair| u8::from_str_radix(str::from_utf8(pair).ok()?, 16).ok()).collect();
+    MetaAction::of_entry(Kind::from_number(kind)?, &bytes?).ok()
+}
+
+impl Deferred {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut out = vec![VERSION];
+        out.put_varint(self.index);
+        out.put_i64(self.time_us);
+        out.put_array(self.actor.as_bytes());
+        out.put_array(self.request.as_bytes());
+        out.put_u16(self.rule);
+        self.holder.put(&mut out);
+        out.put_varint(self.epoch);
+        out.put_u64(self.standing);
+        out.put_u16(self.action.kind().number());
+        out.put_blob(&self.action.content());
+        out
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "deferred command");
+        r.version(VERSION)?;
+        let (index, time_us) = (r.varint()?, r.i64()?);
+        let (actor, request) = (PersonId::from_bytes(r.array()?), RequestId::from_bytes(r.array()?));
+        let (rule, holder, epoch, standing) = (r.u16()?, Field::read(&mut r)?, r.varint()?, r.u64()?);
+        let kind = Kind::from_number(r.u16()?).ok_or(r.malformed())?;
+        let action = MetaAction::of_entry(kind, &r.blob(MAX_TEXT_BYTES)?)?;
+        r.end()?;
+        Ok(Self { index, time_us, actor, request, rule, holder, epoch, standing, action })
+    }
+}
+
+impl DeferredHead {
+    pub(crate) fn encode(&self) -> Vec<u8> {
+        let mut out = vec![VERSION];
+        out.put_varint(self.count);
+        out.put_i64(self.changed_us);
+        out
+    }
+
+    pub(crate) fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let mut r = Reader::new(bytes, "count of deferred commands");
+        r.version(VERSION)?;
+        let head = Self { count: r.varint()?, changed_us: r.i64()? };
+        r.end()?;
+        Ok(head)
+    }
+}

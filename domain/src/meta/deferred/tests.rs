@@ -1,0 +1,174 @@
+use super::*;
+use crate::base::ids::{ClusterId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::crypto::sealed::Salt;
+use crate::meta::accounts::{Attributes, id_of_hash, password_id};
+use crate::meta::{Meta, MetaBatch, MetaCommand, MetaOutcome, NodeInfo};
+use crate::model::content::Content;
+use crate::properties::golden::{golden, rows_of};
+use crate::proposal::batch::Batch;
+use crate::proposal::command::{Action, Command};
+use crate::proposal::outcome::Outcome;
+use crate::rules::rule_id::RuleId;
+use crate::store::rows::MemRows;
+use crate::testkit::{ANN, BOB, CID, World, command};
+
+const NOW_S: i64 = 1_700_000_000;
+const OPERATES: RuleId = RuleId::OperatorsOperate;
+const OWN: RuleId = RuleId::PeopleKeepAccounts;
+
+/// An office's replica of `meta`, and its first shard. Ann and Cid are operators.
+struct Site {
+    meta: Meta,
+    rows: MemRows,
+    first: World,
+    batches: Vec<(String, Vec<u8>)>,
+}
+
+fn asks(number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> MetaCommand {
+    let Command { request, stamp_us, .. } = command(number, actor, Action::ForgetMarks {}, &Content::default());
+    MetaCommand { request, actor, stamp_us, level: 3, rule: rule.number(), salt: Salt([9; 32]), action }
+}
+
+fn change(person: PersonId, changes: Attributes) -> MetaAction {
+    MetaAction::Account(AccountAction::ChangeAccount { person, revision: 0, changes })
+}
+
+fn cut(person: PersonId) -> MetaAction {
+    change(person, Attributes::default().with(Attribute::Cut, "a thief"))
+}
+
+fn revoke(person: PersonId) -> MetaAction {
+    MetaAction::RevokePerson { person, not_before_s: 0 }
+}
+
+fn secret(kind: CredentialKind, number: u8) -> MetaAction {
+    let hash = [number; 32];
+    let mut attributes = Attributes::default().with(Attribute::SecretHash, hash);
+    attributes.set_number(Attribute::ExpiresS, Some(NOW_S + 3_600));
+    let (id, data) = (id_of_hash(&hash), Default::default());
+    MetaAction::Account(AccountAction::MakeCredential { id, kind, person: BOB, attributes, data })
+}
+
+impl Site {
+    fn new() -> Self {
+        let rows = MemRows::default();
+        let Ok(meta) = Meta::load(&rows);
+        let mut site = Self { meta, rows, first: World::empty(), batches: Vec::new() };
+        let nodes = vec![NodeInfo { id: 1, name: "node1".into(), site: "boston".into(), address: "host:1".into() }];
+        let (cluster, shards) = (ClusterId::from_bytes([8; 16]), vec![(ShardId::from_bytes([1; 16]), vec![1])]);
+        let found = MetaAction::Found { cluster, nodes, meta: vec![1], shards, for_load_tests: false };
+        site.commit(asks(1, PersonId::SYSTEM, RuleId::ClusterKeepsItself, found));
+        for (number, person) in (2..).zip([ANN, BOB, CID]) {
+            let enroll = MetaAction::EnrollPerson { person, issuer: "https://id".into(), subject: person.to_string() };
+            site.commit(asks(number, PersonId::SYSTEM, RuleId::ClusterKeepsItself, enroll));
+        }
+        let mut claimed = Attributes::default();
+        claimed.set_number(Attribute::Claimed, Some(NOW_S));
+        site.commit(asks(5, CID, OWN, change(CID, claimed)));
+        site
+    }
+
+    fn commit(&mut self, command: MetaCommand) {
+        let Ok(applied) = self.meta.apply(&self.rows, &[&MetaBatch { commands: vec![command] }]);
+        assert!(!matches!(applied.outcomes[0], MetaOutcome::Refused(_)), "{:?}", applied.outcomes);
+        self.rows.commit(&applied.changes);
+    }
+
+    fn waiting(&self) -> Vec<Deferred> {
+        let (Ok(waiting), Ok(head)) = (all(&self.first.rows), head(&self.first.rows));
+        assert_eq!(head.count, waiting.len() as u64);
+        waiting
+    }
+
+    fn apply(&mut self, command: Command) {
+        let commands = vec![Command { level: 3, ..command }];
+        let batch = Batch { commands: commands.clone() };
+        assert_eq!(Batch::decode(&batch.encode()).as_ref(), Ok(&batch));
+        self.batches.push((commands[0].action.number().to_string(), batch.encode().to_vec()));
+        assert!(matches!(self.first.apply(commands)[0], Outcome::Committed { .. }));
+    }
+
+    /// Has the office take a command; says why not, if it does not.
+    fn take(&mut self, number: u64, actor: PersonId, rule: RuleId, action: MetaAction) -> Option<Trial> {
+        let Ok(tried) = trial(&self.rows, self.meta.view(), &self.waiting(), &asks(number, actor, rule, action));
+        let Trial::Defer(defer, content) = tried else { return Some(tried) };
+        self.apply(command(number, actor, defer, &content));
+        None
+    }
+}
+
+#[test]
+fn an_office_takes_away_what_meta_would_and_gives_nothing() {
+    let mut site = Site::new();
+    let readmit = change(BOB, Attributes::default().with(Attribute::Inactive, []).with(Attribute::Cut, []));
+    let disguised = change(BOB, Attributes::default().with(Attribute::Cut, "x").with(Attribute::Email, "a@b.example"));
+    for gives in [readmit, disguised, secret(CredentialKind::Token, 1), MetaAction::ActivateNode(1)] {
+        assert_eq!(site.take(10, ANN, OPERATES, gives), Some(Trial::NeedsMeta));
+    }
+    assert_eq!(site.take(11, ANN, OPERATES, cut(CID)), Some(Trial::Refused(Refusal::IsOperator)));
+    assert_eq!(site.take(12, ANN, OPERATES, revoke(CID)), None);
+    assert_eq!(site.take(13, ANN, OPERATES, revoke(CID)), Some(Trial::NeedsMeta), "twice a day takes two people");
+    assert_eq!(site.take(14, ANN, OPERATES, cut(BOB)), None);
+    let session = secret(CredentialKind::Browser, 1);
+    assert_eq!(site.take(15, BOB, OWN, session), Some(Trial::Refused(Refusal::PersonInactive)));
+    let people = Revocations::of(&site.waiting()).people;
+    assert_eq!((people[&CID], people[&BOB].epoch), (PersonEpoch { epoch: 1, not_before_s: NOW_S + 1 }, LOCKED_OUT));
+}
+
+#[test]
+fn a_request_is_taken_once_before_and_after_it_is_passed_on() {
+    let mut site = Site::new();
+    assert_eq!(site.take(10, ANN, OPERATES, revoke(BOB)), None);
+    assert!(matches!(site.take(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
+    assert_eq!(site.take(10, ANN, OPERATES, cut(BOB)), Some(Trial::Refused(Refusal::RequestReused)));
+    let Deferred { index, action, .. } = site.waiting().remove(0);
+    for number in [20, 21] {
+        site.commit(asks(10, ANN, OPERATES, action.clone()));
+        site.apply(command(number, PersonId::SYSTEM, Action::PassOn { index }, &Content::default()));
+    }
+    assert_eq!((site.meta.view().epoch_of(BOB).epoch, site.first.shard.record_size()), (1, 2));
+    assert!(matches!(site.take(10, ANN, OPERATES, revoke(BOB)), Some(Trial::Repeated(_))));
+    assert_eq!(site.waiting(), []);
+}
+
+#[test]
+fn a_session_stands_until_what_it_came_in_by_is_ended_elsewhere() {
+    let (id, kind, attributes) = (password_id(BOB), CredentialKind::Password, Attributes::default());
+    let password = AccountAction::MakeCredential { id, kind, person: BOB, attributes, data: "hash".into() };
+    for elsewhere in [revoke(BOB), cut(BOB), MetaAction::Account(AccountAction::EndCredential(id))] {
+        let mut site = Site::new();
+        site.commit(asks(9, BOB, OWN, MetaAction::Account(password.clone())));
+        assert_eq!(site.take(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
+        let session = site.waiting().remove(0);
+        site.commit(asks(11, BOB, OWN, secret(CredentialKind::Browser, 2)));
+        assert_eq!(session.still_stands(&site.rows), Ok(true));
+        site.commit(asks(12, ANN, OPERATES, elsewhere));
+        assert_eq!(session.still_stands(&site.rows), Ok(false));
+    }
+}
+
+// Promise resources-are-bounded.
+#[test]
+fn who_has_signed_in_too_often_can_still_sign_out() {
+    let mut site = Site::new();
+    let refused = (1..).find_map(|n| site.take(u64::from(n) + 10, BOB, OWN, secret(CredentialKind::Browser, n)));
+    assert_eq!((refused, site.waiting().len()), (Some(Trial::Refused(Refusal::TooMany)), 16));
+    let id = id_of_hash(&[1; 32]);
+    let end = MetaAction::Account(AccountAction::EndCredential(id));
+    assert_eq!(site.take(40, CID, OWN, end.clone()), Some(Trial::Refused(Refusal::CredentialUnknown)));
+    assert_eq!(site.take(41, BOB, OWN, end), None);
+    assert_eq!(Revocations::of(&site.waiting()).tokens, [id.to_string()]);
+}
+
+// Promise rolling-upgrades.
+#[test]
+fn the_formats_stay() {
+    let mut site = Site::new();
+    assert_eq!(site.take(10, BOB, OWN, secret(CredentialKind::Browser, 1)), None);
+    assert_eq!(site.take(11, ANN, OPERATES, cut(BOB)), None);
+    for (number, action) in [(12, Action::PassOn { index: 0 }), (13, Action::NoteRevokedSpoke { person: BOB })] {
+        site.apply(command(number, PersonId::SYSTEM, action, &Content::default()));
+    }
+    golden("level3_deferred.hex", &[site.batches, rows_of(&site.first.rows)].concat());
+}

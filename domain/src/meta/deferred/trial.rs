@@ -1,0 +1,157 @@
+//! Decides whether an office takes a command for `meta`, by trying it on the office's replica without committing it. So
+//! an office never allows what `meta` would have refused when it was last heard.
+
+use super::rows::{Deferred, content_of};
+use super::{MAX_DEFERRED, standing};
+use crate::audit_log::head::Head;
+use crate::base::ids::{CredentialId, PersonId, ShardId};
+use crate::base::refusal::Refusal;
+use crate::dedup::{DedupRow, Fingerprint};
+use crate::meta::accounts::{AccountAction, Attribute, CredentialKind, credential};
+use crate::meta::apply::effect;
+use crate::meta::command::{MetaAction, MetaCommand};
+use crate::meta::view::MetaView;
+use crate::model::content::Content;
+use crate::proposal::command::Action;
+use crate::proposal::outcome::Outcome;
+use crate::stage::{Stage, WarmState};
+use crate::store::dyn_rows::{DynRows, ErrorTrap, ReadFailed};
+use crate::store::keys;
+use crate::store::rows::{Rows, Table, expect_intact};
+
+/// Sessions that one person begins in a cut, and that and what they end themselves.
+const OWN_SESSIONS: usize = 16;
+const OWN_COMMANDS: usize = 48;
+/// Places that people's own commands leave free, so that nobody can crowd an operator's revocation out.
+const FOR_OPERATORS: u64 = 2_048;
+
+/// What an office makes of a command for `meta`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Trial {
+    /// It takes it, by this command for its first shard.
+    Defer(Action, Box<Content>),
+    /// `meta` or the office has taken this request before, at this time.
+    Repeated(i64),
+    /// `meta` would have refused it.
+    Refused(Refusal),
+    /// Only `meta` can do it.
+    NeedsMeta,
+}
+
+/// Whether an action only takes away, or begins the session of a browser.
+pub fn is_deferrable(action: &MetaAction) -> bool {
+    match action {
+        MetaAction::RevokeToken { .. } | MetaAction::RevokePerson { .. } => true,
+        MetaAction::Account(AccountAction::EndCredential(_)) => true,
+        MetaAction::Account(AccountAction::MakeCredential { kind, .. }) => *kind == CredentialKind::Browser,
+        MetaAction::Account(AccountAction::ChangeAccount { changes, .. }) => {
+            changes.has(Attribute::Cut) && changes.fits(&[Attribute::Cut])
+        }
+        _ => false,
+    }
+}
+
+/// Tries a command on `meta`'s rows and view, after those that are `waiting`.
+pub fn trial<R: Rows>(
+    meta: &R,
+    view: &MetaView,
+    waiting: &[Deferred],
+    command: &MetaCommand,
+) -> Result<Trial, R::Error> {
+    if !is_deferrable(&command.action) {
+        return Ok(Trial::NeedsMeta);
+    }
+    if let Some(first) = first_answer(meta, waiting, command)? {
+        return Ok(first);
+    }
+    let holder = holder_of(meta, waiting, &command.action)?;
+    let earlier: Vec<_> = waiting.iter().filter(|other| holder.is_some() && other.holder == holder).collect();
+    if holder == Some(command.actor) && is_crowded(waiting.len(), &earlier, command) {
+        return Ok(Trial::Refused(Refusal::TooMany));
+    }
+    let head = meta.get(Table::Head, keys::SINGLE)?.map(|row| expect_intact(Head::decode(&row), Table::Head));
+    let guard = ErrorTrap::new(meta);
+    let tried = try_after(DynRows::new(&guard), head.unwrap_or_default(), view.clone(), &earlier, command);
+    if let Some(not_taken) = guard.release(tried)? {
+        return Ok(not_taken);
+    }
+    let (epoch, standing) = match holder {
+        Some(holder) => (view.epoch_of(holder).epoch, standing(meta, holder)?),
+        None => (0, 0),
+    };
+    let defer = Action::Defer { kind: command.action.kind().number(), rule: command.rule, holder, epoch, standing };
+    Ok(Trial::Defer(defer, Box::new(content_of(&command.action))))
+}
+
+/// The answer to a request that has come before, to the office or to `meta`.
+fn first_answer<R: Rows>(meta: &R, waiting: &[Deferred], command: &MetaCommand) -> Result<Option<Trial>, R::Error> {
+    let reused = Trial::Refused(Refusal::RequestReused);
+    if let Some(first) = waiting.iter().find(|other| (other.actor, other.request) == (command.actor, command.request)) {
+        return Ok(Some(if first.action == command.action { Trial::Repeated(first.time_us) } else { reused }));
+    }
+    let key = keys::dedup(&keys::pair(command.actor.as_bytes(), command.actor.as_bytes()), command.request);
+    let Some(row) = meta.get(Table::Dedup, &key)? else { return Ok(None) };
+    let row = expect_intact(DedupRow::decode(&row), Table::Dedup);
+    let is_same = row.action == command.action.kind().number()
+        && matches!(&row.fingerprint, Fingerprint::Salted(salt, first) if salt.commit(&command.action.recorded()) == *first);
+    Ok(Some(match row.outcome {
+        _ if !is_same => reused,
+        Outcome::Committed { time_us, .. } => Trial::Repeated(time_us),
+        Outcome::Refused(refusal) => Trial::Refused(refusal),
+    }))
+}
+
+/// Whose tokens or session an action is about.
+fn holder_of<R: Rows>(meta: &R, waiting: &[Deferred], action: &MetaAction) -> Result<Option<PersonId>, R::Error> {
+    let id: Option<CredentialId> = match action {
+        MetaAction::RevokeToken { token, .. } => token.parse().ok(),
+        MetaAction::Account(AccountAction::EndCredential(id)) => Some(*id),
+        MetaAction::RevokePerson { person, .. }
+        | MetaAction::Account(
+            AccountAction::MakeCredential { person, .. } | AccountAction::ChangeAccount { person, .. },
+        ) => return Ok(Some(*person)),
+        _ => None,
+    };
+    let Some(id) = id else { return Ok(None) };
+    let begun_here = || waiting.iter().filter_map(Deferred::session).find(|(begun, _)| *begun == id);
+    Ok(credential(meta, id)?.or_else(|| begun_here().map(|(_, session)| session)).map(|found| found.person))
+}
+
+/// Whether there is no place for one more command of a person about themselves.
+fn is_crowded(waiting: usize, of_person: &[&Deferred], command: &MetaCommand) -> bool {
+    let begins = |action: &MetaAction| matches!(action, MetaAction::Account(AccountAction::MakeCredential { .. }));
+    let sessions = of_person.iter().filter(|other| begins(&other.action)).count();
+    waiting as u64 + FOR_OPERATORS >= MAX_DEFERRED
+        || of_person.len() >= OWN_COMMANDS
+        || (begins(&command.action) && sessions >= OWN_SESSIONS)
+}
+
+/// Why the command is not taken, if it is not.
+fn try_after(
+    rows: DynRows<'_>,
+    head: Head,
+    mut view: MetaView,
+    earlier: &[&Deferred],
+    command: &MetaCommand,
+) -> Result<Option<Trial>, ReadFailed> {
+    // Effects add nothing to the record, so its leaves are not needed.
+    let mut warm = WarmState::new(head, Vec::new(), 0, 0);
+    let mut stage = Stage::new(ShardId::META, rows, &mut warm, earlier.len() + 1);
+    for Deferred { actor, request, rule, time_us, action, .. } in earlier {
+        let (actor, request, rule, action) = (*actor, *request, *rule, action.clone());
+        let before = MetaCommand { actor, request, rule, action, stamp_us: *time_us, ..*command };
+        // Each has passed its own trial.
+        let _ = effect(&mut stage, &mut view, &before, *time_us)?;
+    }
+    let revoked = |view: &MetaView| match command.action {
+        MetaAction::RevokePerson { person, .. } => Some(view.epoch_of(person).epoch),
+        _ => None,
+    };
+    let before = revoked(&view);
+    Ok(match effect(&mut stage, &mut view, command, command.stamp_us)? {
+        Err(refusal) => Some(Trial::Refused(refusal)),
+        // It would wait for a second person, and acts are meta's.
+        Ok(()) if before.is_some() && revoked(&view) == before => Some(Trial::NeedsMeta),
+        Ok(()) => None,
+    })
+}

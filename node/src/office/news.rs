@@ -1,0 +1,62 @@
+//! Tells the routers of this node's office that it is alone and for how long yet, and what it has revoked.
+
+use std::time::Duration;
+
+use hansard_domain::ShardId;
+use hansard_proto::{
+    cluster::v1::{OfficeNews, OfficeRevocations},
+    convert::bytes,
+};
+
+use super::{Deferrals, Waiting, first_shard, standing_in};
+use crate::{
+    links::{DirectoryHub, directory::HEARTBEAT},
+    member::ClusterMember,
+    outbox::directory_updates::{revoked_person, revoked_token},
+};
+
+/// How long the quorum, which is in the office, may take to confirm its leader.
+const CONFIRM: Duration = Duration::from_secs(1);
+
+/// Keeps `deferrals` up to date, and tells routers while this node leads the first shard. Runs until it is aborted.
+pub(crate) async fn run(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) {
+    loop {
+        let _ = tokio::time::timeout(HEARTBEAT, deferrals.changed.notified()).await;
+        tell(node, deferrals, directory).await;
+    }
+}
+
+async fn tell(node: &ClusterMember, deferrals: &Deferrals, directory: &DirectoryHub) -> Option<()> {
+    let Some(first) = first_shard(node).and_then(|shard| node.host.get(shard)) else {
+        deferrals.clear();
+        return None;
+    };
+    let mut waiting = deferrals.refresh(&first).ok()?;
+    if !first.leadership().borrow().serving {
+        return None;
+    }
+    let mut news = None;
+    if standing_in(node).is_some() || !waiting.commands.is_empty() {
+        // A leader that was deposed would vouch for a list that lacks the newest revocations.
+        tokio::time::timeout(CONFIRM, first.read_index()).await.ok()?.ok()?;
+        waiting = deferrals.refresh(&first).ok()?;
+        let shard = bytes(first.id());
+        news = Some(match standing_in(node) {
+            Some((_, lease)) => OfficeNews {
+                shard,
+                since_us: lease.since_us,
+                left_ms: u64::try_from(lease.left.as_millis()).ok()?,
+                sign_in_until_us: lease.sign_in_until_us,
+            },
+            None => OfficeNews { shard, ..OfficeNews::default() },
+        });
+    }
+    directory.tell_office(node, news, waiting.changed_us, || revocations(first.id(), &waiting));
+    Some(())
+}
+
+fn revocations(shard: ShardId, waiting: &Waiting) -> OfficeRevocations {
+    let tokens = waiting.revoked.tokens.iter().map(|token| revoked_token(token, 0));
+    let people = waiting.revoked.people.iter().map(|(person, epoch)| revoked_person(*person, *epoch));
+    OfficeRevocations { shard: bytes(shard), changed_us: waiting.changed_us, revoked: tokens.chain(people).collect() }
+}
