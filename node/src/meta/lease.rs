@@ -3,14 +3,13 @@
 
 use std::time::Duration;
 
-use hansard_domain::{ShardId, office::silence};
-use hansard_proto::{cluster::v1 as wire, convert::bytes};
+use hansard_domain::office::silence;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::{
-    member::ClusterMember,
+    member::{ClusterMember, leader_contact::confirmed_index},
     raft::blocking::blocking,
-    shard::{MetaShard, ReadError},
+    shard::MetaShard,
 };
 
 /// The time between two questions, unless a lease is so short that it needs more.
@@ -39,15 +38,7 @@ pub(crate) async fn renew(node: &ClusterMember) {
 
 /// Waits until all is applied here that `meta` had committed before the call.
 async fn catch_up(node: &ClusterMember, meta: &MetaShard) -> Option<()> {
-    let leader = match meta.read_index().await {
-        Ok(()) => return Some(()),
-        Err(ReadError::NotLeader { leader }) => leader?,
-        Err(_) => return None,
-    };
-    let mut peer = node.peer_clients.client(&node.lookup(leader)?.address).ok()?;
-    let request = wire::ReadIndexRequest { shard: bytes(ShardId::META), cluster: node.binding.to_wire() };
-    let answer = peer.read_index(request).await.ok()?.into_inner();
-    let index = answer.done.then_some(answer.index)?;
+    let index = confirmed_index(node, meta, ANSWER).await?;
     let mut applied = meta.progress().applied();
     applied.wait_for(|(_, applied)| *applied >= index).await.map(drop).ok()
 }

@@ -227,6 +227,7 @@ mod tests {
         Duration::from_secs(count)
     }
 
+    // Promise lease-ends.
     #[tokio::test]
     async fn a_lease_runs_from_before_the_question_whatever_the_clock_is_set_to() {
         let (clock, lease) = lease();
@@ -274,6 +275,7 @@ mod tests {
         assert_eq!(lease.standing(LEASE_S, true, || Some(seconds(20))), alone(30), "another node heard it later");
     }
 
+    // Promise lease-ends.
     #[test]
     fn a_clock_that_is_behind_the_record_inherits_nothing() {
         let (clock, mut known) = (ManualClock::new(NOW), None);

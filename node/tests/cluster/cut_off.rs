@@ -163,6 +163,8 @@ fn assert_not_for_good(refused: &Status, why: &str) {
     assert!(status::has_reason(refused, why) && status::retry_after(refused).is_some(), "{refused:?}");
 }
 
+// Promise lease-ends.
+// Promise acks-outlive-a-fire.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back() {
     let mut it = Company::start().await;
