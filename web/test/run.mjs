@@ -72,7 +72,9 @@ const tests = readdirSync('test', { recursive: true })
   .map(name => `test/${name}`)
   .filter(name => name.endsWith('.test.ts') && name.includes(wanted))
   // These need a company, which tests/company/check.py makes for them.
-  .filter(name => process.env.COMPANY || !name.startsWith('test/company/'));
+  .filter(name => process.env.COMPANY || !name.startsWith('test/company/'))
+  // These need nine processes, and minutes.
+  .filter(name => wanted === 'offices' || !name.startsWith('test/offices/'));
 if (tests.length) {
   const input = Object.fromEntries(tests.map(path => [path.slice('test/'.length, -'.ts'.length), path]));
   const output = { entryFileNames: '[name].mjs', chunkFileNames: 'shared/[name]-[hash].mjs' };

@@ -15,6 +15,8 @@ const AT_ONCE = 40;
 
 interface Ready {
   routers: { name: string; ws: string }[];
+  /** Ids by name, of a cluster with offices. */
+  rooms?: Record<string, string>;
 }
 
 export const program =
@@ -32,11 +34,11 @@ export class Cluster {
   ) {}
 
   /** A new one, or the one whose data directory is given. */
-  static async start(given?: string): Promise<Cluster> {
+  static async start(given?: string, more: string[] = []): Promise<Cluster> {
     const folder = mkdtempSync(join(tmpdir(), 'hansard-web-'));
     const file = join(folder, 'ready.json');
     const data = given ?? join(folder, 'data');
-    const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent'];
+    const options = ['dev', '--data', data, '--ready-file', file, '--exit-with-parent', ...more];
     const child = spawn(program, options, { stdio: ['pipe', 'ignore', 'inherit'] });
     const ended = once(child, 'exit').then(() => Promise.reject(new Error('the cluster ended')));
     ended.catch(() => undefined);
@@ -46,8 +48,8 @@ export class Cluster {
     return new Cluster(child, folder, data, ready, pages);
   }
 
-  /** The page's address at a router: 0 stands in Boston, 1 in Denver. */
-  address(router: 0 | 1): string {
+  /** The page's address at a router: 0 stands in Boston, 1 in Denver, and with offices 2 in Bangalore. */
+  address(router: 0 | 1 | 2): string {
     return this.pages[router]?.address ?? '';
   }
 
@@ -64,6 +66,17 @@ export class Cluster {
   /** `kill` ends a process as a crash does, `restart` brings it back and waits until it is ready. */
   command(act: 'kill' | 'restart', name: string): void {
     execFileSync(program, ['dev', act, name, '--data', this.data], { stdio: 'ignore' });
+  }
+
+  /** With offices: cuts one off, or joins it again. */
+  line(act: 'cut' | 'join', office: string): void {
+    const quiet = act === 'cut' ? ['--quiet'] : [];
+    execFileSync(program, ['dev', act, office, ...quiet, '--data', this.data], { stdio: 'ignore' });
+  }
+
+  /** With offices: the id of a room that the cluster begins with. */
+  roomCalled(name: string): string {
+    return this.ready.rooms?.[name] ?? '';
   }
 
   token(person: string): string {

@@ -12,7 +12,7 @@ const AGAIN_MS = 100;
 export const PHONE = { viewport: { width: 390, height: 780 }, isMobile: true, hasTouch: true };
 
 export interface Seat extends BrowserContextOptions {
-  router?: 0 | 1;
+  router?: 0 | 1 | 2;
   path?: string;
   /** Is done before the page opens. */
   prepare?: (page: Page) => Promise<unknown>;

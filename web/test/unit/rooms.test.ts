@@ -110,3 +110,28 @@ test('what is read while it is counted, as after a deletion, stays read', async 
   await new Promise(setImmediate);
   assert.equal(rooms.get('r')?.unread, 0);
 });
+
+test('a room that is out of reach stays in the list, and is followed anew when it is back', async () => {
+  let listed: object = { rooms: [{ id: 'r', headSeq: '3', asOf: '2026-03-04T14:02:00Z' }] };
+  const follows: unknown[] = [];
+  const calls: Calls = new Calls(
+    ({ call }) => {
+      assert.equal(call?.method, 'hansard.v1.MessageService/ReadAsOf');
+      queueMicrotask(() => calls.answer({ id: call?.id ?? '', body: { listRooms: listed, listUnread: {} } as never }));
+      return true;
+    },
+    () => undefined,
+  );
+  const nothing = (): void => undefined;
+  calls.onOld = nothing;
+  calls.begin();
+  const on = { changed: nothing, gone: nothing, told: nothing, reset: nothing, settled: nothing, erased: nothing };
+  const rooms = new Rooms(calls, ({ follow }) => follows.push(follow) > 0, () => false, on);
+  for (const next of [{ incomplete: true }, { rooms: [{ id: 'r', headSeq: '3' }] }]) {
+    await rooms.refresh();
+    assert.deepEqual([rooms.get('r')?.asOf, follows], [Date.parse('2026-03-04T14:02:00Z'), []]);
+    listed = next;
+  }
+  await rooms.refresh();
+  assert.deepEqual([rooms.get('r')?.asOf, follows], [0, [{ room: 'r', afterSeq: '3' }]]);
+});
