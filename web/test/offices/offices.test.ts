@@ -28,7 +28,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await carol.getByText('At home in Boston').waitFor();
     await shoot('home', carol);
     await carol.keyboard.press('Escape');
-    await carol.getByRole('button', { name: 'Create a room' }).click();
+    await carol.getByRole('button', { name: 'New room' }).click();
     await carol.getByLabel('Name').fill('everybody');
     await carol.getByLabel(/^For the whole company/).check();
     await shoot('new', carol);

@@ -126,7 +126,12 @@ test('a room that is out of reach stays in the list, and is followed anew when i
   calls.onOld = nothing;
   calls.begin();
   const on = { changed: nothing, gone: nothing, told: nothing, reset: nothing, settled: nothing, erased: nothing };
-  const rooms = new Rooms(calls, ({ follow }) => follows.push(follow) > 0, () => false, on);
+  const rooms = new Rooms(
+    calls,
+    ({ follow }) => follows.push(follow) > 0,
+    () => false,
+    on,
+  );
   for (const next of [{ incomplete: true }, { rooms: [{ id: 'r', headSeq: '3' }] }]) {
     await rooms.refresh();
     assert.deepEqual([rooms.get('r')?.asOf, follows], [Date.parse('2026-03-04T14:02:00Z'), []]);

@@ -54,7 +54,11 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
   };
   return (
     <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>
-      {isOfBranch ? <BranchEvent event={event} /> : t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)}
+      {isOfBranch ? (
+        <BranchEvent event={event} />
+      ) : (
+        t(KNOWN.has(kind) ? `event-${kind.replace('_', '-')}` : 'event-other', words)
+      )}
       {entry.time > 0 && <time dateTime={new Date(entry.time).toISOString()}>{timeOf(entry.time)}</time>}
     </p>
   );
