@@ -322,7 +322,9 @@ mod tests {
         let kept = |reach: Reach| {
             let (mut found, mut place) = (Vec::new(), Some((false, 0)));
             while let Some(at) = place {
-                let Ok((page, next)) = unsaid(&world.rows, at, 1, |item| is_about(&reach, item));
+                let Ok((page, next)) = unsaid(&world.rows, at, 1, |item| {
+                    is_about(&world.rows, std::slice::from_ref(&reach), item) == Ok(true)
+                });
                 found.extend(page.into_iter().map(|(item, _)| item));
                 place = next;
             }
