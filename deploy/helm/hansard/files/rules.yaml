@@ -86,6 +86,25 @@ spec:
             runbook_url: https://docs.example.com/hansard/runbook/HansardNodeDown.md
             summary: No other node hears {{ $labels.node }}{{ with $labels.site }} in {{ . }}{{ end }}.
             description: Nothing is lost, but the next loss stops the shards that have voters on both. Bring it back, or replace it.
+        - alert: HansardOfficeAlone
+          # Only the office's own nodes can say it: for the others they are down.
+          expr: >-
+            group by (site) (hansard_node_office_alone == 1
+            or (hansard_node_shard_alone == 1) * on (cluster, instance) group_left (site) hansard_build_info)
+          for: 2m
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardOfficeAlone.md
+            summary: The office {{ $labels.site }} is up, and goes on alone.
+            description: What is said there has no copy outside. Mend the line to the other offices before its lease ends.
+        - alert: HansardLeaseEnds
+          expr: max by (site) (hansard_node_office_lease_left_seconds) < max by (site) (hansard_node_office_lease_seconds) / 4
+          for: 30s
+          labels: {severity: page}
+          annotations:
+            runbook_url: https://docs.example.com/hansard/runbook/HansardLeaseEnds.md
+            summary: The lease of {{ $labels.site }} has {{ $value | humanizeDuration }} left.
+            description: When it is over, the rooms of that office take nothing until it hears `meta` again.
         - alert: HansardNoNodes
           # An office may have routers alone, which reach the nodes of others.
           expr: absent(hansard_node_leaders) unless on () max(hansard_router_links) > 0
