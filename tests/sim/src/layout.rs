@@ -20,7 +20,7 @@ pub(crate) const ROOMS: usize = 3;
 /// The room that nobody enters without an invitation.
 pub(crate) const PRIVATE_ROOM: usize = 2;
 /// Shards of rooms: fewer than rooms, so that some share one.
-const SHARDS: usize = 2;
+pub(crate) const SHARDS: usize = 2;
 /// Sites.
 pub(crate) const SITES: [&str; 3] = ["boston", "denver", "bangalore"];
 /// Bytes of the log that a node keeps: two segments.
