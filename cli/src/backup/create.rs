@@ -64,6 +64,8 @@ struct ShardCopy {
     log: PackWriter,
 }
 
+const RESCUED: &str = "a shard was rescued while this backup was taken: take it again";
+
 impl BackupJob<'_> {
     /// Takes an increment on the newest backup, or a full one if that is asked for, due, or the only way. `last` is the
     /// newest backup if it is known to be intact; otherwise the store is searched, which is slow where there are many.
@@ -91,9 +93,7 @@ impl BackupJob<'_> {
             let advice = "give each cluster a place of its own; one that was restored is another cluster";
             return Err(Failure::refused(format!("{what}: {advice}")).into());
         }
-        // A backup of before a rescue may have entries that were given up, and no log goes on from those.
-        let is_before = |(shard, term): (&ShardId, &u64)| newest.shard(*shard).is_ok_and(|copy| copy.term < *term);
-        if self.record.rescued().await?.iter().any(is_before) {
+        if self.is_before_rescue(&newest).await? {
             return self.full(cluster, &ErasureBaseline::Unknown, None).await;
         }
         let baseline = ErasureBaseline::Until(&newest);
@@ -138,8 +138,17 @@ impl BackupJob<'_> {
         self.repository.prune(keep, surely_us).await
     }
 
+    /// Whether a backup may have entries that a rescue has given up since. No log goes on from those.
+    async fn is_before_rescue(&self, backup: &Manifest) -> Result<bool> {
+        let is_before = |(shard, term): (&ShardId, &u64)| backup.shard(*shard).is_ok_and(|copy| copy.term < *term);
+        Ok(self.record.rescued().await?.iter().any(is_before))
+    }
+
     /// The log since a backup, up to a cut.
     async fn increment(&self, before: &Manifest, cut: &Cut) -> Result<Manifest> {
+        if self.is_before_rescue(before).await? {
+            bail!(RESCUED);
+        }
         let id = self.repository.next_id(Some(&before.chain)).await?;
         let mut manifest = Manifest::new((&before.chain, &id), Some(before.id.clone()), before.cluster.clone(), cut);
         let shards = stream::iter(before.ids()?).map(|shard| {
@@ -203,8 +212,12 @@ impl BackupJob<'_> {
         before: Option<&Manifest>,
     ) -> Result<Manifest> {
         let id = self.repository.next_id(None).await?;
+        let rescued = self.record.rescued().await?;
         let copied = self.all_rows(&id).await?;
         let cut = self.record.cut().await?;
+        if self.record.rescued().await? != rescued {
+            bail!(RESCUED);
+        }
         let mut manifest = Manifest::new((&id, &id), None, cluster, &cut);
         for mut copying in copied {
             let stand = cut.shards.get(&copying.shard).with_context(|| format!("shard {} is gone", copying.shard))?;

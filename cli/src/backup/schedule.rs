@@ -130,7 +130,7 @@ pub(crate) async fn run(args: ScheduleArgs) -> Result<Exit> {
 }
 
 fn is_restored(error: &anyhow::Error) -> bool {
-    matches!(error.downcast_ref(), Some(RecordError::Restored { .. } | RecordError::Rescued { .. }))
+    matches!(error.downcast_ref(), Some(RecordError::Restored { .. }))
 }
 
 async fn take_and_prune(job: &BackupJob<'_>, worker: &str, keep: Duration, last: Option<Manifest>) -> Result<Manifest> {

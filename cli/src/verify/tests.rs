@@ -8,10 +8,11 @@ use std::fs;
 use std::path::Path;
 
 use bytes::Bytes;
-use hansard_domain::meta::{MetaAction, NodeInfo};
+use hansard_domain::meta::rescue::{Heir, RescueAction};
+use hansard_domain::meta::{MetaAction, NodeInfo, SiteName};
 use hansard_domain::read::RecordEntry;
 use hansard_domain::record::leaf_hashes;
-use hansard_domain::restored::Statement;
+use hansard_domain::restored::{Statement, rescue_source};
 use hansard_domain::tree::Frontier;
 use hansard_domain::{
     Body, ClusterId, Content, ContentState, Header, Kind, PersonId, RequestId, RoomId, Salt, Sealed, ShardId,
@@ -296,4 +297,40 @@ fn checkpoints(folder: &Path) -> TrustedState {
         known.learn(&fs::read_to_string(proofs::checkpoint_file(folder, shard)).unwrap()).unwrap();
     }
     known
+}
+
+// Promise tampering-is-found: A rescue excuses only the checkpoints that a lost voter has signed.
+#[test]
+fn a_rescue_says_what_it_gave_up_and_hides_nothing_that_came_after_it() {
+    let rescued = |folder: &Path, text: &str| {
+        let [(_, mut meta), (_, mut said)] = records(CLUSTER, &TEXTS[..2]);
+        let heir = Heir { node: 3, last: (1, 9), term: 7, lost: vec![1, 2] };
+        let statement = Statement {
+            cluster: CLUSTER,
+            size: 2,
+            root: tree(&said).root(),
+            until_us: 1_790_000_000_000_000,
+            source: rescue_source("denver", true, &heir.lost),
+            by: ["ann".to_owned(), "bob".to_owned()],
+        };
+        let site = SiteName::new("denver").unwrap();
+        let alone = MetaAction::SetPlacement { shard: ShardId::META, voters: vec![3], epoch: 2 };
+        for action in [MetaAction::Rescue(RescueAction::HandOver { site, shard: SHARD, heir }), alone] {
+            meta.push(entry(ShardId::META, meta.len() as u64, action.kind(), action.content()));
+        }
+        let reason = Content { reason: Some(statement.to_string()), ..Content::default() };
+        let begins = entry(SHARD, 2, Kind::Restored, reason.encode());
+        said.push(RecordEntry { header: Header { room: None, seq: None, ..begins.header }, ..begins });
+        let next = entry(SHARD, 3, Kind::Message, Content::text_bytes(text));
+        said.push(RecordEntry { header: Header { seq: Some(3), ..next.header }, ..next });
+        write(folder, CLUSTER, &[(ShardId::META, meta), (SHARD, said)], &[3]);
+    };
+    let [office, now, other] = [(); 3].map(|()| tempfile::tempdir().unwrap());
+    export(office.path(), CLUSTER, &TEXTS);
+    rescued(now.path(), "said");
+    rescued(other.path(), "never said");
+    let report = checked(now.path(), &checkpoints(office.path()));
+    assert!(report.wrong.is_empty(), "{:?}", report.wrong);
+    assert!(report.signed.concat().contains("the last 2 of 4 entries that you know were lost by the rescue"));
+    assert!(wrong(other.path(), &checkpoints(now.path())).contains("written anew"));
 }

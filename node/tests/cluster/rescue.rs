@@ -73,18 +73,35 @@ impl Company {
             OfficePlan { site: denver(), shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond, copies: true };
         company.act(Deed::SetOffice(plan)).await.unwrap();
         let home = DENVER.map(|at| company.cluster.id(at));
-        let is_home = |shard: &wire::ShardStatus| {
-            shard.home == "denver" && home.iter().all(|id| shard.voters.contains(id)) && home.contains(&shard.leader)
-        };
+        let is_home =
+            |shard: &wire::ShardStatus| shard.home == "denver" && home.iter().all(|id| shard.voters.contains(id));
         let status = company.wait("a shard is at home", |status| status.shards.iter().any(is_home)).await;
         company.shard = ShardId::from_slice(&status.shards.iter().find(|it| is_home(it)).unwrap().shard).unwrap();
+        let lead = wire::MoveShard { shard: company.shard.to_string(), from_node: 0, to_node: home[0] };
+        company.router.operate(Command::TransferLeader(lead)).await.unwrap();
         while company.router.shard_of(company.room).await != company.shard || company.room.as_bytes() == &[0; 16] {
             company.room = RoomId::from_bytes(draw());
         }
         let create = Action::CreateRoom { room: company.room, visibility: Visibility::Public, peer: None };
         let name = Content { name: Some("a room".to_owned()), ..Content::default() }.encode();
-        company.router.propose(ALICE, RequestId::from_bytes(draw()), create, name).await.unwrap();
+        company.commit(create, name).await;
         company
+    }
+
+    /// Commits an action of Alice's, and returns its seq. On a slow machine a short lease may lapse for a moment.
+    async fn commit(&self, action: Action, content: bytes::Bytes) -> u64 {
+        let (request, until) = (RequestId::from_bytes(draw()), Instant::now() + PATIENCE);
+        loop {
+            match self.router.propose(ALICE, request, action, content.clone()).await {
+                Ok(done) => return done.seq,
+                Err(why) => assert!(status::has_reason(&why, "LEASE_OVER") && Instant::now() < until, "{why:?}"),
+            }
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    }
+
+    async fn say(&self, said: &str) -> u64 {
+        self.commit(Action::SendMessage { room: self.room }, text(said)).await
     }
 
     /// One operator asks and the other says yes; or the reason for which that is refused.
@@ -181,7 +198,7 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
     }
 
     company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
-    let next = company.router.say(ALICE, company.room, "after").await;
+    let next = company.say("after").await;
     let again = company.router.propose(ALICE, requests[19], send, text("before")).await.unwrap();
     assert_eq!((again.seq, again.repeated), (acked[19].0, true));
     acked.push((next, "after".to_owned()));
@@ -199,25 +216,33 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_given_twice() {
     let mut company = Company::start(4, false).await;
-    let kept = company.router.say(ALICE, company.room, "kept").await;
+    let kept = company.say("kept").await;
     let has_all = |status: &wire::Status| {
         let shard = company.status_of(status);
-        shard.replicas.len() == 3 && shard.replicas.iter().all(|replica| replica.applied_index == shard.applied_index)
+        let has = |id| shard.replicas.iter().any(|it| it.node == id && it.applied_index == shard.applied_index);
+        shard.voters.iter().copied().all(has)
     };
     // Meta's leader may have no replica, and tell of an earlier moment.
     let is_past = |status: &wire::Status| company.status_of(status).record_size >= kept;
-    let status = company.wait("the copy outside has all", |status| has_all(status) && is_past(status)).await;
+    // While the nodes outside have uneven shares, a second copy may be on its way.
+    let is_even = |status: &wire::Status| {
+        let votes = |at| status.shards[1..].iter().filter(|it| it.voters.contains(&company.cluster.id(at))).count();
+        let votes = [0, 2, 3].map(votes);
+        votes.iter().all(|one| votes.iter().all(|other| *one <= other + 1))
+    };
+    let is_settled = |status: &wire::Status| has_all(status) && is_past(status) && is_even(status);
+    let status = company.wait("the one copy outside has all", is_settled).await;
     let voters = &company.status_of(&status).voters;
     let outside = [0, 2, 3].into_iter().find(|at| voters.contains(&company.cluster.id(*at))).unwrap();
     company.cluster.kill(outside).await;
-    let given_up = company.router.say(ALICE, company.room, "given up").await;
+    let given_up = company.say("given up").await;
     company.burn().await;
     company.cluster.restart(outside).await;
 
     let asked = company.rescue(false).await;
     company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
     assert!(asked.elapsed() >= Duration::from_millis(4_400), "the lease and a tenth");
-    let next = company.router.say(ALICE, company.room, "after").await;
+    let next = company.say("after").await;
     assert!(next > given_up + 1_000_000, "{next}");
     assert_eq!(company.said().await, [(kept, "kept".to_owned()), (next, "after".to_owned())]);
     // Routers go on from before the rescue, and from a seq that it has given up.

@@ -21,12 +21,21 @@ pub struct Follow {
     feed: Option<(String, Streaming<wire::FollowRecordResponse>)>,
     /// Tries that failed since something came: each goes to the next replica.
     failed: usize,
+    /// Of the last rescue before this began. A later one may give up entries that were handed out.
+    rescued_term: Option<u64>,
 }
 
 impl Record {
     /// Follows a shard's record from this index on.
     pub fn follow(&self, shard: ShardId, from: u64) -> Follow {
-        Follow { record: self.clone(), shard, next: from, feed: None, failed: 0 }
+        Follow {
+            record: self.clone(),
+            shard,
+            next: from,
+            feed: None,
+            failed: 0,
+            rescued_term: self.shared.rescued_term(shard),
+        }
     }
 }
 
@@ -34,7 +43,8 @@ impl Follow {
     /// The next entries, in order and without holes; waits until there are some. Nothing is lost when the wait is given up.
     ///
     /// # Errors
-    /// The certificate is refused, or what comes can't be the record. Nodes that are out of reach are waited for.
+    /// The certificate is refused, the shard was rescued meanwhile, or what comes can't be the record. Nodes that are
+    /// out of reach are waited for.
     pub async fn next(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
             let entries = self.hear().await?;
@@ -50,6 +60,11 @@ impl Follow {
     /// As [`Follow::next`].
     pub async fn hear(&mut self) -> Result<Vec<RecordEntry>, RecordError> {
         loop {
+            if let Some(term) = self.record.shared.rescued_term(self.shard)
+                && *self.rescued_term.get_or_insert(term) != term
+            {
+                return Err(RecordError::Rescued { shard: self.shard });
+            }
             if self.feed.is_none() {
                 self.open().await?;
                 continue;

@@ -367,6 +367,12 @@ impl Shared {
         Ok(client)
     }
 
+    /// The term in which a shard went on after its last rescue, or 0; `None` before a node has told anything.
+    pub(crate) fn rescued_term(&self, shard: ShardId) -> Option<u64> {
+        let places = &self.state.lock().unwrap_or_else(PoisonError::into_inner).places;
+        (!places.cluster.is_empty()).then(|| places.rescued.get(&shard).copied().unwrap_or(0))
+    }
+
     /// Asks the nodes, one after the other, where everything is.
     pub(crate) async fn look(&self) -> Result<ShardLocations, RecordError> {
         let until = Instant::now() + self.config.patience;
@@ -381,8 +387,8 @@ impl Shared {
                     Ok(Ok(told)) => {
                         let places = ShardLocations::from(told.into_inner());
                         let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
-                        state.places.renew(places.clone())?;
-                        return Ok(places);
+                        state.places.renew(places)?;
+                        return Ok(state.places.clone());
                     }
                     Ok(Err(status)) if !is_for_now(&status) => return Err(refused(address, &status)),
                     Ok(Err(status)) => why = format!("{address}: {}", status.message()),

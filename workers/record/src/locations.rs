@@ -52,21 +52,16 @@ impl ShardLocations {
     /// Takes over what a node has told.
     ///
     /// # Errors
-    /// It is of another cluster, or a shard was rescued: what was read of the record so far may not be in this one, and
-    /// its end may be earlier.
-    pub(crate) fn renew(&mut self, told: Self) -> Result<(), RecordError> {
+    /// It is of another cluster: what was read of the record so far may not be in this one, and its end may be earlier.
+    pub(crate) fn renew(&mut self, mut told: Self) -> Result<(), RecordError> {
         if !self.cluster.is_empty() && told.cluster != self.cluster {
             return Err(RecordError::Restored { known: self.cluster.clone(), found: told.cluster });
         }
-        if self.cluster.is_empty() {
-            *self = told;
-            return Ok(());
-        }
-        if let Some((shard, _)) = told.rescued.iter().find(|(shard, term)| self.rescued.get(shard) < Some(term)) {
-            return Err(RecordError::Rescued { shard: *shard });
-        }
         // A node that is behind may not know of a rescue yet.
-        *self = Self { rescued: std::mem::take(&mut self.rescued), ..told };
+        for (shard, term) in std::mem::take(&mut self.rescued) {
+            told.rescued.entry(shard).and_modify(|told| *told = term.max(*told)).or_insert(term);
+        }
+        *self = told;
         Ok(())
     }
 
@@ -142,16 +137,16 @@ mod tests {
     }
 
     #[test]
-    fn who_has_read_a_shard_before_its_rescue_does_not_go_on() {
+    fn a_node_that_is_behind_takes_no_rescue_back() {
         let told = |rescued_term| {
             let shards = vec![wire::ShardReplicas { shard: vec![7; 16].into(), rescued_term, ..Default::default() }];
             ShardLocations::from(wire::ListReplicasResponse { cluster: vec![1; 16].into(), shards, nodes: Vec::new() })
         };
         let mut places = ShardLocations::default();
-        for term in [5, 0, 5] {
+        for (term, known) in [(5, 5), (0, 5), (9, 9), (5, 9)] {
             places.renew(told(term)).unwrap();
+            assert_eq!(places.rescued[&ShardId::from_bytes([7; 16])], known);
         }
-        assert!(matches!(places.renew(told(9)), Err(RecordError::Rescued { .. })));
     }
 
     #[test]

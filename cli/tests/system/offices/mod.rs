@@ -5,6 +5,7 @@ mod births;
 mod branches;
 mod cut_off;
 mod demonstration;
+mod rescue;
 
 use crate::harness::Cluster;
 
@@ -29,5 +30,7 @@ async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
     cut_off::the_rejoin_settles_both_sides(&cluster, &visitors).await;
     branches::the_origin_links_to_its_branch(&cluster, &branch).await;
 
+    let witnesses = rescue::somebody_follows_bangalore(&cluster).await;
     demonstration::a_fire_leaves_nothing(&cluster);
+    rescue::two_operators_bring_its_rooms_back(&cluster, witnesses).await;
 }

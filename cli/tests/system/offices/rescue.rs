@@ -1,0 +1,76 @@
+//! After the fire two operators rescue the office's shard, and those who followed or watched it go on.
+
+use std::path::Path;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::evidence::reads;
+use crate::harness::{BOSTON, Cluster, Item, Over, Person, eventually, hansard};
+
+/// Who knew Bangalore's room and record before the fire.
+pub struct Witnesses {
+    alice: Person,
+    /// The seq of her last message.
+    acked: u64,
+    folder: TempDir,
+}
+
+/// Runs a worker, or a verifier, whose last argument is a path.
+fn succeeds(cluster: &Cluster, args: &[&str], path: &Path) -> String {
+    let mut command = hansard();
+    command.args(args).arg(path);
+    if !args.contains(&"verify") {
+        command.arg("--config").arg(cluster.data().join("dev/worker.toml"));
+    }
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{args:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+fn watch(cluster: &Cluster, folder: &Path) {
+    succeeds(cluster, &["audit", "watch", "--once", "--state"], &folder.join("watch.json"));
+}
+
+pub async fn somebody_follows_bangalore(cluster: &Cluster) -> Witnesses {
+    let (room, folder) = (cluster.room("bangalore"), tempfile::tempdir().unwrap());
+    let mut alice = Person::connect(cluster, Over::Grpc, BOSTON, "alice").await;
+    alice.join(room).await;
+    let acked = alice.say(room, "is that smoke?").await.seq;
+    alice.follow(room, acked - 1).await;
+    assert_eq!(alice.next_event(room).await.seq, acked);
+    watch(cluster, folder.path());
+    Witnesses { alice, acked, folder }
+}
+
+// Promise acks-outlive-a-fire.
+pub async fn two_operators_bring_its_rooms_back(cluster: &Cluster, Witnesses { mut alice, acked, folder }: Witnesses) {
+    let room = cluster.room("bangalore");
+    let mut asked = Vec::new();
+    eventually("the office is missed", || {
+        let args = ["cluster", "rescue", "bangalore", "--gone", "--output", "json"];
+        let output = cluster.try_run("alice", BOSTON, &args);
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success() || said.contains("OFFICE_ANSWERS"), "{said}");
+        asked = output.stdout;
+        output.status.success()
+    })
+    .await;
+    let act: Value = serde_json::from_slice(&asked).unwrap();
+    let done = cluster.run("operator1", BOSTON, &["operator", "confirm", act["id"].as_str().unwrap()]);
+    assert!(done.contains("give up office bangalore for good"), "{done}");
+
+    let next = alice.say(room, "we go on").await.seq;
+    let Item::Gap(gap) = alice.next_item(room).await else { panic!("the skipped seqs are not told") };
+    assert_eq!((gap.from_seq, gap.to_seq), (acked + 1, next - 2));
+    let events = alice.events(room, next - 1, next).await;
+    assert_eq!((&*events[0].kind, events[0].target_seq), ("room_restored", acked));
+
+    watch(cluster, folder.path());
+    let (export, known) = (folder.path().join("export"), folder.path().join("watch.json"));
+    succeeds(cluster, &["worker", "export", "--name", "after-the-fire", "--folder"], &export);
+    let verified = succeeds(cluster, &["audit", "verify", "--known", known.to_str().unwrap()], &export);
+    assert!(verified.contains("of bangalore, said to be gone"), "{verified}");
+    let read = reads(&export);
+    assert!(read.status.success(), "{read:?}");
+}
