@@ -213,7 +213,12 @@ impl Cluster {
             (Some(offices), OfficeCommand::Burn) => {
                 let burning = offices.burn(&name).map(|office| self.supervisor.burn(office));
                 let (written, told) = (self.write_ready(), screen::burnt(&name, &self.layout));
-                async move { burning?.await.and(written).map(|()| told) }.boxed()
+                async move {
+                    burning?.await?;
+                    offices.company.await_loss(&name).await;
+                    written.map(|()| told)
+                }
+                .boxed()
             }
         };
         tokio::spawn(async move {

@@ -176,7 +176,7 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
          \x20 {first}\n\
          \x20 hansard cluster rescue {office} --gone\n\
          \x20 {second}\n\
-         \x20 hansard operator confirm NUMBER"
+         \x20 hansard operator confirm ACT    # the number that the first has been told"
     )
 }
 

@@ -10,7 +10,7 @@ use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Role, Shard
 use hansard_client::{Client, Config, Connector, Io, RequestId};
 use hansard_proto::v1::{CreateRoomRequest, CreateRoomResponse};
 use tokio::net::TcpStream;
-use tokio::time::sleep;
+use tokio::time::{sleep, timeout};
 
 use crate::dev::plan::Plan;
 use crate::dev::ready::{self, ClusterInfo, POLL};
@@ -33,6 +33,8 @@ const SHARED_ROOM: &str = "launch";
 const LEASE_S: i64 = 3_600;
 /// How long a call may take while nine processes start on one machine.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// How long a fire waits for the cluster to notice it.
+const LOSS_BOUND: Duration = Duration::from_secs(30);
 /// The pause between two looks at the cluster, each of which asks all nodes.
 const LOOK_PAUSE: Duration = Duration::from_millis(300);
 
@@ -45,6 +47,11 @@ pub(in crate::dev) fn office(name: &str) -> Result<&'static str> {
 /// Who works in an office.
 pub(in crate::dev) fn people_of(office: &str) -> [&'static str; 2] {
     PEOPLE[OFFICES.iter().position(|one| *one == office).unwrap_or(0)]
+}
+
+/// The first of the other offices.
+pub(super) fn other_than(office: &str) -> &'static str {
+    OFFICES[usize::from(office == OFFICES[0])]
 }
 
 /// The way to the company's cluster.
@@ -110,6 +117,19 @@ impl Company {
         Ok(ClusterInfo { ids, has_room: true, for_load_tests: status.for_load_tests, rooms: self.rooms().cloned() })
     }
 
+    /// Waits until the cluster misses an office's nodes: before that it refuses their rescue.
+    pub(in crate::dev) async fn await_loss(&self, lost: &str) {
+        let waiting = async {
+            let operator = self.connect(OPERATORS[0], other_than(lost)).await.ok()?;
+            Some(
+                wait_for(&operator, |status| !status.nodes.iter().any(|node| node.site == lost && node.reachable))
+                    .await,
+            )
+        };
+        // While another office is cut off, nobody can tell.
+        let _ = timeout(LOSS_BOUND, waiting).await;
+    }
+
     /// Gives each office that has no settings yet an equal share of the shards; at least one shard stays spread.
     async fn give_homes(&self, first: &Client, status: &GetClusterStatusResponse) -> Result<()> {
         let is_new = |site: &&str| status.offices.iter().all(|office| office.site != *site);
@@ -171,10 +191,12 @@ async fn make_room(number: usize, name: &str, home: &str, members: Vec<Client>) 
     let made: CreateRoomResponse =
         members[0].call("hansard.v1.RoomService/CreateRoom", &request, Some(&request.request_id)).await?;
     let room = made.room.unwrap_or_default().id;
+    let mut inviting = Vec::new();
     for (step, member) in members.iter().enumerate().skip(1) {
-        let owner = members[0].with_request_id(id(step).parse::<RequestId>()?);
-        owner.invite(&room, &member.person(), Role::Member).await?;
+        let (owner, room) = (members[0].with_request_id(id(step).parse::<RequestId>()?), &room);
+        inviting.push(async move { owner.invite(room, &member.person(), Role::Member).await });
     }
+    try_join_all(inviting).await?;
     Ok(room)
 }
 

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::company::{COMPANY_ROOM, Company, OFFICES, people_of};
+use super::company::{COMPANY_ROOM, Company, other_than, people_of};
 use super::tally::{AckedMessage, Tally};
 use crate::dev::ready::POLL;
 use crate::dev::screen;
@@ -46,7 +46,7 @@ pub(super) struct Speaker {
 /// them also in the company's, which stands still where it has no quorum.
 pub(super) async fn gather(company: &Company, office: &'static str) -> Result<Vec<Speaker>> {
     let rooms = company.rooms().context("the cluster does not serve yet")?;
-    let other = if office == OFFICES[0] { OFFICES[1] } else { OFFICES[0] };
+    let other = other_than(office);
     let parts = [(office, other), (other, office)].into_iter().flat_map(|(office, other)| {
         let [first, second] = people_of(office);
         [(first, office), (second, office), (first, COMPANY_ROOM)].map(|(person, room)| (person, office, other, room))
