@@ -422,6 +422,27 @@ impl PeerService for Serves {
         Err(Status::unavailable("tests stop nodes by hand"))
     }
 
+    async fn read_origin(
+        &self,
+        _: Request<wire::ReadOriginRequest>,
+    ) -> Result<Response<wire::ReadOriginResponse>, Status> {
+        Err(Status::unavailable("tests branch no rooms"))
+    }
+
+    async fn link_branch(
+        &self,
+        _: Request<wire::LinkBranchRequest>,
+    ) -> Result<Response<wire::LinkBranchResponse>, Status> {
+        Err(Status::unavailable("tests branch no rooms"))
+    }
+
+    async fn fence_shards(
+        &self,
+        _: Request<wire::FenceShardsRequest>,
+    ) -> Result<Response<wire::FenceShardsResponse>, Status> {
+        Err(Status::unavailable("tests rescue no office"))
+    }
+
     async fn note_life(&self, _: Request<wire::NoteLifeRequest>) -> Result<Response<wire::NoteLifeResponse>, Status> {
         Err(Status::unavailable("tests restart by hand"))
     }
