@@ -286,7 +286,11 @@ impl Upstream {
 
     /// Where a call goes, and the link there.
     fn aim(&self, target: Target, hint: Option<NodeId>) -> Result<(Route, Arc<Conn>), Again> {
-        let route = self.directory.route_now(target).map_err(|_| Again::Refused(status::office_alone()))?;
+        let out_of_reach = |_| match bug::is(Bug::AloneRefusesTaken) {
+            true => Again::Refused(status::from_refusal(Refusal::NotAllowed)),
+            false => Again::Refused(status::office_alone()),
+        };
+        let route = self.directory.route_now(target).map_err(out_of_reach)?;
         let route = route.ok_or_else(|| elsewhere("the placement is not known yet"))?;
         let leader = hint.or(route.leader).ok_or_else(|| elsewhere("the shard's leader is not known"))?;
         let conn = self.conn(leader).ok_or_else(|| elsewhere("the shard's leader cannot be reached"))?;

@@ -23,7 +23,7 @@ fn cut_off(burnt: bool) -> Run {
 }
 
 fn record(run: &mut Run, kind: u16, room: u128, seq: u64) {
-    let entry = Entry { op: seq.into(), room, seq, kind, text: String::new() };
+    let entry = Entry { op: if kind == 2 { seq.into() } else { 0 }, room, seq, kind, text: String::new() };
     run.nodes.iter_mut().for_each(|node| node[0].entries.push(entry.clone()));
 }
 
