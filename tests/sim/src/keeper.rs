@@ -36,6 +36,8 @@ pub(crate) struct Keeper {
     pub(crate) machines: Vec<Machine>,
     /// What the operator is asked for.
     pub(crate) orders: Orders,
+    /// Machines whose node is decommissioned start again, with their old disk or an empty one.
+    pub(crate) reuses_retired: bool,
     findings: Findings,
     rng: StdRng,
     /// Who is down, and when it starts again.
@@ -59,6 +61,7 @@ impl Keeper {
         Self {
             machines,
             orders,
+            reuses_retired: true,
             findings: findings.clone(),
             rng: plan.rng("keeper", 0),
             down: BTreeMap::new(),
@@ -255,7 +258,7 @@ impl Keeper {
             self.votes.see(machine, self.known_retired.contains(&machine.index));
         }
         self.view = evidence::view(&self.stores()).or_else(|| self.view.take());
-        let Some(view) = &self.view else { return };
+        let Some(view) = self.view.as_ref().filter(|_| self.reuses_retired) else { return };
         let retired = |machine: &&Machine| {
             let state = machine.state();
             let is_gone = state.id.is_some_and(|id| is(view, id, NodeState::Decommissioned));

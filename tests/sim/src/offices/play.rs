@@ -42,7 +42,9 @@ pub(super) struct Play<'a> {
 }
 
 impl<'a> Play<'a> {
-    pub(super) fn new(run: Run<'a>, story: Story, diary: Diary) -> Self {
+    pub(super) fn new(mut run: Run<'a>, story: Story, diary: Diary) -> Self {
+        // Nobody can get at the machines of an office that is rescued while it lives.
+        run.keeper.reuses_retired = false;
         hosts::spread(&run.sim, story);
         Self { run, story, diary, rng: story.plan().rng("trouble", 0), in_office: None }
     }
