@@ -172,7 +172,7 @@ pub(super) fn burnt(office: &str, layout: &Layout) -> String {
     let [first, second] =
         OPERATORS.map(|person| format!("eval \"$({} dev env {person}{})\"", program(), layout.flag()));
     format!(
-        "{office} has burnt, with all its data. Its rooms stand still until two operators rescue them:\n\
+        "{office} has burnt, with all its data. Its rooms go on once two operators have rescued them:\n\
          \x20 {first}\n\
          \x20 hansard cluster rescue {office} --gone\n\
          \x20 {second}\n\
