@@ -24,17 +24,21 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await cluster.say('alice', launch, 'We ship on Friday.');
     const carol = await people.sit('carol', { router: BANGALORE, path });
     await hears(carol, 'We ship on Friday.');
-    await carol.getByRole('button', { name: /members/ }).click();
+    await carol.getByRole('button', { name: '4 members' }).click();
     await carol.getByText('At home in Boston').waitFor();
     await shoot('home', carol);
     await carol.keyboard.press('Escape');
-    await carol.getByRole('button', { name: 'New room' }).click();
-    await carol.getByLabel('Name').fill('everybody');
+    await carol.getByRole('button', { name: 'Add a room' }).click();
+    await carol.getByRole('menuitem', { name: 'New room' }).click();
+    await carol.getByLabel('Name', { exact: true }).fill('everybody');
     await carol.getByLabel(/^For the whole company/).check();
     await shoot('new', carol);
+    await carol.setViewportSize(PHONE.viewport);
+    await shoot('new', carol);
+    await carol.setViewportSize({ width: 1280, height: 800 });
     await carol.getByRole('button', { name: 'Create', exact: true }).click();
     await carol.getByRole('heading', { name: 'everybody' }).waitFor();
-    await carol.getByRole('button', { name: /member/ }).click();
+    await carol.getByRole('button', { name: 'One member' }).click();
     await carol.getByText('For the whole company').waitFor();
     await carol.locator(`.room-link[href="${path}"]`).click();
 
