@@ -39,7 +39,9 @@ async fn change(router: &Router, who: Option<wire::Principal>, action: AccountAc
 async fn set_boston(router: &Router, shards: u16) {
     let (site, form) = (SiteName::new("boston").unwrap(), Form::Inside);
     let plan = OfficePlan { site, shards, form, alone_s: 3_600, sign_in_s: 3_600, beyond: true, copies: true };
-    let act = change(router, operator(ANN), AccountAction::AskAct(Deed::SetOffice(plan))).await;
+    // Her role has begun a new epoch of her sessions.
+    let ann = operator(ANN).map(|ann| wire::Principal { epoch: u64::MAX, ..ann });
+    let act = change(router, ann, AccountAction::AskAct(Deed::SetOffice(plan))).await;
     change(router, operator(BEN), AccountAction::ConfirmAct(act)).await;
 }
 
@@ -82,12 +84,12 @@ async fn a_shard_comes_home_keeps_a_copy_outside_and_is_spread_again() {
     let room = RoomId::from_bytes(draw()).in_slot(0);
     let create = Action::CreateRoom { room, visibility: Visibility::Public, peer: None };
     let named = Content { name: Some("boston".to_owned()), ..Content::default() }.encode();
-    router.propose(ANN, RequestId::from_bytes(draw()), create, named).await.unwrap();
+    router.propose(BEN, RequestId::from_bytes(draw()), create, named).await.unwrap();
 
     let (boston, done) = ([0, more[0], more[1]].map(|at| cluster.id(at)), AtomicBool::new(false));
     let talk = async {
         for seq in 2.. {
-            assert_eq!(router.say(ANN, room, "on the way").await, seq, "nothing is lost, doubled or reordered");
+            assert_eq!(router.say(BEN, room, "on the way").await, seq, "nothing is lost, doubled or reordered");
             if done.load(Ordering::SeqCst) {
                 break;
             }
