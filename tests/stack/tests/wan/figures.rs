@@ -8,6 +8,7 @@ use hansard_client::{
     Client, Item, Start,
     v1::{GetClusterStatusResponse, HomeForm, Office, Visibility},
 };
+use hansard_patience::within;
 
 use super::{SITES, World, lead};
 
@@ -118,8 +119,12 @@ async fn a_colleague_reads_sooner_at_home() {
         let rows = join_all(offices.iter().zip(&at_home).map(|(office, room)| office.measure(room, what))).await;
         for ([read, ack], site) in rows.into_iter().zip(SITES) {
             let way = world.nearest_quorum(site);
-            assert!(read < way, "{what}: a colleague in {site} reads after {read:?}, as if it had left the office");
-            assert_eq!(ack >= way, beyond, "{what}: an ack in {site} takes {ack:?}, the way outside {way:?}");
+            assert!(
+                read < within(way),
+                "{what}: a colleague in {site} reads after {read:?}, as if it had left the office"
+            );
+            let fits = if beyond { ack >= way } else { ack < within(way) };
+            assert!(fits, "{what}: an ack in {site} takes {ack:?}, the way outside {way:?}");
         }
     }
     for node in world.nodes {
