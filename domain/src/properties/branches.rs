@@ -201,6 +201,10 @@ fn the_formats_of_branches() {
         assert!(matches!(world.apply(batch.commands)[0], Outcome::Committed { .. }), "{action:?}");
     }
     world.reload();
+    for event in &world.events {
+        let Ok(row) = crate::lookup::events::event(&world.rows, event.room, event.entry.seq);
+        assert_eq!(row.map(|row| row.entry(event.entry.seq, false)).as_ref(), Some(&event.entry), "live as in history");
+    }
     let ours = ["Room ", "Event", "Branch", "NewestBranch"];
     lines.extend(rows_of(&world.rows).into_iter().filter(|(name, _)| ours.iter().any(|table| name.starts_with(table))));
     golden("level3_branches.hex", &lines);

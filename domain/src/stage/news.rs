@@ -2,9 +2,10 @@
 //! have no followers, so the events are built only on demand.
 
 use crate::audit_log::event::EventRow;
+use crate::base::kind::Kind;
 use crate::model::entry::{Entry, RoomEvent};
 use crate::model::file::FileStates;
-use crate::model::room::Role;
+use crate::model::room::{Role, Visibility};
 use crate::proposal::batch::Batch;
 use crate::proposal::command::Command;
 
@@ -21,7 +22,9 @@ struct AddedEntry {
     command: u32,
     seq: u64,
     time_us: i64,
+    kind: Kind,
     role: Option<Role>,
+    visibility: Option<Visibility>,
     target: Option<u64>,
 }
 
@@ -32,8 +35,8 @@ impl News {
 
     /// Adds what a command, the `at.1`th of batch `at.0`, has added to its room.
     pub(crate) fn push(&mut self, at: (u32, u32), seq: u64, row: &EventRow) {
-        let EventRow { time_us, role, target, .. } = *row;
-        self.entries.push(AddedEntry { batch: at.0, command: at.1, seq, time_us, role, target });
+        let EventRow { time_us, kind, role, visibility, target, .. } = *row;
+        self.entries.push(AddedEntry { batch: at.0, command: at.1, seq, time_us, kind, role, visibility, target });
     }
 
     /// Adds what later batches have added.
@@ -61,12 +64,12 @@ impl AddedEntry {
         let entry = Entry {
             seq: self.seq,
             time_us: self.time_us,
-            kind: action.kind().expect("what adds an entry has a kind"),
+            kind: self.kind,
             actor: *actor,
             person: action.person(),
             target: self.target,
             role: self.role,
-            visibility: action.visibility(),
+            visibility: self.visibility,
             content: content.open(),
             changed_by: 0,
             files: FileStates::default(),
