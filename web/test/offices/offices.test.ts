@@ -56,6 +56,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     await write(carol, 'Monday is safer.');
     await dave.getByRole('button', { name: 'Hier weiterreden' }).tap();
     await hears(dave, 'Monday is safer.');
+    await carol.getByText('dave joined').waitFor();
     await shoot('branch', carol, dave);
     await dave.context().close();
     await cluster.say('alice', launch, 'Still Friday.');
@@ -66,6 +67,7 @@ test('a room out of reach is read as of before, its branch is talked in, and it 
     const erin = await people.sit('erin', { path, ...PHONE });
     await erin.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
     await carol.getByRole('button', { name: 'Open the branch' }).waitFor(LINE);
+    await carol.getByText('has been on its own').waitFor({ ...LINE, state: 'detached' });
     await shoot('link', carol, erin);
     await erin.getByRole('button', { name: 'Open the branch' }).tap();
     await hears(erin, 'Monday is safer.');

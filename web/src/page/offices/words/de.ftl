@@ -25,12 +25,13 @@ branch-event = { $kind ->
         [branch_linked] Während dieser Raum nicht erreichbar war, ging das Gespräch in { $name } weiter.
         [branch_rejoined] Die Leitung steht wieder
         [removed] { $whom } ist nicht mehr in diesem Zweig
-       *[closed] Dieser Zweig wurde mit dem Raum geschlossen, von dem er abzweigt
+        [closed] Dieser Zweig wurde mit dem Raum geschlossen, von dem er abzweigt
+       *[other] { $who }: { $kind }
     }
 
 at-home = Zu Hause in { $home }
 no-home = Für die ganze Firma
-no-home-text = Der Raum übersteht den Verlust jedes Standorts und steht an einem abgeschnittenen still. Sonst ist er hier zu Hause ({ $office }), wo er am schnellsten ist und auch ohne Leitung geht.
+no-home-text = Für Leute mehrerer Standorte. Sonst liegt der Raum hier ({ $office }), wo er am schnellsten ist und auch ohne Leitung zu den anderen geht.
 
 refused-office-alone = Dafür braucht es die anderen Standorte, die gerade nicht erreichbar sind.
 refused-out-of-reach = Dieser Raum ist nicht erreichbar, und hier gibt es keine Kopie. Er kommt mit der Leitung zurück.

@@ -25,12 +25,13 @@ branch-event = { $kind ->
         [branch_linked] While this room could not be reached, talk went on in { $name }.
         [branch_rejoined] The line is back
         [removed] { $whom } is no longer in this branch
-       *[closed] This branch was closed with the room that it branches from
+        [closed] This branch was closed with the room that it branches from
+       *[other] { $who }: { $kind }
     }
 
 at-home = At home in { $home }
 no-home = For the whole company
-no-home-text = It outlives the loss of any office, and stands still in one that is cut off. Otherwise it is at home here ({ $office }), where it is quickest and works during a cut.
+no-home-text = For people of several offices. Otherwise the room is kept here ({ $office }), where it is quickest and works even without a line to the others.
 
 refused-office-alone = This needs the other offices, which can't be reached now.
 refused-out-of-reach = This room can't be reached, and there is no copy of it here. It comes back with the line.
