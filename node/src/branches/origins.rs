@@ -18,6 +18,8 @@ use crate::member::{ClusterMember, leader_contact};
 
 /// How long a replica waits for its leader, and then for its own rows.
 const CATCH_UP: Duration = Duration::from_secs(2);
+/// How long it waits for a leader that it has lost: two trips over an ocean.
+const LAST_TRY: Duration = Duration::from_millis(750);
 /// How long another node is waited for.
 const ANSWER: Duration = Duration::from_secs(4);
 
@@ -89,12 +91,17 @@ pub(crate) async fn read_here(
     let people: Result<Vec<_>, _> = asked.people.iter().map(|person| PersonId::from_slice(person)).collect();
     let (people, view) = (people.map_err(invalid)?, member.view().ok_or_else(elsewhere)?);
     let replica = view.shard_of(room).and_then(|place| member.host.replica(place.shard)).ok_or_else(elsewhere)?;
-    let out_of_reach = leader_contact::is_out_of_reach(&view, &replica);
-    if !out_of_reach {
-        let index = leader_contact::confirmed_index(member, &replica, CATCH_UP).await.ok_or_else(elsewhere)?;
+    // A leader that was lost is asked all the same: a machine that stalled for some seconds is no reason for a branch.
+    let was_lost = leader_contact::is_out_of_reach(&view, &replica);
+    let within = if was_lost { LAST_TRY } else { CATCH_UP };
+    let index = tokio::time::timeout(within, leader_contact::confirmed_index(member, &replica, within)).await;
+    let index = index.ok().flatten();
+    if let Some(index) = index {
         let mut applied = replica.progress().applied();
         let reached = tokio::time::timeout(CATCH_UP, applied.wait_for(|(_, applied)| *applied >= index)).await;
         reached.ok().and_then(Result::ok).map(drop).ok_or_else(elsewhere)?;
+    } else if !was_lost {
+        return Err(elsewhere());
     } else if leader_contact::as_of_us(member, &view, &replica).is_none() {
         return Err(Status::failed_precondition("this node's replica of the room is older than the lease"));
     }
@@ -105,7 +112,7 @@ pub(crate) async fn read_here(
         from_seq: seat.from,
     };
     Ok(wire::ReadOriginResponse {
-        out_of_reach,
+        out_of_reach: index.is_none(),
         head_seq: origin.head,
         bars: origin.bars.map_or(0, |refusal| refusal.number().into()),
         seats: origin.seats.iter().map(seat).collect(),
