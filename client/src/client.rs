@@ -137,7 +137,12 @@ impl Client {
 
     /// What the next intent is sent with.
     pub(crate) fn request_id(&self) -> RequestId {
-        self.request.unwrap_or_else(|| *self.unused().insert(RequestId::fresh()))
+        self.request.unwrap_or_else(|| self.fresh_request_id())
+    }
+
+    /// An id for the next request that is known to have had no earlier try.
+    pub(crate) fn fresh_request_id(&self) -> RequestId {
+        *self.unused().insert(RequestId::fresh())
     }
 
     fn unused(&self) -> MutexGuard<'_, Option<RequestId>> {

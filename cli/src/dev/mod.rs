@@ -43,8 +43,8 @@ pub(crate) struct RunArgs {
     /// How many of the routers, the last ones, stand in the DMZ, where people from outside the company sign in as well.
     #[arg(long, default_value_t = 0, value_name = "N")]
     dmz_routers: u16,
-    /// Run two nodes and a router in each of boston, denver and bangalore, 40, 220 and 240 ms apart, with rooms that are
-    /// at home there. `hansard dev cut`, `join` and `burn` then show what an office survives.
+    /// Run two nodes and a router in each of boston, denver and bangalore, 40, 220 and 240 ms apart, with rooms
+    /// that are at home there. `hansard dev cut`, `join` and `burn` then show what an office survives.
     #[arg(long, conflicts_with_all = ["nodes", "routers", "dmz_routers"])]
     offices: bool,
     /// How many shards to found the cluster with, with --offices 4; an existing cluster keeps its own.

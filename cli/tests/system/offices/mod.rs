@@ -1,5 +1,5 @@
-//! The demonstration of offices: one cluster of nine processes is cut, joined and burnt. It takes long to start, so each
-//! step is a function of its own file, and not a test.
+//! The demonstration of offices: one cluster of nine processes is cut, joined and burnt. It takes long to start,
+//! so each step is a function of its own file, and not a test.
 
 mod births;
 mod branches;
