@@ -44,6 +44,8 @@ pub(crate) enum DialError {
     Lost(String),
     /// The router has no room now, and says for how long to stay away.
     Busy(String, Duration),
+    /// The router's office is cut off, and can't let this person in before the line is back.
+    OfficeAlone(Status),
     /// Nobody listens there, or nobody who can be trusted.
     Absent(String),
     /// The token does not do.
@@ -186,6 +188,7 @@ fn ended(error: &tonic::Status) -> DialError {
 fn refused(status: Status) -> DialError {
     match status::code_of(&status) {
         code if !is_ours(&status) => DialError::Lost(format!("{code}, not by a router: {}", status.message)),
+        _ if status::has_reason(&status, hansard_proto::reason::OFFICE_ALONE) => DialError::OfficeAlone(status),
         Code::Unauthenticated => DialError::Unauthenticated(status),
         Code::InvalidArgument | Code::PermissionDenied | Code::Unimplemented | Code::FailedPrecondition => {
             DialError::Fatal(ClientError::from_status(&status, None))

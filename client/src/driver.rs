@@ -56,6 +56,8 @@ pub(crate) struct Driver {
     begun: Instant,
     /// At how many addresses in a row nobody listened.
     absent: usize,
+    /// How often an office that is alone has turned this client away.
+    turned_away: usize,
     connected: Option<oneshot::Sender<()>>,
     last_error: Arc<std::sync::Mutex<String>>,
 }
@@ -76,6 +78,7 @@ impl Driver {
             rejected_tokens: 0,
             begun: Instant::now(),
             absent: 0,
+            turned_away: 0,
             connected: Some(connected),
             last_error,
         }
@@ -124,6 +127,16 @@ impl Driver {
                 self.absent = 0;
                 self.remember(why);
                 ControlFlow::Continue(self.backoff.next().max(after.min(MAX_HINTED_WAIT)))
+            }
+            DialError::OfficeAlone(status) => {
+                self.turned_away += 1;
+                // A cut may last for hours. Only a client that has had a session, and may have unsent messages, waits.
+                if self.connected.is_some() && self.turned_away >= self.addresses.len() {
+                    self.core.end(ClientError::Refused(Box::new(crate::error::Detail::of(&status))));
+                    return ControlFlow::Break(());
+                }
+                let after = status::retry_after(&status).unwrap_or_default();
+                self.not_connected(DialError::Busy(status.message, after))
             }
             DialError::Absent(why) => {
                 tracing::debug!(%why, "nobody listens");

@@ -227,7 +227,9 @@ impl<'a> Line<'a> {
                 let channel = connect(self.config, address).await.map_err(|error| match error {
                     DialError::Fatal(error) => Lost::Refused(error),
                     DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => Lost::Line(why),
-                    DialError::Unauthenticated(status) => Lost::Refused(ClientError::from_status(&status, None)),
+                    DialError::Unauthenticated(status) | DialError::OfficeAlone(status) => {
+                        Lost::Refused(ClientError::from_status(&status, None))
+                    }
                 })?;
                 self.channel.insert(channel)
             }

@@ -100,7 +100,9 @@ async fn by_any<Response: Message + Default>(
                 return answer.map_err(|error| ClientError::from_status(&status::from_tonic(&error), id));
             }
             Err(DialError::Absent(said) | DialError::Lost(said) | DialError::Busy(said, _)) => why = said,
-            Err(DialError::Unauthenticated(status)) => return Err(ClientError::from_status(&status, id)),
+            Err(DialError::Unauthenticated(status) | DialError::OfficeAlone(status)) => {
+                return Err(ClientError::from_status(&status, id));
+            }
             Err(DialError::Fatal(error)) => return Err(error),
         }
     }

@@ -65,7 +65,9 @@ impl Trunk {
         };
         let channel = dial::connect_with(&config, address, tune).await.map_err(|error| match error {
             DialError::Lost(why) | DialError::Busy(why, _) | DialError::Absent(why) => ClientError::Unreachable(why),
-            DialError::Unauthenticated(status) => ClientError::from_status(&status, None),
+            DialError::Unauthenticated(status) | DialError::OfficeAlone(status) => {
+                ClientError::from_status(&status, None)
+            }
             DialError::Fatal(error) => error,
         })?;
         let late = |_| ClientError::Unreachable(format!("{address}: no answer within {OPEN_TIMEOUT:?}"));

@@ -1,8 +1,11 @@
 //! What people can do in Bangalore while it is cut off, and what comes of it at rejoin.
 
-use hansard_client::{Client, ClientError, Config, RequestId};
+use std::sync::Arc;
+
+use hansard_client::{Client, ClientError, Config, Connector, Io, RequestId};
 use hansard_proto::v1::{RoomFilter, Visibility, connect_response::Frame, revoke_token_request::Target};
 use serde_json::Value;
+use tokio::net::TcpStream;
 
 use crate::{
     harness::{BANGALORE, BOSTON, Browser, Cluster, Conn, Over, Person, eventually, get, hansard, ready},
@@ -23,7 +26,18 @@ pub struct Visitors {
 }
 
 async fn session(cluster: &Cluster, router: usize, token: String) -> Client {
-    let mut config = Config::new([cluster.ready.routers[router].grpc.clone()], token);
+    let url = cluster.ready.routers[router].grpc.clone();
+    let mut config = Config::new([url.clone()], token);
+    // On one machine a client could walk round the cut to another office's router.
+    config.connector = Some(Connector(Arc::new(move |address| {
+        let is_own = url.ends_with(&address);
+        Box::pin(async move {
+            match is_own {
+                true => Ok(Box::new(TcpStream::connect(address).await?) as Box<dyn Io>),
+                false => Err(std::io::Error::other("that router is in another office")),
+            }
+        })
+    })));
     (config.connect_deadline, config.deadline) = (crate::harness::PATIENCE, crate::harness::PATIENCE);
     Client::connect(config).await.expect("a session")
 }
@@ -106,7 +120,8 @@ pub async fn it_takes_away_and_gives_nothing(cluster: &Cluster, visitors: &Visit
     needs_the_line(operator.resolve_person("stranger").await);
     needs_the_line(operator.ask_operator(&trent, true).await);
     needs_the_line(operator.credentials(&trent).await);
-    assert_eq!(turns_away(cluster, BANGALORE, "stranger").await.as_deref(), Some("OFFICE_ALONE"));
+    let stranger = Config::new([cluster.ready.routers[BANGALORE].grpc.clone()], cluster.token("stranger"));
+    needs_the_line(Client::connect(stranger).await.map(drop));
     let repeated = operator.with_request_id(RequestId::fresh()).ask_operator(&trent, true).await;
     assert!(matches!(repeated, Err(ClientError::Unknown { .. })), "{repeated:?}");
 
