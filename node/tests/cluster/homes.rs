@@ -39,8 +39,8 @@ async fn change(router: &Router, who: Option<wire::Principal>, action: AccountAc
 async fn set_boston(router: &Router, shards: u16) {
     let (site, form) = (SiteName::new("boston").unwrap(), Form::Inside);
     let plan = OfficePlan { site, shards, form, alone_s: 3_600, sign_in_s: 3_600, beyond: true, copies: true };
-    // Her role has begun a new epoch of her sessions.
-    let ann = operator(ANN).map(|ann| wire::Principal { epoch: u64::MAX, ..ann });
+    // Her role has ended the first epoch of her sessions; any later one is good.
+    let ann = operator(ANN).map(|ann| wire::Principal { epoch: 9, ..ann });
     let act = change(router, ann, AccountAction::AskAct(Deed::SetOffice(plan))).await;
     change(router, operator(BEN), AccountAction::ConfirmAct(act)).await;
 }
