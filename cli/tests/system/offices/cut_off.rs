@@ -49,7 +49,9 @@ fn needs_the_line<T: std::fmt::Debug>(outcome: Result<T, ClientError>) {
 /// Why a router does not take a new token of somebody's, if it does not.
 async fn turns_away(cluster: &Cluster, router: usize, subject: &str) -> Option<String> {
     let conn = Conn::open(Over::Grpc, &cluster.ready.routers[router]).await;
-    Person::hello(conn, cluster.issue_ahead(subject, 4), &[]).await.err()
+    let said = Person::hello(conn, cluster.issue_ahead(subject, 4), &[]).await.err()?;
+    // A stream that ends has its code before the reason, and a message after it.
+    said.split(':').next()?.split(' ').next_back().map(str::to_owned)
 }
 
 pub async fn visitors_come(cluster: &Cluster) -> Visitors {
