@@ -192,9 +192,12 @@ impl Inherited {
         alone_s: u64,
     ) -> Option<Duration> {
         let (now_us, last_us) = (clock.now_us(), last_us.max(heard_us));
-        let age_then = if bug::is(Bug::RestartRenewsLease) { Duration::ZERO } else { between(heard_us, now_us) };
-        let first_read = Self { heard_us, read_at: Moment::now(clock), age_then, is_void: false };
+        let first_read =
+            Self { heard_us, read_at: Moment::now(clock), age_then: between(heard_us, now_us), is_void: false };
         let it = known.insert(known.filter(|known| known.heard_us == heard_us).unwrap_or(first_read));
+        if bug::is(Bug::RestartRenewsLease) {
+            return Some(it.read_at.elapsed(clock));
+        }
         // Clocks differ a little. This much is half of what a rescue waits beyond the lease.
         it.is_void |= between(now_us, last_us) > Duration::from_secs(alone_s) / 20;
         (!it.is_void).then(|| it.age_then.saturating_add(it.read_at.elapsed(clock)).max(between(heard_us, last_us)))
