@@ -1,7 +1,7 @@
 //! The canonical header of a record entry, version 1, read anew from its description: version u8, kind u16, presence u16,
 //! shard 16 bytes, index u64, time i64, actor 16, request 16, policy u64, rule u16; then, if bit 0 is set, the room, 16 bytes,
-//! if bit 1 is, the seq, u64; if bit 2 is, a person, 16; and if bit 3 is, the target, u64. What follows is of no concern here.
-//! Integers are big-endian.
+//! if bit 1 is, the seq, u64; if bit 2 is, a person, 16; and if bit 3 is, the target, u64.
+//! What follows is of no concern here. Integers are big-endian.
 
 use anyhow::{Context, Result, ensure};
 

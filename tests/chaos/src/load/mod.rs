@@ -68,7 +68,7 @@ fn settings(routers: Vec<String>, token: &str) -> Config {
 }
 
 impl Load {
-    /// Makes rooms, lets everybody in, and starts them. People take the `seats` in turn, and rooms are made there in turn.
+    /// Makes rooms, lets everybody in, and starts them. People sit, and rooms are made, at the `seats` in turn.
     pub(crate) fn start(rig: &Rig, rate: u64, seats: &[Seat]) -> Result<Self> {
         let owner = rig.issuer.token("owner", &[])?;
         let senders = (0..SENDERS).map(|n| rig.issuer.token(&format!("sender{n}"), &[])).collect::<Result<Vec<_>>>()?;

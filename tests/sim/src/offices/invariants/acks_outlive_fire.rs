@@ -1,4 +1,4 @@
-//! What was acked is there in the end, though its office burnt; unless the record said by then that the office was alone.
+//! What was acked is there in the end, though its office burnt; unless the record said by then that it was alone.
 
 use super::Case;
 
