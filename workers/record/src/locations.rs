@@ -140,7 +140,11 @@ mod tests {
     fn a_node_that_is_behind_takes_no_rescue_back() {
         let told = |rescued_term| {
             let shards = vec![wire::ShardReplicas { shard: vec![7; 16].into(), rescued_term, ..Default::default() }];
-            ShardLocations::from(wire::ListReplicasResponse { cluster: vec![1; 16].into(), shards, nodes: Vec::new() })
+            ShardLocations::from(wire::ListReplicasResponse {
+                cluster: vec![1; 16].into(),
+                shards,
+                ..Default::default()
+            })
         };
         let mut places = ShardLocations::default();
         for (term, known) in [(5, 5), (0, 5), (9, 9), (5, 9)] {

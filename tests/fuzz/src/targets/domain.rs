@@ -56,6 +56,8 @@ fn contents() -> Vec<Vec<u8>> {
         reviewer: Some("1a".repeat(16)),
         rules: field("a rule"),
         through: field("17"),
+        origin: Some("3c".repeat(16)),
+        branch: Some("4d".repeat(16)),
     };
     [Content::text("hello"), full, Content::text("x".repeat(300))].map(|content| content.encode().to_vec()).to_vec()
 }
