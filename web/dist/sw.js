@@ -1,6 +1,6 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
-const CACHE = 'hansard-' + "d23b83b2fe66";
-const FILES = ["/","/icon.svg","/assets/common-B3dunyt6.js","/assets/common-BkWZlSsK.js","/assets/files-B_WxGfgr.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-XjTMDox5.js","/assets/opening-CJpkOWLp.css","/assets/words-de-M04AHiv-.js","/assets/words-en-K8GXxxlq.js","/assets/worker-BlThR-X3.js"];
+const CACHE = 'hansard-' + "eeff2231dff5";
+const FILES = ["/","/icon.svg","/assets/common-9jo5_5yM.js","/assets/common-BO1_H68Q.js","/assets/files-C1ukRO68.js","/assets/files-de-BvD6KFcp.js","/assets/files-en-hF7PHX63.js","/assets/files-lR9XjK21.css","/assets/index-DqXhpLI9.js","/assets/opening-CJpkOWLp.css","/assets/words-de-M04AHiv-.js","/assets/words-en-K8GXxxlq.js","/assets/worker-aEN1CGr-.js"];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };
