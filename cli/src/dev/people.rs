@@ -10,7 +10,7 @@ use hansard_client::{Client, Config};
 use hansard_runtime::text;
 
 use super::layout::Layout;
-use super::offices::company::{self, OFFICES, OPERATORS};
+use super::offices::setup::{self, OFFICES, OPERATORS};
 use super::ports::Ports;
 use crate::exit::Failure;
 use crate::lookup::people::normalized;
@@ -36,7 +36,7 @@ pub(super) fn issue_tokens(layout: &Layout) -> Result<BTreeMap<String, String>> 
     let mut tokens = BTreeMap::new();
     let mut people = BTreeMap::new();
     if layout.offices().exists() {
-        people.extend(company::PEOPLE.concat().into_iter().map(|person| (person, false)));
+        people.extend(setup::PEOPLE.concat().into_iter().map(|person| (person, false)));
         people.extend(OPERATORS.map(|person| (person, true)));
     }
     people.extend(PEOPLE);
@@ -94,9 +94,9 @@ fn office_of(layout: &Layout, person: &str, asked: Option<&str>) -> Result<Optio
     match (layout.offices().exists(), asked) {
         (false, Some(_)) => Err(Failure::usage("this cluster was made without --offices").into()),
         (false, None) => Ok(None),
-        (true, Some(asked)) => company::office(asked).map(|asked| OFFICES.iter().position(|office| *office == asked)),
+        (true, Some(asked)) => setup::office(asked).map(|asked| OFFICES.iter().position(|office| *office == asked)),
         (true, None) if OPERATORS.contains(&person) => Ok(None),
-        (true, None) => Ok(Some(company::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
+        (true, None) => Ok(Some(setup::PEOPLE.iter().position(|people| people.contains(&person)).unwrap_or(0))),
     }
 }
 

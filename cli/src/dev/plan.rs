@@ -10,7 +10,7 @@ use hansard_runtime::net::Role;
 use super::ca::Ca;
 use super::layout::Layout;
 use super::offices::Lines;
-use super::offices::company::{OFFICES, PEOPLE};
+use super::offices::setup::{OFFICES, PEOPLE};
 use super::{people, ports};
 use crate::os::files;
 use crate::signing::{AUDIENCE, DEV_ISSUER};

@@ -29,7 +29,7 @@ const LEFTOVER_BOUND: Duration = Duration::from_secs(20);
 
 /// Runs until a signal, or until the cluster turns out not to start.
 pub(super) async fn run(args: RunArgs) -> Result<()> {
-    if args.offices && usize::from(args.shards) <= offices::company::OFFICES.len() {
+    if args.offices && usize::from(args.shards) <= offices::setup::OFFICES.len() {
         return Err(Failure::usage("--offices needs at least 4 shards: one for each office, and one for all").into());
     }
     let layout = Layout::new(&args.place.data);
@@ -110,7 +110,7 @@ impl Cluster {
         let (plan, offices) = (self.plan.clone(), self.offices.clone());
         let mut serving = Box::pin(tokio::time::timeout(START_BOUND, async move {
             match offices {
-                Some(offices) => offices.company.set_up(burnt).await,
+                Some(offices) => offices.setup.set_up(burnt).await,
                 None => Ok(ready::serving(plan, token).await),
             }
         }));
@@ -215,7 +215,7 @@ impl Cluster {
                 let (written, told) = (self.write_ready(), screen::burnt(&name, &self.layout));
                 async move {
                     burning?.await?;
-                    offices.company.await_loss(&name).await;
+                    offices.setup.await_loss(&name).await;
                     written.map(|()| told)
                 }
                 .boxed()

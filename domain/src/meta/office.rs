@@ -1,14 +1,10 @@
 //! Offices, and the shards that are at home in them.
 
 use std::fmt;
-use std::time::Duration;
 
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_LEASE_S, MAX_OFFICE_BYTES, MIN_LEASE_S};
 use crate::model::field::Field;
-
-/// After so long without `meta` an office counts as alone, whatever its lease: routers admit nobody from then on.
-const ALONE_AFTER: Duration = Duration::from_secs(10);
 
 const VERSION: u8 = 1;
 
@@ -40,11 +36,6 @@ impl Office {
     /// An office with this lease, and all else as it is by default.
     pub const fn new(alone_s: u64) -> Self {
         Self { alone_s, sign_in_s: alone_s, beyond: true, copies: true, longer: None }
-    }
-
-    /// After how long without `meta` it counts as alone.
-    pub fn alone_after(&self) -> Duration {
-        ALONE_AFTER.min(Duration::from_secs(self.alone_s) / 4)
     }
 
     /// The longest lease that the office may go by at this time, in seconds: a rescue waits for that.

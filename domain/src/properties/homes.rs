@@ -14,7 +14,7 @@ use crate::testkit::{ANN, BOB, World, command, named};
 
 const DAY_US: i64 = 86_400_000_000;
 
-struct Company {
+struct Fixture {
     meta: Meta,
     rows: MemRows,
     /// Each command so far.
@@ -31,7 +31,7 @@ fn plan(site: &str, shards: u16, alone_s: u64) -> OfficePlan {
     OfficePlan { site, shards, form: Form::Near, alone_s, sign_in_s: 4, beyond: true, copies: true }
 }
 
-impl Company {
+impl Fixture {
     /// Four shards, two nodes in Bangalore and three in Boston.
     fn new() -> Self {
         let rows = MemRows::default();
@@ -74,7 +74,7 @@ impl Company {
 
 #[test]
 fn an_office_gets_shards_as_far_as_there_are_nodes_and_one_stays_spread() {
-    let mut company = Company::new();
+    let mut company = Fixture::new();
     assert_eq!(company.set(plan("bangalor", 0, 8)), Err(Refusal::TooFewNodes));
     assert_eq!(company.set(OfficePlan { form: Form::Inside, ..plan("bangalore", 1, 8) }), Err(Refusal::TooFewNodes));
     assert_eq!(company.set(plan("bangalore", 1, 3)), Err(Refusal::InvalidContent));
@@ -91,7 +91,7 @@ fn an_office_gets_shards_as_far_as_there_are_nodes_and_one_stays_spread() {
 
 #[test]
 fn a_lease_that_was_shortened_counts_until_it_has_surely_ended() {
-    let mut company = Company::new();
+    let mut company = Fixture::new();
     for alone_s in [86_400, 3_600, 8] {
         assert_eq!(company.set(plan("bangalore", 1, alone_s)), Ok(()));
         assert_eq!(company.meta.view().offices["bangalore"].longest_lease_s(2 * DAY_US), 86_400);
@@ -104,7 +104,7 @@ fn a_lease_that_was_shortened_counts_until_it_has_surely_ended() {
 // Promise rolling-upgrades.
 #[test]
 fn offices_observers_and_claims_of_slots_keep_their_formats() {
-    let mut company = Company::new();
+    let mut company = Fixture::new();
     assert_eq!((company.set(plan("bangalore", 1, 9)), company.set(plan("bangalore", 1, 8))), (Ok(()), Ok(())));
     let shard = ShardId::from_bytes([1; 16]);
     let set = |observers| MetaAction::SetReplicas { shard, voters: vec![1, 2, 3], observers, epoch: 2 };

@@ -17,7 +17,7 @@ use crate::testkit::BOB;
 const HOME: ShardId = ShardId::from_bytes([1; 16]);
 const SPREAD: ShardId = ShardId::from_bytes([2; 16]);
 
-struct Company {
+struct Fixture {
     meta: Meta,
     rows: MemRows,
     rule: u16,
@@ -34,7 +34,7 @@ fn node(id: u64) -> NodeInfo {
     NodeInfo { id, name: format!("node{id}"), site: site.into(), address: format!("h{id}:1") }
 }
 
-impl Company {
+impl Fixture {
     /// Two nodes in Bangalore and three in Boston. One shard has its majority in Bangalore, and no home yet.
     fn new() -> Self {
         let rows = MemRows::default();
@@ -107,7 +107,7 @@ impl Company {
 // Promise rescue-gives-up-little.
 #[test]
 fn a_rescue_is_refused_where_it_could_make_two_histories_or_none() {
-    let mut company = Company::new();
+    let mut company = Fixture::new();
     assert_eq!(company.rescue("bangalor", true), Err(Refusal::NothingToRescue));
     assert_eq!(company.rescue("boston", true), Err(Refusal::TooLittleOutside), "meta's majority is there");
     assert_eq!(company.rescue("bangalore", false), Err(Refusal::NoLease), "without a home the shard never stops");
@@ -120,7 +120,7 @@ fn a_rescue_is_refused_where_it_could_make_two_histories_or_none() {
 // Promise rescue-gives-up-little.
 #[test]
 fn the_wait_is_for_the_longest_lease_unless_two_people_say_that_the_office_is_gone() {
-    let mut company = Company::with_leases(&[3_600, 8]);
+    let mut company = Fixture::with_leases(&[3_600, 8]);
     assert_eq!(company.rescue("bangalore", false), Ok(()));
     let rescue = company.view().rescues["bangalore"].clone();
     assert_eq!((rescue.wait_ms, rescue.nodes, rescue.shards), (3_960_000, vec![1, 2], vec![HOME]));
@@ -136,7 +136,7 @@ fn the_wait_is_for_the_longest_lease_unless_two_people_say_that_the_office_is_go
 // Promise rolling-upgrades.
 #[test]
 fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
-    let mut company = Company::with_leases(&[8]);
+    let mut company = Fixture::with_leases(&[8]);
     company.lines.iter_mut().for_each(|(name, _)| name.clear());
     assert_eq!((company.rescue("bangalore", false), company.begin()), (Ok(()), Ok(())));
     assert!(company.view().awaits_heir(HOME) && !company.view().awaits_rescue(SPREAD));

@@ -1,19 +1,11 @@
 //! What a shard's rows say of its home office: its lease, and the times in which it went on alone.
 
-use std::time::Duration;
-
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::lookup::listing::Listing;
-use crate::meta::Office;
 use crate::store::keys;
 use crate::store::rows::{Rows, Table, expect_intact};
 
 const VERSION: u8 = 1;
-
-/// For how long an office with a lease of so many seconds may get no answer before it counts as alone.
-pub fn silence(alone_s: u64) -> Duration {
-    Office::new(alone_s).alone_after()
-}
 
 /// What the next leader must know, though it may have just started and hear nobody outside.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -24,7 +24,7 @@ const LAST_TRY: Duration = Duration::from_millis(750);
 const ANSWER: Duration = Duration::from_secs(4);
 
 /// An origin as a replica has told it.
-pub(crate) struct Told {
+pub(crate) struct OriginAnswer {
     pub(crate) origin: OriginView,
     /// The replica can't reach its leader, so that this is how the origin stood before.
     pub(crate) is_out_of_reach: bool,
@@ -32,7 +32,7 @@ pub(crate) struct Told {
 
 /// Why no replica told.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Untold {
+pub(crate) enum OriginError {
     /// None can be reached, or their rows are older than the lease.
     OutOfReach,
     /// One may in a moment: it has only just lost its leader.
@@ -45,19 +45,19 @@ pub(crate) async fn read(
     view: &MetaView,
     room: RoomId,
     people: &[PersonId],
-) -> Result<Told, Untold> {
+) -> Result<OriginAnswer, OriginError> {
     let (cluster, people) = (member.binding.to_wire(), people.iter().copied().map(bytes).collect());
     let request = &wire::ReadOriginRequest { cluster, room: bytes(room), people };
-    let mut untold = Untold::OutOfReach;
+    let mut untold = OriginError::OutOfReach;
     for node in nearest_first(member, view.shard_of(room).into_iter().flat_map(|place| place.replicas())) {
         let answer = match node == member.local.id {
             true => read_here(member, request).await,
             false => ask(member, node, |mut peer| async move { peer.read_origin(request.clone()).await }).await,
         };
         match answer {
-            Ok(answer) => return told(answer).ok_or(Untold::NotNow),
+            Ok(answer) => return told(answer).ok_or(OriginError::NotNow),
             Err(status) if status.code() == Code::FailedPrecondition => {}
-            Err(_) => untold = Untold::NotNow,
+            Err(_) => untold = OriginError::NotNow,
         }
     }
     Err(untold)
@@ -156,7 +156,7 @@ async fn ask<T, F: Future<Output = Result<tonic::Response<T>, Status>>>(
 }
 
 /// `None` if it can't be read: a member who is left out would be removed from the branch.
-fn told(answer: wire::ReadOriginResponse) -> Option<Told> {
+fn told(answer: wire::ReadOriginResponse) -> Option<OriginAnswer> {
     let seat = |seat: &wire::OriginSeat| {
         let (person, role) = (PersonId::from_slice(&seat.person).ok()?, u8::try_from(seat.role).ok()?);
         Some(Seat { person, role: Role::from_number(role)?, from: seat.from_seq })
@@ -167,7 +167,7 @@ fn told(answer: wire::ReadOriginResponse) -> Option<Told> {
     };
     let seats = answer.seats.iter().map(seat).collect::<Option<_>>()?;
     let origin = OriginView { name: answer.name, head: answer.head_seq, bars, seats };
-    Some(Told { origin, is_out_of_reach: answer.out_of_reach })
+    Some(OriginAnswer { origin, is_out_of_reach: answer.out_of_reach })
 }
 
 fn elsewhere() -> Status {

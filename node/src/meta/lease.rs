@@ -3,13 +3,12 @@
 
 use std::time::Duration;
 
-use hansard_domain::office::silence;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::{
     member::{ClusterMember, leader_contact::confirmed_index},
     raft::blocking::blocking,
-    shard::MetaShard,
+    shard::{MetaShard, silence},
 };
 
 /// The time between two questions, unless a lease is so short that it needs more.

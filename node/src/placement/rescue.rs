@@ -38,9 +38,9 @@ const TERMS_SKIPPED: u64 = 1 << 32;
 
 /// What this node has seen of the rescues that are under way, by site.
 #[derive(Default)]
-pub(crate) struct Rescues(Mutex<BTreeMap<String, Seen>>);
+pub(crate) struct Rescues(Mutex<BTreeMap<String, Countdown>>);
 
-struct Seen {
+struct Countdown {
     fenced_us: i64,
     /// When this process first saw the fence, which was committed no later than that.
     since: Moment,
@@ -53,7 +53,7 @@ impl Rescues {
     fn left(&self, node: &ClusterMember, site: &str, rescue: &Rescue) -> Duration {
         let (clock, mut seen) = (&*node.seams.clock, self.0.lock());
         if seen.get(site).is_none_or(|seen| seen.fenced_us != rescue.fenced_us) {
-            let first = Seen { fenced_us: rescue.fenced_us, since: Moment::now(clock), obstacle: String::new() };
+            let first = Countdown { fenced_us: rescue.fenced_us, since: Moment::now(clock), obstacle: String::new() };
             seen.insert(site.to_owned(), first);
         }
         let wait_ms = if bug::is(Bug::RescueDoesNotWait) { 0 } else { rescue.wait_ms };

@@ -17,7 +17,7 @@ use hansard_storage::{ShardRows, StoreError};
 
 use super::{calls, reply};
 use crate::{
-    branches::origins::{self, Told, Untold},
+    branches::origins::{self, OriginAnswer, OriginError},
     shard::{ProposeRequest, ShardHandle},
     state::Node,
 };
@@ -51,11 +51,12 @@ pub(super) async fn enter(
         _ => {}
     }
     let office = office.unwrap_or_default();
-    let Told { origin: mut told, is_out_of_reach } = match origins::read(&node.member, view, origin, &[person]).await {
-        Ok(told) => told,
-        Err(Untold::OutOfReach) => return refuse(Refusal::OutOfReach).await,
-        Err(Untold::NotNow) => return Err(reply::not_leader(None)),
-    };
+    let OriginAnswer { origin: mut told, is_out_of_reach } =
+        match origins::read(&node.member, view, origin, &[person]).await {
+            Ok(told) => told,
+            Err(OriginError::OutOfReach) => return refuse(Refusal::OutOfReach).await,
+            Err(OriginError::NotNow) => return Err(reply::not_leader(None)),
+        };
     if bug::is(Bug::StrangerJoinsBranch) {
         told.seats.push(branches::Seat { person, role: Role::Member, from: 1 });
     }
@@ -83,7 +84,7 @@ pub(super) async fn enter(
 }
 
 /// A branch that is there.
-struct Known {
+struct ExistingBranch {
     branch: RoomId,
     origin: Origin,
     /// The person has made this request there before, and is a member.
@@ -96,11 +97,15 @@ fn find(
     origin: RoomId,
     named: Option<RoomId>,
     (person, request): (PersonId, RequestId),
-) -> Result<Option<Known>, StoreError> {
+) -> Result<Option<ExistingBranch>, StoreError> {
     let Some(branch) = named.or(branches::newest(rows, origin)?) else { return Ok(None) };
     let Some(origin) = branches::origin(rows, branch)?.filter(|found| found.room == origin) else { return Ok(None) };
     let is_member = read::membership(rows, branch, person)?.is_some_and(|member| member.is_current());
-    Ok(Some(Known { branch, origin, is_repeated: is_member && branches::has_asked(rows, branch, person, request)? }))
+    Ok(Some(ExistingBranch {
+        branch,
+        origin,
+        is_repeated: is_member && branches::has_asked(rows, branch, person, request)?,
+    }))
 }
 
 async fn is_member(shard: &ShardHandle, room: RoomId, person: PersonId) -> Result<bool, Status> {

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
-use hansard_domain::{meta::MetaView, office::silence};
+use hansard_domain::meta::MetaView;
 use hansard_proto::cluster::v1 as wire;
 
-use crate::{member::ClusterMember, shard::Standing};
+use crate::{
+    member::ClusterMember,
+    shard::{Standing, silence},
+};
 
 /// Its own office if that is alone, and else those of which no node answers. An office that is alone hears no other,
 /// which says nothing about them.

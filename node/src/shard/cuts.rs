@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use hansard_domain::office::{OfficeState, silence};
+use hansard_domain::office::OfficeState;
 use hansard_domain::{Action, Content, RuleId};
 use hansard_proto::convert::timestamp_s;
 use hansard_runtime::{Clock, Moment};
@@ -12,7 +12,7 @@ use hansard_runtime::{Clock, Moment};
 use super::handle::ShardHandle;
 use super::home_guard::{Outside, Terms};
 use super::host::ShardHost;
-use super::office_lease::{Standing, between, micros};
+use super::office_lease::{Standing, between, micros, silence};
 
 /// How often a shard with a home looks how it stands.
 pub(crate) const PERIOD: Duration = Duration::from_millis(200);

@@ -63,6 +63,7 @@ pub use leadership::Leadership;
 pub use meta::MetaShard;
 pub(crate) use names::name_of;
 pub use office_lease::Standing;
+pub(crate) use office_lease::silence;
 pub use replica::{Replica, ReplicaStatus};
 pub use request::{ProposeRequest, RefusalReport};
 pub(crate) use room_policy::leaving;

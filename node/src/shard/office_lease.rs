@@ -9,7 +9,6 @@ use std::time::Duration;
 
 use hansard_domain::bug::{self, Bug};
 use hansard_domain::meta::{MetaView, NodeState};
-use hansard_domain::office::silence;
 use hansard_runtime::{Clock, Moment, clock::ManualClock};
 use tokio::sync::watch;
 
@@ -19,6 +18,14 @@ use crate::sync::Mutex;
 /// What cannot be undone is done only if `meta` has answered so recently. It is asked every second, and its leader and
 /// that one's quorum may each be an ocean away.
 const RECENTLY: Duration = Duration::from_secs(3);
+
+/// After so long without `meta` an office counts as alone, whatever its lease: routers admit nobody from then on.
+const ALONE_AFTER: Duration = Duration::from_secs(10);
+
+/// For how long an office with a lease of so many seconds may get no answer before it counts as alone.
+pub(crate) fn silence(alone_s: u64) -> Duration {
+    ALONE_AFTER.min(Duration::from_secs(alone_s) / 4)
+}
 
 /// How an office stands, for a node or for a shard. Times are microseconds UTC, and 0 where they are not known.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

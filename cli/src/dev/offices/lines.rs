@@ -14,7 +14,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::company::{OFFICES, ROUND_TRIPS_MS};
+use super::setup::{OFFICES, ROUND_TRIPS_MS};
 use crate::dev::plan::Plan;
 
 /// Bytes in one held piece.

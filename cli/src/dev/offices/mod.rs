@@ -2,8 +2,8 @@
 //!
 //! Nodes and routers know nothing of it. The supervisor forwards between the offices, and they find it by `reach`.
 
-pub(super) mod company;
 mod lines;
+pub(super) mod setup;
 mod talk;
 mod tally;
 
@@ -13,8 +13,8 @@ use std::sync::Arc;
 use anyhow::{Context, Result, bail};
 use tokio::sync::Mutex;
 
-use self::company::{Company, OFFICES};
 pub(super) use self::lines::Lines;
+use self::setup::{DemoSetup, OFFICES};
 use self::talk::Talk;
 use super::layout::Layout;
 use super::plan::Plan;
@@ -23,7 +23,7 @@ use crate::os::files;
 /// The offices of a running cluster.
 pub(super) struct Offices {
     pub(super) lines: Lines,
-    pub(super) company: Company,
+    pub(super) setup: DemoSetup,
     layout: Layout,
     /// What people say during a cut. Whoever cuts or joins holds the lock.
     talk: Mutex<Option<Talk>>,
@@ -36,8 +36,8 @@ impl Offices {
         if let Some(office) = burnt(layout)? {
             lines.cut(office);
         }
-        let company = Company::new(plan.clone(), tokens.clone());
-        Ok(Arc::new(Self { lines, company, layout: layout.clone(), talk: Mutex::default() }))
+        let setup = DemoSetup::new(plan.clone(), tokens.clone());
+        Ok(Arc::new(Self { lines, setup, layout: layout.clone(), talk: Mutex::default() }))
     }
 
     /// Cuts an office off; returns what to tell the person. People talk if all three offices were linked until now.
@@ -50,7 +50,7 @@ impl Offices {
         let quiet = quiet || OFFICES.iter().any(|other| self.lines.is_cut(other));
         let speakers = match quiet {
             true => None,
-            false => Some(talk::gather(&self.company, office).await.context("nothing was cut; --quiet needs nobody")?),
+            false => Some(talk::gather(&self.setup, office).await.context("nothing was cut; --quiet needs nobody")?),
         };
         self.lines.cut(office);
         let mut told = format!("{office} is cut off.");
@@ -71,7 +71,7 @@ impl Offices {
         let ended = talk.take_if(|talk| talk.office == office).map(Talk::end);
         self.lines.join(office);
         match ended {
-            Some(ended) => ended.check(&self.company).await,
+            Some(ended) => ended.check(&self.setup).await,
             None => Ok(format!("{office} is back.")),
         }
     }
@@ -93,7 +93,7 @@ impl Offices {
 
     /// The office of this name, unless it has burnt.
     fn standing(&self, name: &str) -> Result<&'static str> {
-        let office = company::office(name)?;
+        let office = setup::office(name)?;
         if burnt(&self.layout)? == Some(office) {
             bail!("{office} has burnt; remove {} to begin anew", self.layout.data().display());
         }

@@ -10,7 +10,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::company::{COMPANY_ROOM, Company, other_than, people_of};
+use super::setup::{COMPANY_ROOM, DemoSetup, other_than, people_of};
 use super::tally::{AckedMessage, Tally};
 use crate::dev::ready::POLL;
 use crate::dev::screen;
@@ -44,8 +44,8 @@ pub(super) struct Speaker {
 
 /// Connects those who will talk while `office` is cut off: on each side two people in their office's room, and one of
 /// them also in the company's, which stands still where it has no quorum.
-pub(super) async fn gather(company: &Company, office: &'static str) -> Result<Vec<Speaker>> {
-    let rooms = company.rooms().context("the cluster does not serve yet")?;
+pub(super) async fn gather(setup: &DemoSetup, office: &'static str) -> Result<Vec<Speaker>> {
+    let rooms = setup.rooms().context("the cluster does not serve yet")?;
     let other = other_than(office);
     let parts = [(office, other), (other, office)].into_iter().flat_map(|(office, other)| {
         let [first, second] = people_of(office);
@@ -53,7 +53,7 @@ pub(super) async fn gather(company: &Company, office: &'static str) -> Result<Ve
     });
     try_join_all(parts.map(async |(person, office, other, room)| {
         let room_id = rooms.get(room).with_context(|| format!("there is no room {room}"))?.clone();
-        Ok(Speaker { person, office, other, room, room_id, client: company.connect(person, office).await? })
+        Ok(Speaker { person, office, other, room, room_id, client: setup.connect(person, office).await? })
     }))
     .await
 }
@@ -114,11 +114,11 @@ impl Talk {
     }
 
     /// Waits for the last acks, and looks for every acked message from the other side; returns what to tell the person.
-    pub(super) async fn check(self, company: &Company) -> Result<String> {
+    pub(super) async fn check(self, setup: &DemoSetup) -> Result<String> {
         let (office, lasted) = (self.office, self.began.elapsed().as_secs());
         let checking = async {
             let transcripts = self.speaking.join_all().await;
-            let rooms = try_join_all(transcripts.iter().map(|one| read_from_afar(company, &one.speaker))).await?;
+            let rooms = try_join_all(transcripts.iter().map(|one| read_from_afar(setup, &one.speaker))).await?;
             anyhow::Ok((transcripts, rooms))
         };
         let late = |_| anyhow!("the rooms do not answer within {} s", CHECK_BOUND.as_secs());
@@ -146,8 +146,8 @@ impl Talk {
 }
 
 /// All events of the speaker's room, from the replica nearest to the other side once that has caught up.
-async fn read_from_afar(company: &Company, speaker: &Speaker) -> Result<Vec<Event>> {
-    let (client, room) = (company.connect(speaker.person, speaker.other).await?, &speaker.room_id);
+async fn read_from_afar(setup: &DemoSetup, speaker: &Speaker) -> Result<Vec<Event>> {
+    let (client, room) = (setup.connect(speaker.person, speaker.other).await?, &speaker.room_id);
     let head = client.history(room, 0, u64::MAX, 1).await?.head_seq;
     let (mut events, mut after) = (Vec::new(), 0);
     while after < head {

@@ -92,7 +92,6 @@ fn are_home(status: &GetClusterStatusResponse) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "it measures for six minutes, on a machine that does nothing else"]
 async fn a_colleague_reads_sooner_at_home() {
     let world = World::of(2 * SITES.len(), SITES.len(), SITES.len() + 1).await;
     let operators = [world.client(0).await, world.person(0, "second", &["operator"]).await];

@@ -55,13 +55,13 @@ pub(super) fn other_than(office: &str) -> &'static str {
 }
 
 /// The way to the company's cluster.
-pub(in crate::dev) struct Company {
+pub(in crate::dev) struct DemoSetup {
     plan: Plan,
     tokens: BTreeMap<String, String>,
     rooms: OnceLock<BTreeMap<&'static str, String>>,
 }
 
-impl Company {
+impl DemoSetup {
     pub(super) fn new(plan: Plan, tokens: BTreeMap<String, String>) -> Self {
         Self { plan, tokens, rooms: OnceLock::new() }
     }
