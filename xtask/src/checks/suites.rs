@@ -41,7 +41,9 @@ pub fn check(tree: &Tree) -> Vec<Finding> {
         }
         for filter in skipped(suite) {
             let runs = |other: &toml::Value| {
-                options(other).any(|option| option == filter) && !skipped(other).any(|skipped| skipped == filter)
+                let words: Vec<&str> =
+                    options(other).chain(word(other, "run").unwrap_or_default().split(' ')).collect();
+                words.contains(&filter) && !words.windows(2).any(|pair| pair == ["--skip", filter])
             };
             if !suites.iter().any(runs) {
                 findings
@@ -119,6 +121,10 @@ mod tests {
     #[test]
     fn what_one_suite_leaves_out_another_one_runs() {
         let cargo = "[[suite]]\nname = 'cargo'\ncargo = ['--skip', 'fifty']\nmake = 'test'\n";
+        let by_command = "[[suite]]\nname = 'fifty'\nrun = 'cargo test fifty'\nnightly = 'seeds'\n";
+        let says_so = |text: &str| found(text).iter().any(|finding| finding.contains("leaves out"));
+        assert!(!says_so(&format!("{cargo}{by_command}")));
+        assert!(says_so(&format!("{cargo}{}", by_command.replace("test fifty", "test -- --skip fifty"))));
         let fifty = "[[suite]]\nname = 'fifty'\ncargo = ['--test', 'seeds', 'fifty']\nnightly = 'seeds'\n";
         assert_eq!(found(&format!("{LINT}{SIM}{cargo}")), ["cargo: it leaves out fifty, which no other suite runs"]);
         assert_eq!(found(&format!("{LINT}{SIM}{cargo}{fifty}")), [""; 0]);
