@@ -137,7 +137,15 @@ pub(crate) async fn run(args: WatchArgs) -> Result<Exit> {
         read = run_to(&record, watch.clone(), &ends) => read.map_err(as_finding)?,
         silent = reached => return silent,
     }
-    compare(&record, &watch).await?;
+    // If voters have changed since the ends were taken, only later entries of `meta` name those who sign now.
+    let read_on = async {
+        sleep(ROUND).await;
+        hansard_record::run(&record, watch.clone(), Until::Stopped).await
+    };
+    tokio::select! {
+        compared = compare(&record, &watch) => compared?,
+        Err(error) = read_on => return Err(as_finding(error)),
+    }
     write(&args.state, &watch)?;
     let entries: u64 = locked(&watch.seen).values().map(|seen| seen.tree.size()).sum();
     print::line(&format!("{entries} entries of {} records fit to what the nodes have signed", ends.len()))?;
