@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::Path;
+use std::sync::Arc;
 
 use anyhow::Result;
 use hansard_runtime::net::Role;
@@ -80,6 +81,7 @@ impl Server {
 pub(crate) struct Plan {
     pub(crate) nodes: Vec<Server>,
     pub(crate) routers: Vec<Server>,
+    _reservations: Arc<[ports::Reservation]>,
 }
 
 impl Plan {
@@ -97,7 +99,7 @@ impl Plan {
         let mut wanted: Vec<(String, &'static [&'static str])> = Vec::new();
         wanted.extend((1..=nodes).map(|n| (format!("node{n}"), NODE_PORTS)));
         wanted.extend((1..=routers).map(|n| (format!("router{n}"), ROUTER_PORTS)));
-        let mut ports = ports::pick(layout, &wanted)?;
+        let (mut ports, reservations) = ports::pick(layout, &wanted)?;
         let mut servers = |role, count: usize, sites: &[&'static str]| -> Vec<Server> {
             (0..count)
                 .map(|n| {
@@ -107,7 +109,11 @@ impl Plan {
                 })
                 .collect()
         };
-        Ok(Self { nodes: servers(Role::Node, nodes, &OFFICES), routers: servers(Role::Router, routers, router_sites) })
+        Ok(Self {
+            nodes: servers(Role::Node, nodes, &OFFICES),
+            routers: servers(Role::Router, routers, router_sites),
+            _reservations: reservations.into(),
+        })
     }
 
     /// Nodes, then routers.
