@@ -111,7 +111,7 @@ pub fn row(table: Table, key: &[u8], bytes: &Bytes) -> Result<Vec<u8>, CodecErro
         | Table::ContactEnd
         | Table::Reminder
         | Table::ContentKey => bytes.to_vec(),
-        Table::Rescue | Table::RescuedShard => meta::rescue::row(table, bytes)?,
+        Table::Rescue | Table::RescuedShard | Table::RescueCount => meta::rescue::row(table, bytes)?,
         Table::Stopped => meta::brake::Stop::decode(bytes)?.encode(),
         Table::Book | Table::Contact | Table::ContactAsk => meta::book::row(table, key, bytes)?,
         _ => meta::row(table, bytes)?,

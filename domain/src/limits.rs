@@ -182,6 +182,8 @@ pub const CROWDED_NODES: usize = MAX_NODES / 4;
 pub const MAX_KNOWN_NODES: usize = 8 * MAX_NODES;
 /// Voters of a shard, while its membership changes: two disjoint sets of five.
 pub const MAX_VOTERS: usize = 10;
+/// Voters of a shard, where there are as many nodes: survives the loss of any one.
+pub const REPLICAS: usize = 3;
 /// Offices of a cluster: each may have a replica of every shard.
 pub const MAX_OFFICES: usize = 32;
 /// Observers of a shard: one in each office, one outside its home, and one that takes another's place.

@@ -80,6 +80,10 @@ pub const STORAGE_FULL: &str = "STORAGE_FULL";
 pub const LEASE_OVER: &str = "LEASE_OVER";
 /// Nothing is erased while the shard's leader does not hear `meta`, where a hold may have been placed.
 pub const META_UNHEARD: &str = "META_UNHEARD";
+/// The room's shard was rescued and does not have its voters yet; nothing was done.
+pub const RESCUE_UNDER_WAY: &str = "RESCUE_UNDER_WAY";
+/// Nothing was done: no room begins under this id since its shard was rescued. Routers ask again with the next one.
+pub const ROOM_ID_RETIRED: &str = "ROOM_ID_RETIRED";
 /// A node cannot serve the next feature level yet; the text says which, and what to do.
 pub const UPGRADE_WAITS: &str = "UPGRADE_WAITS";
 /// No search index is within reach. Nothing else depends on one.

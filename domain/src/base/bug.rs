@@ -114,6 +114,10 @@ bugs! {
     RestartRenewsLease = "restart-renews-lease";
     /// A rescue begins though the office's lease may still run.
     RescueDoesNotWait = "rescue-does-not-wait";
+    /// A room that a rescue has given up is made again under its id.
+    RescueKeepsIds = "rescue-keeps-ids";
+    /// A rescued shard acks while its heir is its only voter.
+    HeirAcksAlone = "heir-acks-alone";
 }
 
 /// Whether this bug is planted.

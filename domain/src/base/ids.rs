@@ -253,10 +253,32 @@ impl RoomId {
         Self(digest(b"hansard branch room", &[&cluster.0, &origin.0, office, &u128::from(since).to_be_bytes()]))
     }
 
+    /// The id that this one becomes in a shard that was rescued so often. A rescue gives up rooms of which nobody
+    /// outside knows, and whose seqs clients may hold, so their ids are never used again. The slot stays.
+    #[must_use]
+    pub fn after_rescues(self, rescues: u64) -> Self {
+        if rescues == 0 {
+            return self;
+        }
+        let mut id = digest(b"hansard rescued room", &[&self.0, &u128::from(rescues).to_be_bytes()]);
+        id[12..].copy_from_slice(&rescue_mark(rescues));
+        Self(id).in_slot(self.slot())
+    }
+
+    /// Whether [`Self::after_rescues`] can have made this id, whatever it was derived from.
+    pub fn is_after_rescues(&self, rescues: u64) -> bool {
+        rescues == 0 || self.0.ends_with(&rescue_mark(rescues))
+    }
+
     /// The room's place in the slot table, 0 to 4,095: its birth shard, unless `meta` says that it moved.
     pub fn slot(&self) -> u16 {
         first_12_bits(&self.0)
     }
+}
+
+/// How the ids of rooms end that begin in a shard after so many rescues.
+fn rescue_mark(rescues: u64) -> [u8; 4] {
+    *digest(b"hansard rescue mark", &[&u128::from(rescues).to_be_bytes()]).first_chunk().expect("16 bytes begin with 4")
 }
 
 fn digest(domain: &[u8], parts: &[&[u8; 16]]) -> [u8; 16] {
@@ -332,6 +354,19 @@ mod tests {
             RoomId::derive_room(cluster, a, request).to_string(),
             include_str!("../../tests/golden/room_id.txt").trim()
         );
+    }
+
+    // Promise rescue-gives-up-little.
+    #[test]
+    fn each_rescue_gives_a_room_another_id_in_its_slot() {
+        let first = RoomId::from_bytes([0xab; 16]);
+        assert_eq!(first.after_rescues(0), first);
+        assert_eq!(first.after_rescues(1).to_string(), "aba7a9467ef947854079dc12079dbee2");
+        for made in 0..4 {
+            let id = first.after_rescues(made);
+            assert_eq!(id.slot(), first.slot());
+            assert!((1..4).all(|rescues| id.is_after_rescues(rescues) == (rescues == made)), "{made}");
+        }
     }
 
     #[test]

@@ -142,6 +142,7 @@ pub(super) fn effect(
         _ => true,
     };
     if result.is_ok() && changes_view {
+        rescue::end_waits_for_voters(stage, view);
         view.revision += 1;
         let cluster = view.cluster.expect("founded, by now");
         let &mut MetaView { raised_to, raised_us, revision, ref before, for_load_tests, .. } = view;

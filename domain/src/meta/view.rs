@@ -7,7 +7,7 @@ use super::accounts::audit::Notice;
 use super::book::Book;
 use super::office::{Home, Office};
 use super::orders::Orders;
-use super::rescue::{Rescue, RescuedShard};
+use super::rescue::{Rescue, RescueCount, RescuedShard};
 use crate::base::ids::{ClusterId, NodeId, PersonId, RoomId, ShardId};
 use crate::level::FIRST;
 
@@ -180,6 +180,8 @@ pub struct MetaView {
     pub rescues: BTreeMap<String, Rescue>,
     /// The newest rescue of each shard that had one.
     pub rescued: BTreeMap<ShardId, RescuedShard>,
+    /// How often each shard was rescued that ever was, also before restores.
+    pub rescue_counts: BTreeMap<ShardId, RescueCount>,
     /// Grows with every change of this view.
     pub revision: u64,
 }

@@ -9,10 +9,8 @@ pub use births::Births;
 
 use crate::base::ids::{NodeId, ShardId};
 use crate::limits::MAX_OBSERVERS;
+pub use crate::limits::REPLICAS;
 use crate::meta::{MetaView, NodeInfo, NodeState, ShardPlace, Shift};
-
-/// Voters of a shard, where there are as many nodes: survives the loss of any one.
-pub const REPLICAS: usize = 3;
 
 /// The next thing to do for balance; one at a time, each from a fresh view.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -119,13 +117,15 @@ pub fn initial(nodes: &[NodeInfo], shards: usize) -> Vec<Vec<NodeId>> {
     places
 }
 
-/// What should be done next, if anything: first empty the nodes that go, then fill up shards, then bring voters home
-/// or spread them over sites, then see to observers, then even out. Nodes that are not `reachable` get nothing.
+/// What should be done next, if anything: first give voters to rescued shards, which stand still without them, then
+/// empty the nodes that go, then fill up shards, then bring voters home or spread them over sites, then see to
+/// observers, then even out. Nodes that are not `reachable` get nothing.
 /// Replicas that an operator has moved stay, unless their node goes.
 pub fn next_step(view: &MetaView, reachable: impl Fn(NodeId) -> bool) -> Option<Step> {
     let up = &reachable;
-    leave(view, up)
-        .or_else(|| fill(view, up))
+    fill(view, up, |shard| view.awaits_voters(shard))
+        .or_else(|| leave(view, up))
+        .or_else(|| fill(view, up, |_| true))
         .or_else(|| spread(view, up))
         .or_else(|| observers::add(view, up))
         .or_else(|| observers::remove(view, up))
@@ -162,10 +162,10 @@ fn leave(view: &MetaView, up: Up) -> Option<Step> {
     None
 }
 
-/// Adds voters where there are too few.
-fn fill(view: &MetaView, up: Up) -> Option<Step> {
+/// Adds voters to those of the `chosen` shards that have too few.
+fn fill(view: &MetaView, up: Up, chosen: impl Fn(ShardId) -> bool) -> Option<Step> {
     let short = view.places().filter(|place| place.voters.len() < REPLICAS && !is_cut_off(view, place, up));
-    short.into_iter().find_map(|place| {
+    short.filter(|place| chosen(place.shard)).find_map(|place| {
         let to = best_target(view, up, place, None)?;
         Some(Step::AddReplica { shard: place.shard, to })
     })

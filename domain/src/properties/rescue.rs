@@ -160,4 +160,34 @@ fn a_shard_is_handed_over_once_and_the_formats_of_that_stay() {
     let restore = MetaAction::Restore { cluster: ClusterId::from_bytes([9; 16]), node: node(6), statement: "x".into() };
     assert_eq!(company.run(PersonId::SYSTEM, restore), Ok(()));
     assert!(company.view().rescues.is_empty() && company.view().rescued.is_empty());
+    let view = company.view();
+    assert_eq!((view.rescue_counts[&HOME].rescues, view.rescues_in_ids(HOME)), (1, 0), "its rooms are still found");
+    assert!(!view.awaits_voters(HOME));
+}
+
+// Promise acked-is-durable.
+#[test]
+fn a_rescued_shard_gets_its_voters_first_and_waits_for_as_many_as_the_cluster_can_give() {
+    for is_small in [false, true] {
+        let mut company = Fixture::with_leases(&[8]);
+        assert_eq!((company.rescue("bangalore", true), company.begin()), (Ok(()), Ok(())));
+        assert_eq!(company.hand_over(PersonId::SYSTEM, 3), Ok(()));
+        assert_eq!((company.view().rescues_in_ids(HOME), company.view().rescues_in_ids(SPREAD)), (1, 0));
+        for voters in [vec![3, 5], vec![3, 5, 4]].into_iter().take(if is_small { 1 } else { 2 }) {
+            assert!(company.view().awaits_voters(HOME));
+            let step = next_step(company.view(), |id| id > 2);
+            assert!(matches!(step, Some(Step::AddReplica { shard: HOME, .. })), "{step:?}");
+            let epoch = company.view().place(HOME).unwrap().epoch + 1;
+            assert_eq!(company.run(PersonId::SYSTEM, MetaAction::SetPlacement { shard: HOME, voters, epoch }), Ok(()));
+        }
+        if is_small {
+            assert!(company.view().awaits_voters(HOME), "two voters do not outlive the loss of one");
+            assert_eq!(company.run(PersonId::SYSTEM, MetaAction::DecommissionNode(4)), Ok(()));
+            assert!(!company.view().awaits_voters(HOME), "there is no third node");
+        }
+        for action in [MetaAction::RegisterNode(node(9)), MetaAction::ActivateNode(9)] {
+            assert_eq!(company.run(PersonId::SYSTEM, action), Ok(()));
+        }
+        assert!(!company.view().awaits_voters(HOME), "a node that joins stops nobody");
+    }
 }

@@ -208,6 +208,8 @@ tables! {
     Branch = 97,
     /// room -> its newest branch in this shard.
     NewestBranch = 98,
+    /// meta: shard -> how often it was rescued, and whether it still waits for voters.
+    RescueCount = 136,
 }
 
 /// Rows as they were after the last change that was committed.

@@ -57,6 +57,7 @@ fn placement(view: &MetaView) -> Placement {
         voters: place.voters.clone(),
         home: place.home.as_ref().map(|home| home.site.clone()).unwrap_or_default(),
         observers: place.observers.clone(),
+        rescues: view.rescue_counts.get(&place.shard).map_or(0, |count| count.rescues),
     };
     let moved =
         view.moved.iter().map(|(room, to)| Moved { room: bytes(*room), shard: to.shard.into(), epoch: to.epoch });

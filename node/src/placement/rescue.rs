@@ -1,13 +1,16 @@
 //! Carries rescues out. Every node counts the wait; the one that leads meta ends it and chooses the heirs. What is to
 //! be done follows from meta's state alone, so another leader goes on where this one stopped.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    time::Duration,
+};
 
 use futures_util::future::join_all;
 use hansard_domain::{
     NodeId, ShardId,
     bug::{self, Bug},
-    limits::MAX_SHARDS,
+    limits::{MAX_SHARDS, REPLICAS},
     meta::{
         MetaAction, MetaView, Node as NodeRow, NodeState, SiteName,
         accounts::{self, AccountAction, Deed},
@@ -18,7 +21,7 @@ use hansard_proto::{cluster::v1 as wire, convert::bytes};
 use hansard_runtime::Moment;
 use tonic::Status;
 
-use super::controller::put;
+use super::{controller::put, steps};
 use crate::{
     error::RunError,
     member::ClusterMember,
@@ -86,7 +89,39 @@ impl Rescues {
                 left_ms: u64::try_from(left.as_millis()).unwrap_or(u64::MAX),
             }
         };
-        under_way(view).map(status).collect()
+        under_way(view).map(status).chain(awaiting_voters(node, view)).collect()
+    }
+}
+
+/// The rescues whose shards have their heirs, and wait for more voters.
+fn awaiting_voters(node: &ClusterMember, view: &MetaView) -> Vec<wire::RescueStatus> {
+    let down = steps::active(view).filter(|row| !node.reachable(row.info.id)).map(|row| row.info.name.as_str());
+    let waits_for = match down.collect::<Vec<_>>().join(", ") {
+        down if down.is_empty() => "copies to their new voters".to_owned(),
+        down => format!("their new voters, while there is no answer of {down}: start what is down, or decommission it"),
+    };
+    let mut offices = BTreeMap::new();
+    for shard in view.shards.iter().map(|place| place.shard).filter(|shard| view.awaits_voters(*shard)) {
+        let Some(rescued) = view.rescued.get(&shard) else { continue };
+        let status = offices.entry(rescued.site.as_str()).or_insert_with(|| wire::RescueStatus {
+            office: rescued.site.as_str().to_owned(),
+            gone: rescued.gone,
+            waits_for: waits_for.clone(),
+            ..Default::default()
+        });
+        status.shards.push(name_of(view, shard));
+    }
+    offices.into_values().collect()
+}
+
+/// Says once of each rescued shard that it goes on though the cluster is too small to give it three voters.
+fn warn_of_few_voters(view: &MetaView, warned: &mut BTreeSet<ShardId>) {
+    for place in view.rescued.keys().filter_map(|shard| view.place(*shard)) {
+        let voters = place.voters.len();
+        if voters < REPLICAS && !view.awaits_voters(place.shard) && warned.insert(place.shard) {
+            let shard = name_of(view, place.shard);
+            tracing::warn!(shard, voters, "a rescued shard does not outlive the loss of a node: join more nodes");
+        }
     }
 }
 
@@ -125,6 +160,7 @@ pub(crate) async fn until_fenced(node: &ClusterMember, site: &str) {
 
 /// Runs until it is aborted, or finds this node fenced.
 pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
+    let mut warned = BTreeSet::new();
     loop {
         tokio::time::sleep(PERIOD).await;
         let Some(meta) = node.host.meta() else { continue };
@@ -136,6 +172,7 @@ pub(crate) async fn run(node: &ClusterMember, rescues: &Rescues) {
             node.lifecycle.fatal_error.send_replace(Some(error));
             return;
         }
+        warn_of_few_voters(&view, &mut warned);
         for (site, rescue) in under_way(&view) {
             let is_due = rescue.begun || rescues.left(node, site, rescue).is_zero();
             let leads = meta.leadership().borrow().serving;

@@ -119,5 +119,6 @@ fn derive(view: &MetaView, shard: ShardId, (origin, office, since): (RoomId, &st
     let ordinal = view.shards.iter().position(|place| place.shard == shard)?;
     let slots: Vec<u16> =
         (0..).zip(&view.slots).filter(|(_, of)| usize::from(**of) == ordinal).map(|(slot, _)| slot).collect();
-    Some(id.in_slot(slots[usize::from(id.slot()).checked_rem(slots.len())?]))
+    let slot = slots[usize::from(id.slot()).checked_rem(slots.len())?];
+    Some(id.in_slot(slot).after_rescues(view.rescues_in_ids(shard)))
 }

@@ -13,6 +13,9 @@ const STORAGE_RETRY: Duration = Duration::from_secs(1);
 /// The retry delay while an office is cut off, where every client with something to say asks again and again.
 const CUT_RETRY: Duration = Duration::from_secs(2);
 
+/// The retry delay while a rescued shard waits for its voters, which takes a second where copies are there.
+const RESCUE_RETRY: Duration = Duration::from_millis(500);
+
 /// Nothing was done here; the leader may do it.
 pub(super) fn not_leader(leader: Option<u64>) -> Status {
     elsewhere("this node does not lead the shard; nothing was done", leader)
@@ -50,6 +53,12 @@ pub(super) fn proposing(error: ProposeError) -> Status {
         }
         ProposeError::MetaUnheard => {
             status::retryable(Code::ResourceExhausted, reason::META_UNHEARD, error.to_string(), CUT_RETRY)
+        }
+        ProposeError::AwaitsVoters => {
+            status::retryable(Code::ResourceExhausted, reason::RESCUE_UNDER_WAY, error.to_string(), RESCUE_RETRY)
+        }
+        ProposeError::RoomIdRetired => {
+            status::new(Code::FailedPrecondition, reason::ROOM_ID_RETIRED, error.to_string())
         }
         // It is about to hand over: a retry finds the next leader.
         ProposeError::WrongClock(_) => elsewhere(&error.to_string(), None),

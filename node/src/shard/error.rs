@@ -36,6 +36,13 @@ pub enum ProposeError {
     /// Nothing was done: a hold may have been placed that this node has not heard of. Come back when it hears `meta`.
     #[error("nothing is erased while the room's office is cut off, since a hold may have been placed elsewhere")]
     MetaUnheard,
+    /// Nothing was done: the shard was rescued, and the loss of one more node would lose what it takes. Come back when
+    /// it has its voters.
+    #[error("the room is being rescued from a lost office; it takes nothing until enough nodes have a copy of it")]
+    AwaitsVoters,
+    /// Nothing was done, or ever will be: a rescue may have given up a room of this id. Ask with the next one.
+    #[error("new rooms have other ids since their shard was rescued; use another router, and have this one upgraded")]
+    RoomIdRetired,
     /// A rule refused the command for good, and has a note for the requester.
     #[error("{refusal}: {note}")]
     Told {

@@ -128,6 +128,7 @@ impl ShardHandle {
         if let Err(error) = self.guard.admits() {
             return self.first_answer_or(&request, error).await;
         }
+        self.refuse_retired_id(&request)?;
         let content = Content::decode(&request.content).ok().filter(|content| !content.is_released());
         let Some(content) = content else {
             return self.refuse(&request, Refusal::InvalidContent).await;

@@ -1,10 +1,11 @@
 //! What a home asks of a shard's leader: it proposes only while the lease runs, and answers only for what has a copy
-//! outside. A shard without a home passes both at once.
+//! outside. A shard without a home passes both at once, unless it was just rescued and waits for its voters.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use hansard_domain::bug::{self, Bug};
 use hansard_domain::office::{self, OfficeState};
 use hansard_domain::read;
 use openraft::async_runtime::watch::WatchReceiver;
@@ -119,8 +120,15 @@ impl HomeGuard {
         })
     }
 
+    fn awaits_voters(&self) -> bool {
+        self.lease.view().awaits_voters(self.replica.id()) && !bug::is(Bug::HeirAcksAlone)
+    }
+
     /// Whether an entry may be proposed now.
     pub(super) fn may_propose(&self) -> Result<(), ProposeError> {
+        if self.awaits_voters() {
+            return Err(ProposeError::AwaitsVoters);
+        }
         match self.standing() {
             None | Some(Standing::Connected | Standing::Alone { .. }) => Ok(()),
             Some(Standing::Starting) => Err(ProposeError::NotLeader { leader: None }),
@@ -142,6 +150,8 @@ impl HomeGuard {
     /// Up to which index of the log writers may be answered; `None` if this replica can't tell any more.
     pub(super) fn copied_index(&self) -> Option<u64> {
         match self.terms().ok()? {
+            // A repeated request is answered from the rows, which the heir alone may have.
+            _ if self.awaits_voters() => Some(0),
             Some(terms) if terms.beyond && !terms.state.is_alone() => Some(self.outside(&terms.site)?.index),
             _ => Some(u64::MAX),
         }

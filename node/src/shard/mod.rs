@@ -46,6 +46,7 @@ mod request;
 mod responder;
 pub(crate) mod resume;
 mod retention;
+mod room_ids;
 mod room_policy;
 mod rules;
 mod screening;

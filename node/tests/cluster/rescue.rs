@@ -34,6 +34,8 @@ use crate::{
 };
 
 const ALICE: PersonId = PersonId::from_bytes([1; 16]);
+const BOB: PersonId = PersonId::from_bytes([2; 16]);
+const CAROL: PersonId = PersonId::from_bytes([3; 16]);
 /// The nodes of the office that burns.
 const DENVER: [usize; 2] = [1, 4];
 
@@ -94,7 +96,10 @@ impl Company {
         loop {
             match self.router.propose(ALICE, request, action, content.clone()).await {
                 Ok(done) => return done.seq,
-                Err(why) => assert!(status::has_reason(&why, "LEASE_OVER") && Instant::now() < until, "{why:?}"),
+                Err(why) => {
+                    let passes = ["LEASE_OVER", "RESCUE_UNDER_WAY"].iter().any(|it| status::has_reason(&why, it));
+                    assert!(passes && Instant::now() < until, "{why:?}");
+                }
             }
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -102,6 +107,21 @@ impl Company {
 
     async fn say(&self, said: &str) -> u64 {
         self.commit(Action::SendMessage { room: self.room }, text(said)).await
+    }
+
+    /// Alice opens a direct room under this id; or the reason for which that is refused.
+    async fn open_direct(&self, room: RoomId, peer: PersonId) -> Result<u64, String> {
+        let open = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
+        let opened = self.router.propose(ALICE, RequestId::from_bytes(draw()), open, bytes::Bytes::new()).await;
+        opened.map(|opened| opened.seq).map_err(|refused| status::reason_of(&refused).unwrap_or_default())
+    }
+
+    /// Alice's direct room with somebody, which is made now in the office's shard.
+    async fn new_direct(&self, peer: PersonId) -> RoomId {
+        let room = RoomId::from_bytes(draw()).in_slot(self.room.slot());
+        let open = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
+        self.commit(open, bytes::Bytes::new()).await;
+        room
     }
 
     /// One operator asks and the other says yes; or the reason for which that is refused.
@@ -213,9 +233,11 @@ async fn every_ack_outlives_the_office_though_all_others_crash_half_way() {
 }
 
 // Promise rescue-gives-up-little.
+// Promise acked-is-durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_given_twice() {
     let mut company = Company::start(4, false).await;
+    let with_bob = company.new_direct(BOB).await;
     let kept = company.say("kept").await;
     let has_all = |status: &wire::Status| {
         let shard = company.status_of(status);
@@ -223,7 +245,7 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
         shard.voters.iter().copied().all(has)
     };
     // Meta's leader may have no replica, and tell of an earlier moment.
-    let is_past = |status: &wire::Status| company.status_of(status).record_size >= kept;
+    let is_past = |status: &wire::Status| company.status_of(status).record_size > kept;
     // While the nodes outside have uneven shares, a second copy may be on its way.
     let is_even = |status: &wire::Status| {
         let votes = |at| status.shards[1..].iter().filter(|it| it.voters.contains(&company.cluster.id(at))).count();
@@ -236,13 +258,21 @@ async fn what_only_the_office_had_is_given_up_after_its_lease_and_no_seq_is_give
     let outside = [0, 2, 3].into_iter().find(|at| voters.contains(&company.cluster.id(*at))).unwrap();
     company.cluster.kill(outside).await;
     let given_up = company.say("given up").await;
+    let with_carol = company.new_direct(CAROL).await;
     company.burn().await;
     company.cluster.restart(outside).await;
 
     let asked = company.rescue(false).await;
-    company.wait("the shard has its heir", |status| status.rescues.is_empty()).await;
+    let has_heir = |status: &wire::Status| company.status_of(status).home.is_empty();
+    company.wait("the shard has its heir", has_heir).await;
     assert!(asked.elapsed() >= Duration::from_millis(4_400), "the lease and a tenth");
     let next = company.say("after").await;
+    let placement = company.router.placement().await;
+    let place = placement.shards.iter().find(|place| place.shard == convert::bytes(company.shard)).unwrap();
+    assert_eq!((place.voters.len(), place.rescues), (3, 1), "the first ack outlives the loss of a node");
+    assert_eq!(company.open_direct(with_bob, BOB).await, Ok(1), "the pair finds the room that was kept");
+    assert_eq!(company.open_direct(with_carol, CAROL).await, Err("ROOM_ID_RETIRED".to_owned()));
+    assert_eq!(company.open_direct(with_carol.after_rescues(1), CAROL).await, Ok(1));
     assert!(next > given_up + 1_000_000, "{next}");
     assert_eq!(company.said().await, [(kept, "kept".to_owned()), (next, "after".to_owned())]);
     // Routers go on from before the rescue, and from a seq that it has given up.

@@ -6733,6 +6733,9 @@ pub struct ShardPlace {
     /// Its replicas without a vote.
     #[prost(uint64, repeated, tag = "5")]
     pub observers: ::prost::alloc::vec::Vec<u64>,
+    /// How often it was rescued. Each rescue gives its new rooms other ids.
+    #[prost(uint64, tag = "95")]
+    pub rescues: u64,
 }
 impl ::prost::Name for ShardPlace {
     const NAME: &'static str = "ShardPlace";

@@ -25,6 +25,7 @@ mod rehearsal;
 mod rescue;
 mod retention;
 mod reviews;
+mod room_ids;
 mod rooms;
 mod search;
 mod views;

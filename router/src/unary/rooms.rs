@@ -17,7 +17,7 @@ use hansard_router_base::refuse::{Fault, field, wrong_answer};
 use hansard_router_base::requests::proposal::Proposal;
 use tonic::Code;
 
-use super::Cx;
+use super::{Cx, room_ids};
 
 /// What a claimed request id is used for, besides kinds of entries: a direct room.
 const CLAIM_DIRECT: u32 = 1_001;
@@ -44,9 +44,12 @@ pub(super) async fn create(cx: &Cx<'_>, asked: v1::CreateRoomRequest) -> Result<
     let slot = claim(cx, request, Kind::RoomCreated.number().into(), claimed, wanted).await?;
     let drawn = || wanted_slot(cx, &asked.home, RoomId::from_bytes(cx.edge.entropy.id()));
     let slot = if bug::is(Bug::RetryDrawsSlot) { drawn()? } else { slot };
-    let room = place(cx, |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot))).await?;
-    let action = Action::CreateRoom { room, visibility, peer: None };
-    cx.commit(Proposal { request, room, action, content: content.encode() }).await?;
+    let in_slot = |cluster| slot.map_or_else(|| derive(cluster), |slot| derive(cluster).in_slot(slot));
+    let creation = |room| {
+        let action = Action::CreateRoom { room, visibility, peer: None };
+        Proposal { request, room, action, content: content.encode() }
+    };
+    let room = room_ids::create(cx, in_slot, creation).await?;
     Ok(v1::CreateRoomResponse { room: view(cx, room).await? })
 }
 
@@ -61,9 +64,11 @@ pub(super) async fn open_direct(
     }
     exists(cx, peer).await?;
     claim(cx, request, CLAIM_DIRECT, Content::text(peer.to_string()), None).await?;
-    let room = place(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer)).await?;
-    let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
-    cx.commit(Proposal { request, room, action, content: Bytes::new() }).await?;
+    let creation = |room| {
+        let action = Action::CreateRoom { room, visibility: Visibility::Direct, peer: Some(peer) };
+        Proposal { request, room, action, content: Bytes::new() }
+    };
+    let room = room_ids::create(cx, |cluster| RoomId::derive_direct(cluster, cx.who.person, peer), creation).await?;
     cx.edge.tell_own(peer, None, OwnNews::Added { room });
     Ok(v1::OpenDirectRoomResponse { room: view(cx, room).await? })
 }
@@ -135,19 +140,6 @@ async fn claim(
         Outcome::Proposed(claimed) => Ok(claimed.seq.checked_sub(1).and_then(|slot| u16::try_from(slot).ok())),
         _ => Err(wrong_answer()),
     }
-}
-
-/// Returns the id of a room that may predate a restore of the cluster. A room lost in a restore is recreated under a
-/// new id, because clients may still hold seqs of the old one.
-async fn place(cx: &Cx<'_>, id: impl Fn(ClusterId) -> RoomId) -> Result<RoomId, Fault> {
-    let (cluster, before) = cx.edge.directory.cluster().map_err(Fault::There)?;
-    for room in before.into_iter().map(&id) {
-        match view(cx, room).await {
-            Err(fault) if fault.has_reason(Refusal::RoomUnknown.reason()) => {}
-            found => return found.map(|_| room),
-        }
-    }
-    Ok(id(cluster))
 }
 
 async fn exists(cx: &Cx<'_>, person: PersonId) -> Result<(), Fault> {

@@ -36,7 +36,7 @@ const OUT_OF_REACH: [Bug; 2] = [Bug::LogLeavesCopy, Bug::NoteDeletesFile];
 const WITHIN_LIMITS: [Bug; 2] = [Bug::OlderCopyLetIn, Bug::WrongClockStamps];
 
 /// Bugs that only the seeds of offices can meet.
-const OF_OFFICES: [Bug; 10] = [
+const OF_OFFICES: [Bug; 12] = [
     Bug::AckNotBeyond,
     Bug::RepeatNotBeyond,
     Bug::RetryDrawsSlot,
@@ -47,6 +47,8 @@ const OF_OFFICES: [Bug; 10] = [
     Bug::LeaseByWallClock,
     Bug::RestartRenewsLease,
     Bug::RescueDoesNotWait,
+    Bug::RescueKeepsIds,
+    Bug::HeirAcksAlone,
 ];
 
 /// Plants a bug in this process.

@@ -1,7 +1,8 @@
 //! The rescue of an office that is lost: its shards go on from the copies outside.
 //!
 //! Two people's act fences the office. Once its lease is over the cluster says [`RescueAction::Begin`], from which on
-//! no replica of these shards runs, and then [`RescueAction::HandOver`] for each of them.
+//! no replica of these shards runs, and then [`RescueAction::HandOver`] for each of them. A shard takes commands
+//! again once it has its voters.
 
 mod action;
 mod rows;
@@ -14,9 +15,11 @@ use super::accounts::{Checked, Cx, audit};
 use super::office::SiteName;
 use super::view::{MetaView, NodeState, ShardPlace};
 use super::{nodes, places};
+use crate::base::bug::{self, Bug};
 use crate::base::ids::{NodeId, PersonId, ShardId};
 use crate::base::refusal::Refusal;
 use crate::level::OFFICES;
+use crate::limits::REPLICAS;
 use crate::stage::Stage;
 use crate::store::rows::Table;
 
@@ -69,6 +72,15 @@ pub struct RescuedShard {
     pub heir: Heir,
 }
 
+/// What all its rescues have left of a shard.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub struct RescueCount {
+    /// How many there were. A restore keeps it, since rooms are found by ids that were made with it.
+    pub rescues: u64,
+    /// Since the newest one it has had fewer voters than the cluster can give it, up to three.
+    pub lacks_voters: bool,
+}
+
 impl MetaView {
     /// Whether a rescue has turned a node away for good.
     pub fn is_fenced(&self, node: NodeId) -> bool {
@@ -89,6 +101,19 @@ impl MetaView {
     /// Whether no replica of a shard may run, since its heir is being chosen.
     pub fn awaits_heir(&self, shard: ShardId) -> bool {
         self.rescues.values().any(|rescue| rescue.begun && rescue.shards.contains(&shard))
+    }
+
+    /// Whether a shard has its heir, and takes nothing yet: the loss of one more node would lose it. The placement
+    /// names a voter only after the shard has committed that.
+    pub fn awaits_voters(&self, shard: ShardId) -> bool {
+        self.rescue_counts.get(&shard).is_some_and(|count| count.lacks_voters)
+    }
+
+    /// The number by which the ids of a shard's new rooms go: see [`crate::RoomId::after_rescues`]. It is 0 again
+    /// after a restore, which gives all new rooms other ids.
+    pub fn rescues_in_ids(&self, shard: ShardId) -> u64 {
+        let counts = self.rescued.contains_key(&shard) && !bug::is(Bug::RescueKeepsIds);
+        self.rescue_counts.get(&shard).filter(|_| counts).map_or(0, |count| count.rescues)
     }
 
     /// The voters of a shard that are fenced.
@@ -204,7 +229,25 @@ fn hand_over(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, rescued
     places::replace(stage, view, place);
     stage.put(Table::RescuedShard, shard.as_bytes(), Some(rescued.encode()));
     view.rescued.insert(shard, rescued);
+    let rescues = view.rescue_counts.get(&shard).map_or(0, |count| count.rescues) + 1;
+    put_count(stage, view, shard, RescueCount { rescues, lacks_voters: true });
     Ok(())
+}
+
+/// Ends the wait of rescued shards that have three voters, or one for each active node. It does not begin again when
+/// more nodes join, so that a copy to one of them stops nobody.
+pub(super) fn end_waits_for_voters(stage: &mut Stage<'_>, view: &mut MetaView) {
+    let active = || view.nodes.values().filter(|node| node.state == NodeState::Active).count();
+    let has_voters = |shard| view.place(shard).is_none_or(|place| place.voters.len() >= REPLICAS.min(active()));
+    let ended = view.rescue_counts.iter().filter(|(shard, count)| count.lacks_voters && has_voters(**shard));
+    for (shard, count) in ended.map(|(shard, count)| (*shard, *count)).collect::<Vec<_>>() {
+        put_count(stage, view, shard, RescueCount { lacks_voters: false, ..count });
+    }
+}
+
+fn put_count(stage: &mut Stage<'_>, view: &mut MetaView, shard: ShardId, count: RescueCount) {
+    stage.put(Table::RescueCount, shard.as_bytes(), Some(count.encode()));
+    view.rescue_counts.insert(shard, count);
 }
 
 /// A restored cluster has none of the nodes and logs that rescues speak of.

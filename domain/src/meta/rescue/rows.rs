@@ -1,6 +1,6 @@
 //! The rows of rescues.
 
-use super::{Heir, Rescue, RescuedShard};
+use super::{Heir, Rescue, RescueCount, RescuedShard};
 use crate::base::ids::ShardId;
 use crate::base::wire::{CodecError, Reader, Write};
 use crate::limits::{MAX_KNOWN_NODES, MAX_SHARDS};
@@ -74,11 +74,33 @@ impl RescuedShard {
     }
 }
 
+impl RescueCount {
+    pub(super) fn encode(self) -> Vec<u8> {
+        let mut out = vec![VERSION];
+        self.rescues.put(&mut out);
+        self.lacks_voters.put(&mut out);
+        out
+    }
+
+    fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
+        let r = &mut Reader::new(bytes, "rescue count row");
+        r.version(VERSION)?;
+        let count = Self { rescues: Field::read(r)?, lacks_voters: Field::read(r)? };
+        r.end()?;
+        Ok(count)
+    }
+}
+
 /// Puts what the rows say of rescues into the view.
 pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<(), R::Error> {
     rows.scan(Table::Rescue, &[], &keys::end_of(&[]), false, &mut |site, row| {
         let rescue = expect_intact(Rescue::decode(row), Table::Rescue);
         view.rescues.insert(String::from_utf8_lossy(site).into_owned(), rescue);
+        true
+    })?;
+    rows.scan(Table::RescueCount, &[], &keys::end_of(&[]), false, &mut |shard, row| {
+        let shard = ShardId::from_slice(shard).expect("keys of this table are ids");
+        view.rescue_counts.insert(shard, expect_intact(RescueCount::decode(row), Table::RescueCount));
         true
     })?;
     rows.scan(Table::RescuedShard, &[], &keys::end_of(&[]), false, &mut |shard, row| {
@@ -88,10 +110,11 @@ pub(in crate::meta) fn load<R: Rows>(rows: &R, view: &mut MetaView) -> Result<()
     })
 }
 
-/// Reads a row of either table and writes it again; see [`crate::fuzzing`].
+/// Reads a row of one of these tables and writes it again; see [`crate::fuzzing`].
 pub(crate) fn row(table: Table, bytes: &[u8]) -> Result<Vec<u8>, CodecError> {
     match table {
         Table::Rescue => Rescue::decode(bytes).map(|row| row.encode()),
+        Table::RescueCount => RescueCount::decode(bytes).map(RescueCount::encode),
         _ => RescuedShard::decode(bytes).map(|row| row.encode()),
     }
 }

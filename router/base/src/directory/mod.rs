@@ -84,6 +84,11 @@ impl Directory {
         self.read().replicas(target)
     }
 
+    /// How often a target's shard was rescued.
+    pub fn rescues(&self, target: Target) -> u64 {
+        self.read().rescues(target)
+    }
+
     /// See [`State::has_homes`].
     pub fn has_homes(&self) -> bool {
         self.read().has_homes()

@@ -235,6 +235,12 @@ impl State {
         place.map_or_else(Vec::new, |place| [&place.voters[..], &place.observers].concat())
     }
 
+    /// How often a target's shard was rescued.
+    pub(crate) fn rescues(&self, target: Target) -> u64 {
+        let (Some(route), Some(placement)) = (self.route(target), &self.placement) else { return 0 };
+        placement.shards.iter().find(|place| *place.shard == *route.shard.as_bytes()).map_or(0, |place| place.rescues)
+    }
+
     /// Whether any shard has a home.
     pub(crate) fn has_homes(&self) -> bool {
         self.placement.iter().flat_map(|placement| &placement.shards).any(|place| !place.home.is_empty())

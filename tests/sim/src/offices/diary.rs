@@ -59,6 +59,12 @@ pub(super) struct Notes {
     pub(super) revoked: BTreeMap<usize, Duration>,
     /// The rescue is done.
     pub(super) is_rescued: bool,
+    /// The last time at which no replica outside had three voters for the office's shard after a rescue.
+    pub(super) few_voters_at: Duration,
+    /// One has had them.
+    pub(super) has_voters: bool,
+    /// By whom the first person has opened a direct room with: when each answer came, and its room.
+    pub(super) direct_rooms: BTreeMap<usize, Vec<(Duration, String)>>,
     pub(super) creations: Vec<Creation>,
     /// Branches that members were let into.
     pub(super) branches: BTreeSet<String>,

@@ -73,6 +73,10 @@ pub(super) async fn run(index: usize, story: Story, history: History, diary: Dia
         doings.push(session("branch").branch(origin).boxed_local());
         doings.push(session("create").create().boxed_local());
     }
+    if index == 0 {
+        doings.push(session("kept direct").open_direct(STRANGER).boxed_local());
+        doings.push(session("lost direct").open_direct(PATIENT).boxed_local());
+    }
     try_join_all(doings).await.map(drop)
 }
 
@@ -192,6 +196,23 @@ impl Session {
             }
             note(&format!("{creation:?}"));
             self.diary.with(|notes| notes.creations.push(creation));
+        }
+        Ok(())
+    }
+
+    /// Opens the direct room with a colleague again and again: with the stranger from the beginning, and with anybody
+    /// else once the office is cut off, so that a rescue gives it up.
+    async fn open_direct(mut self, peer: usize) -> turmoil::Result {
+        let person = self.diary.wait(|_| self.history.with(|inner| inner.people.get(&peer).cloned())).await;
+        if peer != STRANGER {
+            self.diary.wait(|notes| notes.cut_from).await;
+        }
+        while self.pause(2_000).await {
+            let Some(client) = self.client().await else { continue };
+            match client.open_direct(&person).await {
+                Ok(room) => self.diary.with(|notes| notes.direct_rooms.entry(peer).or_default().push((now(), room.id))),
+                Err(error) => note(&format!("no direct room with person{peer}: {error}")),
+            }
         }
         Ok(())
     }

@@ -7,7 +7,9 @@ use hansard_domain::{
     ShardId,
     meta::{MetaView, ShardPlace, accounts::audit::holds},
     office,
+    placement::REPLICAS,
 };
+use hansard_node::raft::voters_of;
 use hansard_storage::Store;
 use rand::{Rng, rngs::StdRng, seq::IndexedRandom};
 
@@ -85,11 +87,14 @@ impl<'a> Play<'a> {
         self.run.keeper.stores().into_iter().filter(|(node, _)| nodes.contains(node)).collect()
     }
 
-    /// Lets time go by, and notes when the records say that the office is alone, and that there is a hold.
+    /// Lets time go by, and notes when the records say that the office is alone, that there is a hold, and that
+    /// the rescued shard has its voters.
     fn watch_until(&mut self, until: Duration) -> Result<()> {
         let shard = self.diary.with(|notes| notes.shard).context("the office has no shard")?;
         let rows = |stores: Vec<(usize, Store)>, shard| {
-            stores.into_iter().filter_map(move |(_, store)| Some(store.shard(shard).ok()?.rows()))
+            // Asking a store for a shard that it has not would make one.
+            let stores = stores.into_iter().filter(move |(_, store)| store.shards().contains(&shard));
+            stores.filter_map(move |(_, store)| Some(store.shard(shard).ok()?.rows()))
         };
         while self.run.sim.elapsed() < until {
             let before = self.run.sim.elapsed();
@@ -101,7 +106,16 @@ impl<'a> Play<'a> {
                 rows(self.stores(true), shard).any(|rows| office::state(&rows).is_ok_and(|is| is.is_alone()));
             let is_held =
                 rows(self.stores(false), ShardId::META).any(|rows| holds(&rows).is_ok_and(|(_, all)| !all.is_empty()));
+            // A rescue goes on in a term that no election reaches.
+            let marks = rows(self.stores(false), shard).filter_map(|rows| rows.applied());
+            let has_voters = marks.filter(|mark| mark.position().0 > u64::from(u32::MAX)).any(|mark| {
+                voters_of(&mark.membership).is_ok_and(|sets| sets.iter().all(|voters| voters.len() >= REPLICAS))
+            });
             self.diary.with(|notes| {
+                notes.has_voters |= has_voters;
+                if !notes.has_voters {
+                    notes.few_voters_at = now;
+                }
                 notes.alone_at = notes.alone_at.or(is_alone.then_some(before));
                 notes.held_at = notes.held_at.or(is_held.then_some(now));
             });

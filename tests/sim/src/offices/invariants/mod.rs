@@ -1,6 +1,7 @@
 //! What may never happen to offices, one file each. They go by what people were told and by what records hold.
 
 mod acks_outlive_fire;
+mod heir_waits;
 mod holds_unheard;
 mod lease_ends;
 mod one_room;
@@ -38,7 +39,7 @@ pub(super) struct Case<'a> {
 
 type Check = fn(&Case<'_>) -> Vec<String>;
 
-const ALL: [(&str, Check); 9] = [
+const ALL: [(&str, Check); 10] = [
     ("acks_outlive_fire", acks_outlive_fire::check),
     ("one_room", one_room::check),
     ("seqs_once", seqs_once::check),
@@ -47,6 +48,7 @@ const ALL: [(&str, Check); 9] = [
     ("refused_unsaid", refused_unsaid::check),
     ("lease_ends", lease_ends::check),
     ("rescue_waits", rescue_waits::check),
+    ("heir_waits", heir_waits::check),
     ("talks_on", talks_on::check),
 ];
 

@@ -1,4 +1,4 @@
-//! One request makes one room, however often and wherever it is repeated.
+//! One request makes one room, however often and wherever it is repeated; and two people have one direct room.
 
 use std::collections::BTreeSet;
 
@@ -13,6 +13,13 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
         let rooms: BTreeSet<&str> = told.map(|(_, room)| room.as_str()).chain(made).collect();
         if rooms.len() > 1 {
             wrong.push(format!("request {} has made {rooms:?}", creation.request));
+        }
+    }
+    for (peer, told) in &case.notes.direct_rooms {
+        let told = told.iter().filter(|(at, room)| !case.may_give_up(room, *at));
+        let rooms: BTreeSet<&str> = told.map(|(_, room)| room.as_str()).collect();
+        if rooms.len() > 1 {
+            wrong.push(format!("person0 and person{peer} have {rooms:?}"));
         }
     }
     wrong

@@ -17,9 +17,7 @@ pub(super) fn check(case: &Case<'_>) -> Vec<String> {
             }
             head = entry.seq;
         }
-        // A room that was given up as a whole, and made again by its request, is another one.
-        let before = case.in_office.rooms.get(id).filter(|before| before.entries.first() == room.entries.first());
-        for was in before.into_iter().flat_map(|before| &before.entries) {
+        for was in case.in_office.rooms.get(id).into_iter().flat_map(|before| &before.entries) {
             let is = case.evidence.entry(id, was.seq);
             if is.is_none_or(|is| is.request != was.request) && !is_skipped(room, was.seq, was.seq) {
                 wrong.push(format!("{id} had {was:?} in the office, and has {is:?}"));

@@ -1,0 +1,47 @@
+//! Creates rooms under derived ids. A room that a restore or a rescue has lost is made again under another id, because
+//! clients may still hold seqs of the old one; a room that was kept is met under the id that it has.
+
+use hansard_domain::{ClusterId, Refusal, RoomId};
+use hansard_proto::{reason, v1};
+use hansard_router_base::directory::Target;
+use hansard_router_base::refuse::{self, Fault};
+use hansard_router_base::requests::proposal::Proposal;
+
+use super::Cx;
+
+/// Commits the `creation` of the room whose id `derive` makes of the cluster's, and returns the id that it has.
+pub(super) async fn create(
+    cx: &Cx<'_>,
+    derive: impl Fn(ClusterId) -> RoomId,
+    creation: impl Fn(RoomId) -> Proposal,
+) -> Result<RoomId, Fault> {
+    let (cluster, before) = cx.edge.directory.cluster().map_err(Fault::There)?;
+    for first in before.into_iter().map(&derive) {
+        if let Some(room) = find_restored(cx, first).await? {
+            return cx.commit(creation(room)).await.map(|_| room);
+        }
+    }
+    // The shard takes an id of before its newest rescue only if it has the room, or has answered the request.
+    let (first, mut rescues) = (derive(cluster), 0);
+    while rescues <= cx.edge.directory.rescues(Target::Room(first)) {
+        let room = first.after_rescues(rescues);
+        match cx.commit(creation(room)).await {
+            Err(fault) if fault.has_reason(reason::ROOM_ID_RETIRED) => rescues += 1,
+            done => return done.map(|_| room),
+        }
+    }
+    let text = "this router has not heard of the rescue of the room's shard yet";
+    Err(Fault::There(refuse::unavailable(reason::DIRECTORY_STALE, text)))
+}
+
+/// The room of before a restore that has this id, or one that rescues have made of it.
+async fn find_restored(cx: &Cx<'_>, first: RoomId) -> Result<Option<RoomId>, Fault> {
+    for rescues in 0..=cx.edge.directory.rescues(Target::Room(first)) {
+        let room = first.after_rescues(rescues);
+        match cx.read(Target::Room(room), &v1::GetRoomRequest { room: room.to_string() }).await {
+            Err(fault) if fault.has_reason(Refusal::RoomUnknown.reason()) => {}
+            found => return found.map(|_| Some(room)),
+        }
+    }
+    Ok(None)
+}

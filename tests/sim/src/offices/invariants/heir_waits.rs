@@ -1,0 +1,21 @@
+//! A rescued shard acks nothing before it has three voters.
+
+use super::{Case, Ending};
+use crate::{
+    history::Done,
+    offices::hosts::{OFFICE, PEOPLE},
+};
+
+pub(super) fn check(case: &Case<'_>) -> Vec<String> {
+    if case.story.ending == Ending::Rejoin {
+        return Vec::new();
+    }
+    // The office itself can't have acked these.
+    let is_of_heir = |done: &&Done| {
+        let from = if PEOPLE[done.client] == OFFICE { case.cut.end } else { case.cut.start };
+        done.begun > from && case.is_of_office(&done.room)
+    };
+    let until = case.notes.few_voters_at;
+    let early = case.history.done.iter().filter(is_of_heir).filter(|done| done.acked_before(until).is_some());
+    early.map(|done| format!("{done:?} was acked, and its shard had too few voters at {until:?}")).collect()
+}
