@@ -58,6 +58,8 @@ pub(crate) struct Driver {
     absent: usize,
     /// How often an office that is alone has turned this client away.
     turned_away: usize,
+    /// The site that was last found the best, and when.
+    best_site: Option<(String, Instant)>,
     connected: Option<oneshot::Sender<()>>,
     last_error: Arc<std::sync::Mutex<String>>,
 }
@@ -79,6 +81,7 @@ impl Driver {
             begun: Instant::now(),
             absent: 0,
             turned_away: 0,
+            best_site: None,
             connected: Some(connected),
             last_error,
         }
@@ -200,8 +203,10 @@ impl Driver {
     /// Reads a session to its end, or until a nearer site is found.
     async fn read_while_nearest(&mut self, mut session: Session) -> End {
         let (site, routers) = (std::mem::take(&mut session.welcome.site), std::mem::take(&mut session.welcome.routers));
+        let is_best = |(best, found): &(String, Instant)| *best == site && found.elapsed() < nearest::RANKING_LASTS;
         // A load test puts its people where it wants them.
-        let stays = routers.is_empty() || session.welcome.for_load_tests;
+        let stays =
+            routers.is_empty() || session.welcome.for_load_tests || self.best_site.as_ref().is_some_and(is_best);
         let reading = read(&self.core, session);
         tokio::pin!(reading);
         if !stays {
@@ -211,6 +216,7 @@ impl Driver {
                 ranking = Box::pin(nearest::rank(&self.core, &self.config, &site, &routers)) => ranking,
             };
             let outdone = ranking.first() != Some(&site);
+            self.best_site = ranking.first().map(|best| (best.clone(), Instant::now()));
             self.addresses.prefer(ranking);
             if outdone {
                 tracing::debug!(from = site, "the session moves to a nearer site");

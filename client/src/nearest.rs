@@ -32,28 +32,43 @@ const PING_PAUSE: Duration = Duration::from_millis(500);
 const PATIENCE: Duration = Duration::from_secs(10);
 /// The most sites that are tried.
 const SITES: usize = 16;
-/// While a site does not answer, all are timed again after about this long, and twice as long each time.
+/// A site that does not answer is tried again after about this long, and twice as long each time.
 const AGAIN: Duration = Duration::from_secs(15);
 /// The longest such wait.
 const AGAIN_MOST: Duration = Duration::from_secs(600);
+/// For how long a site that was found the best stays so. Clients that a router has lost come back together, and must
+/// not each open a session at every other site then.
+pub(crate) const RANKING_LASTS: Duration = Duration::from_secs(3_600);
 
 /// Returns the sites that answered, the one to be at first. That is `own`, the standing session's, unless another is
 /// much quicker; and while a site that might be does not answer, this goes on trying.
 pub(crate) async fn rank(core: &Core, config: &Config, own: &str, routers: &[RouterAddress]) -> Vec<String> {
-    let mut again = AGAIN;
+    let time_other = |url: String| async move { timeout(PATIENCE, time_router(config, &url)).await.ok().flatten() };
+    rank_by(own, routers, || time_session(core), time_other).await
+}
+
+/// Each site that answers costs a session, and is timed once.
+async fn rank_by<Own: Future<Output = Duration>, Other: Future<Output = Option<Duration>>>(
+    own: &str,
+    routers: &[RouterAddress],
+    time_own: impl Fn() -> Own,
+    time_other: impl Fn(String) -> Other,
+) -> Vec<String> {
+    let (mut again, mut times) = (AGAIN, Vec::<(Duration, String)>::new());
     loop {
-        let own_time = time_session(core).await;
+        let own_time = time_own().await;
         if own_time < GAIN {
             return vec![own.to_owned()];
         }
-        let others = one_of_each_site(routers, own);
-        let timed = join_all(others.iter().map(|other| timeout(PATIENCE, time_router(config, &other.url)))).await;
-        let answered =
-            timed.into_iter().zip(&others).filter_map(|(time, other)| Some((time.ok()??, other.site.clone())));
-        let mut times: Vec<_> = answered.collect();
+        let mut untimed = one_of_each_site(routers, own);
+        untimed.retain(|other| times.iter().all(|(_, site)| *site != other.site));
+        let trials: Vec<Other> = untimed.iter().map(|other| time_other(other.url.clone())).collect();
+        let timed = join_all(trials).await;
+        let all_answer = timed.iter().all(Option::is_some);
+        times.extend(timed.into_iter().zip(untimed).filter_map(|(time, other)| Some((time?, other.site))));
         times.sort();
         let moves = times.first().is_some_and(|(best, _)| is_worth_a_move(own_time, *best));
-        if moves || times.len() == others.len() {
+        if moves || all_answer {
             times.insert(usize::from(moves), (own_time, own.to_owned()));
             return times.into_iter().map(|(_, site)| site).collect();
         }
@@ -127,6 +142,20 @@ async fn time_router(config: &Config, address: &str) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_site_that_stays_silent_costs_no_further_sessions_at_the_others() {
+        let at = |site: &str| RouterAddress { site: site.into(), url: format!("http://{site}:1") };
+        let (routers, tried) = ([at("own"), at("far"), at("silent")], std::cell::RefCell::new(Vec::new()));
+        let time_other = |url: String| {
+            tried.borrow_mut().push(url.clone());
+            let is_back = tried.borrow().len() > 5;
+            std::future::ready(if url.contains("far") { Some(4 * GAIN) } else { is_back.then_some(GAIN / 2) })
+        };
+        let ranking = rank_by("own", &routers, || std::future::ready(2 * GAIN), time_other).await;
+        assert_eq!(ranking, ["silent", "own", "far"]);
+        assert_eq!(tried.borrow().iter().filter(|url| url.contains("far")).count(), 1);
+    }
 
     #[test]
     fn a_session_moves_for_a_gain_that_is_no_noise() {
