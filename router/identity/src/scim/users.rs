@@ -345,11 +345,15 @@ fn email(said: &Map<String, Value>) -> String {
     chosen.and_then(|email| get(email, "value")?.as_str()).unwrap_or_default().to_owned()
 }
 
-/// The town of the office.
+/// The town of the office: that of the address at work, or else of the first one.
 fn office(said: &Map<String, Value>) -> String {
     let all = get(said, "addresses").and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_object);
-    let mut towns = all.filter_map(|address| get(address, "locality")?.as_str());
-    towns.next().unwrap_or_default().to_owned()
+    let towns = all.filter_map(|address| {
+        let is_work =
+            get(address, "type").and_then(Value::as_str).is_some_and(|kind| kind.eq_ignore_ascii_case("work"));
+        Some((is_work, get(address, "locality")?.as_str()?))
+    });
+    towns.min_by_key(|(is_work, _)| !is_work).map(|(_, town)| town.to_owned()).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -363,7 +367,7 @@ mod tests {
             "externalId": "0a1b",
             "name": {"givenName": "Ann", "familyName": "Müller"},
             "emails": [{"value": "a@home"}, {"value": "ann@example.com", "type": "work", "primary": true}],
-            "addresses": [{"type": "work", "locality": "Denver"}],
+            "addresses": [{"type": "home", "locality": "Boulder"}, {"type": "work", "locality": "Denver"}],
             "active": "False",
             "password": "never kept",
             ENTERPRISE: {"department": "Support"},
