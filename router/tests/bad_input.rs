@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use hansard_patience::within;
-use hansard_proto::cluster::v1::{Directory, Revocation};
+use hansard_proto::cluster::v1::{Directory, OfficeNews, Revocation};
 use hansard_proto::status;
 use hansard_proto::v1::connect_request::Frame as Ask;
 use hansard_proto::v1::connect_response::Frame;
@@ -191,6 +191,34 @@ async fn a_stale_directory_admits_nobody() {
         }
         assert!(Instant::now() < deadline);
         tokio::time::sleep(Duration::from_millis(500)).await;
+    }
+}
+
+// Promise alone-gives-nothing.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_office_that_is_alone_takes_no_token_that_was_issued_after_its_time_for_signing_in() {
+    let stage = Stage::new().await;
+    stage.node.silent.store(true, Ordering::SeqCst);
+    let deadline = Instant::now() + Duration::from_secs(60);
+    for (sign_in_until_us, wanted) in [(1, "OFFICE_ALONE"), (i64::MAX, "welcome")] {
+        loop {
+            let news = OfficeNews { shard: vec![1; 16].into(), since_us: 1, left_ms: 3_600_000, sign_in_until_us };
+            stage.node.tell(Directory { revision: 1, office: Some(news), ..Directory::default() });
+            let mut client = Client::connect(Carrier::Grpc, &stage.router).await;
+            client.say(Ask::Hello(Hello { token: stage.token("alice"), ..Hello::default() })).await;
+            let came = match client.next().await {
+                support::client::Came::End(reason) => reason,
+                support::client::Came::Frame(Frame::Welcome(welcome)) if welcome.alone.is_some() => {
+                    "welcome".to_owned()
+                }
+                other => format!("{other:?}"),
+            };
+            if came == wanted {
+                break;
+            }
+            assert!(Instant::now() < deadline, "{came}");
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
 }
 

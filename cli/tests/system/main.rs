@@ -39,6 +39,7 @@ mod looks;
 mod manager;
 mod manual;
 mod metrics;
+mod office_alone;
 mod offices;
 mod operations;
 mod own_wish;

@@ -46,6 +46,11 @@ impl Waiting {
     pub(crate) fn epoch_of(&self, person: PersonId) -> u64 {
         self.revoked.people.get(&person).map_or(0, |revoked| revoked.epoch)
     }
+
+    /// Whether the office has ended this one credential.
+    pub(crate) fn has_ended(&self, id: CredentialId) -> bool {
+        self.revoked.tokens.contains(&id.to_string())
+    }
 }
 
 impl Deferrals {

@@ -394,6 +394,17 @@ mod tests {
 
     // Promise backups-restore.
     #[test]
+    fn the_data_of_an_observer_is_taken_where_it_goes_furthest_and_counts_for_no_quorum() {
+        let folder = tempfile::tempdir().unwrap();
+        let (meta, members) = ([voters(&[1, 2, 3]), founding()], voters(&[1, 2, 3]));
+        let voter = killed(folder.path(), 1, &[(ShardId::META, &meta), (SHARD, std::slice::from_ref(&members))]);
+        let observer = killed(folder.path(), 4, &[(ShardId::META, &meta), (SHARD, &[members.clone(), members])]);
+        let left = &Remains::open(&[voter, observer], None).unwrap().shards[&SHARD];
+        assert_eq!((left.at, &left.here, left.whole), (1, &[1].into(), false));
+    }
+
+    // Promise backups-restore.
+    #[test]
     fn a_node_that_has_given_its_replica_away_does_not_count_for_it() {
         let folder = tempfile::tempdir().unwrap();
         let meta = [voters(&[1, 2, 3]), founding()];

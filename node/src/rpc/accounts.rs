@@ -235,7 +235,7 @@ pub(super) async fn credentials_of(
     if !own {
         super::audit::note_look(node, who, format!("by what {person} comes in")).await?;
     }
-    Ok(found)
+    deferrals::as_in_office(node, person, found).await
 }
 
 /// Whether no use of the credential has been recorded today.

@@ -1,10 +1,10 @@
 //! Calls for `meta` that the leader of an office's first shard answers while the office is alone.
 
 use hansard_domain::{
-    CredentialId, Outcome,
+    CredentialId, Outcome, PersonId,
     meta::{
         self as domain, MetaAction, MetaCommand,
-        accounts::{AccountAction, Attribute, Attributes},
+        accounts::{AccountAction, Attribute, Attributes, Credential},
         deferred::{self, Trial},
     },
 };
@@ -15,7 +15,11 @@ use super::{
     people::{replica, view},
     reply,
 };
-use crate::{office::LeaseLeft, shard::ShardHandle, state::Node};
+use crate::{
+    office::{self, LeaseLeft},
+    shard::ShardHandle,
+    state::Node,
+};
 
 /// Takes a command that policy has permitted, if it only takes away or signs a browser in.
 pub(super) async fn take(
@@ -91,6 +95,28 @@ pub(super) async fn session(
     };
     let found = replica(node)?.read_applied(look).await.map_err(reply::reading)?;
     Ok(wire::CredentialPage { credentials: found.into_iter().collect() })
+}
+
+/// A person's credentials as `meta` last had them, with the sessions that this office has begun while it is alone, and
+/// without what it has ended. Their owner and the identity provider end sessions by this list.
+pub(super) async fn as_in_office(
+    node: &Node,
+    person: PersonId,
+    mut credentials: Vec<(CredentialId, Credential)>,
+) -> Result<Vec<(CredentialId, Credential)>, Status> {
+    let Some((first, _)) = office::standing_in(&node.member) else { return Ok(credentials) };
+    first.read_index().await.map_err(reply::reading)?;
+    let waiting = node.deferrals.refresh(&first).map_err(unreadable)?;
+    for (id, session) in
+        waiting.commands.iter().filter(|one| one.holder == Some(person)).filter_map(|one| one.session())
+    {
+        // A cut may begin after `meta` has taken a session, and before the office has let go of it.
+        if credentials.iter().all(|(known, _)| *known != id) {
+            credentials.push((id, session));
+        }
+    }
+    credentials.retain(|(id, _)| !waiting.has_ended(*id));
+    Ok(credentials)
 }
 
 /// A command may have been committed by then, so its outcome is unknown.

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use hansard_domain::{
     PersonId, Refusal,
-    meta::{accounts::Attribute, person},
+    meta::{accounts::Attribute, deferred::LOCKED_OUT, person},
 };
 use hansard_proto::{
     cluster::v1::{self as wire, node_call::Call, node_reply::Outcome},
@@ -44,6 +44,10 @@ pub(super) fn answer(call: &Call) -> Option<Result<Outcome, Status>> {
 pub(super) async fn is_ownerless(node: &Arc<Node>, who: Option<&wire::Principal>) -> Result<bool, Status> {
     let owner = who.map(|who| optional_id_of_bytes::<PersonId>("owner", &who.owner)).transpose()?;
     let Some(owner) = owner.flatten() else { return Ok(false) };
+    // An office that is alone has cut the owner off, and `meta` does not know yet.
+    if node.deferrals.waiting().epoch_of(owner) == LOCKED_OUT {
+        return Ok(true);
+    }
     let look = move |rows: &ShardRows| person(rows, owner);
     let owner = replica(node)?.read_applied(look).await.map_err(reply::reading)?;
     Ok(owner.is_some_and(|owner| owner.account.attributes.has(Attribute::Inactive)))

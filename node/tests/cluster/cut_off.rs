@@ -2,6 +2,8 @@
 
 #[path = "cut_off/branches.rs"]
 mod branches;
+#[path = "cut_off/sign_in.rs"]
+mod sign_in;
 
 use std::{sync::Arc, time::Duration};
 
@@ -65,7 +67,8 @@ impl Company {
         let second = it.enroll_operator("ben").await;
         it.officer = it.enroll_operator("ann").await;
         let (site, alone_s) = (SiteName::new("boston").unwrap(), LEASE_S as u64);
-        let plan = OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s: 0, beyond: true, copies: false };
+        let sign_in_s = alone_s / 4;
+        let plan = OfficePlan { site, shards: 1, form: Form::Near, alone_s, sign_in_s, beyond: true, copies: false };
         let asked = it.change(AccountAction::AskAct(Deed::SetOffice(plan))).await;
         change(&it.router, operator(second), &AccountAction::ConfirmAct(asked.act)).await.unwrap();
         let home = HOME.map(|at| it.cluster.id(at));
@@ -190,6 +193,7 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
     let alone = async || it.cluster.probe(0, "/readyz").await.starts_with("ok: its office is alone").then_some(());
     until("the node says that it is alone", alone).await;
     assert!(matches!(&it.status(0).cut_off[..], [office] if office.alone && office.lease_left_s > Some(0)));
+    let session = it.sign_in().await.expect("people sign in for a quarter of the lease");
 
     // The others place a hold, of which the office can't know.
     let case = || "2026-14".to_owned();
@@ -207,6 +211,8 @@ async fn an_office_goes_on_alone_for_its_lease_through_a_restart_and_comes_back(
         it.run(at).await;
     }
     assert_eq!(it.say(8).await.unwrap(), 8);
+    assert_not_for_good(&it.sign_in().await.unwrap_err(), reason::OFFICE_ALONE);
+    it.sign_out(session).await;
     it.clock.sleep(LEASE_S / 2);
     assert_not_for_good(&it.say(9).await.unwrap_err(), reason::LEASE_OVER);
     assert_eq!((it.say(8).await.unwrap(), it.head().await), (8, 8), "what was committed keeps its answer");

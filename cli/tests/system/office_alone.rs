@@ -1,0 +1,220 @@
+//! A small cluster whose office in Boston is left alone, as all other nodes are frozen: who comes in there by which
+//! way, and what the rule book, backups and auditors make of it.
+
+use std::time::Instant;
+
+use serde_json::{Value, json};
+
+use crate::{
+    audit::second,
+    caller::{Caller, text},
+    harness::{Browser, Cluster, ExtraRouter, PATIENCE, Provider, Slapd, eventually, get, hansard, metric},
+    passkeys::Authenticator,
+    people::{http, provisioner},
+    policy::{WALL, put_up, staff},
+};
+
+const PASSWORD: &str = "a sentence to remember";
+
+/// The nodes outside Boston stand still until this is dropped.
+struct Frozen<'a>(&'a Cluster);
+
+impl Frozen<'_> {
+    fn signal(&self, name: &str) {
+        let outside = self.0.ready.nodes.iter().filter(|node| node.site != "boston");
+        outside.for_each(|node| self.0.signal(node.pid, name));
+    }
+}
+
+impl Drop for Frozen<'_> {
+    fn drop(&mut self) {
+        self.signal("CONT");
+    }
+}
+
+/// Boston gets a shard, and the other two sites a copy of it: one of them as an observer.
+async fn set_offices(cluster: &Cluster, alice: &Caller) {
+    for (site, shards) in [("boston", "1"), ("denver", "0"), ("bangalore", "0")] {
+        cluster.run("alice", 0, &["cluster", "office", "set", site, "--shards", shards, "--alone", "1h"]);
+        let open = alice.ok("AccountService/ListActs", json!({"onlyOpen": true}));
+        let confirmed = second(cluster, &["operator", "confirm", &text(&open["acts"][0]["id"])]);
+        assert!(confirmed.status.success(), "{confirmed:?}");
+    }
+    let is_in_boston = |id: &Value| {
+        cluster.ready.nodes.iter().any(|node| node.site == "boston" && id.as_str() == Some(&node.id.to_string()))
+    };
+    let is_settled = |shard: &Value| {
+        let at_home = shard["voters"].as_array().map_or(0, |all| all.iter().filter(|id| is_in_boston(id)).count());
+        shard["home"] == "boston" && at_home == 2 && shard["observers"][0].is_string()
+    };
+    eventually("a shard is at home, and has an observer", || {
+        let status = alice.ask("ClusterService/GetClusterStatus", json!({})).1;
+        status["shards"].as_array().is_some_and(|shards| shards.iter().any(is_settled))
+    })
+    .await;
+}
+
+fn people_of_the_directory_begin_in_their_office(cluster: &Cluster) {
+    let directory = provisioner(cluster);
+    let [ada, bo, cy, di] = [("ada", "Boston"), ("bo", "boston"), ("cy", "Paris"), ("di", "")].map(|(name, town)| {
+        let user = json!({"userName": name, "externalId": name, "addresses": [{"type": "work", "locality": town}]});
+        let (status, made) = http(cluster, "POST", "/scim/v2/Users", &directory, &user);
+        assert_eq!(status, 201, "{made}");
+        Caller::new(cluster, name)
+    });
+    let home = |one: &Caller, other: &Caller| {
+        one.ok("RoomService/OpenDirectRoom", json!({"person": other.id}))["room"]["home"].clone()
+    };
+    assert_eq!((home(&ada, &bo), home(&cy, &di)), (json!("boston"), Value::Null));
+}
+
+fn a_backup_is_whole_beside_observers(cluster: &Cluster) {
+    let (store, scratch) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let (mut create, mut verify) = (hansard(), hansard());
+    create.args(["backup", "create", "--config"]).arg(cluster.data().join("dev/worker.toml"));
+    verify.args(["backup", "verify", "--scratch"]).arg(scratch.path());
+    for mut command in [create, verify] {
+        let output = command.arg("--store").arg(store.path()).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+    }
+}
+
+/// A router in Boston with every way to sign in, and people who have come by each of them.
+struct Door {
+    extra: ExtraRouter,
+    site: String,
+    provider: Provider,
+    device: Authenticator,
+    _slapd: Slapd,
+}
+
+impl Door {
+    async fn open(cluster: &Cluster) -> Self {
+        let (provider, slapd, device) = (Provider::start(), Slapd::start(2), Authenticator::new());
+        let ca = slapd.ca();
+        let own =
+            ["--passwords", "true", "--issuer", &provider.issuer, "--jwks", "", "--oidc-client-id", Provider::CLIENT];
+        let secrets = [("HANSARD_LDAP_PASSWORD", "reader"), ("HANSARD_OIDC_CLIENT_SECRET", Provider::SECRET)];
+        let settings = [&own[..], &slapd.settings(&slapd.tls_url, &ca)].concat();
+        let extra = ExtraRouter::start_with(cluster, &settings, &secrets);
+        eventually("the directory is taken over", || metric(&extra.router.metrics, "hansard_router_ldap_people") == 2)
+            .await;
+        let site = extra.router.url.replace("127.0.0.1", "localhost");
+
+        let secret = [7; 32];
+        let hash =
+            data_encoding::BASE64.encode(aws_lc_rs::digest::digest(&aws_lc_rs::digest::SHA256, &secret).as_ref());
+        Caller::new(cluster, "alice")
+            .ok("AccountService/CreateInvitation", json!({"secretHash": hash, "name": "Ines"}));
+        let link = format!("authorization: Bearer hansard_{}", data_encoding::BASE64URL_NOPAD.encode(&secret));
+        let (ines, origin) = (Browser::new(), format!("origin: {site}"));
+        let account = json!({"user_name": "ines", "name": "Ines", "password": PASSWORD}).to_string();
+        let came = ines.ask(&["-H", &link, "-H", &origin, "-d", &account, &format!("{site}/v1/invitation")]);
+        assert_eq!(came.code, 204, "{came:?}");
+        let made = device.make(&site, &ines.post(&site, "/v1/account/passkey/begin", "{}").json());
+        assert_eq!(ines.post(&site, "/v1/account/passkey/finish", &made.to_string()).code, 204);
+
+        let door = Self { extra, site, provider, device, _slapd: slapd };
+        door.by_provider("zoe").token(&door.site).expect("she is known from now on");
+        door
+    }
+
+    fn by_provider(&self, subject: &str) -> Browser {
+        let browser = Browser::new();
+        self.provider.person(subject);
+        browser.visit(&format!("{}/v1/sign-in/oidc", self.site));
+        browser
+    }
+
+    /// Returns the browsers that are signed in.
+    async fn lets_known_people_in(&self) -> [Browser; 3] {
+        let (site, [by_password, by_directory, by_passkey]) = (&self.site, [(); 3].map(|()| Browser::new()));
+        for (browser, name, password) in [(&by_password, "ines", PASSWORD), (&by_directory, "p2", "secret of p2")] {
+            let given = |password| json!({"name": name, "password": password}).to_string();
+            assert_eq!(browser.post(site, "/v1/sign-in/password", &given("a guess")).reason(), "SIGN_IN_REFUSED");
+            let page = browser.post(site, "/v1/sign-in/password", &given(password));
+            assert_eq!(page.code, 204, "{name}: {page:?}");
+        }
+        let answer = self.device.answer(site, &by_passkey.post(site, "/v1/sign-in/passkey/begin", "{}").json());
+        let page = by_passkey.post(site, "/v1/sign-in/passkey/finish", &answer.to_string());
+        assert_eq!(page.code, 204, "{page:?}");
+        assert!(self.by_provider("stranger").token(site).is_err(), "nobody new comes in");
+
+        let zoe = self.by_provider("zoe");
+        zoe.token(site).expect("the provider lets her in");
+        let form = format!("logout_token={}", self.provider.logout_token("zoe", Provider::CLIENT, "{}"));
+        let out = Browser::new().ask(&["--data-urlencode", &form, &format!("{site}/v1/sign-in/oidc/logout")]);
+        assert_eq!(out.code, 200, "{out:?}");
+        eventually("the provider has ended the session of the cut", || zoe.token(site).is_err()).await;
+
+        let all = [by_password, by_directory, by_passkey];
+        all.iter().for_each(|browser| drop(browser.token(site).expect("a page's token")));
+        all
+    }
+}
+
+// Promise offices-talk-on.
+// Promise alone-gives-nothing.
+// Promise walls-hold.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
+    let cluster = Cluster::start(&["--nodes", "4", "--routers", "1", "--shards", "2", "--no-search"]);
+    let (alice, olga) = (Caller::new(&cluster, "alice"), Caller::operator(&cluster, "olga"));
+    set_offices(&cluster, &alice).await;
+    people_of_the_directory_begin_in_their_office(&cluster);
+    let door = Door::open(&cluster).await;
+    staff(&cluster, &[("Research", &["rita"]), ("Sales", &["sam"])]);
+    let [rita, sam] = ["rita", "sam"].map(|name| Caller::new(&cluster, name));
+    let bot = Caller::bot(&cluster, "ada");
+    let at_home = Caller::new(&cluster, "ada").room("notes", "PRIVATE", &[&bot]);
+    let everybodys = json!({"name": "news", "visibility": "VISIBILITY_PUBLIC", "home": "*"});
+    let news = text(&rita.ok("RoomService/CreateRoom", everybodys)["room"]["id"]);
+    sam.ok("RoomService/JoinRoom", json!({"room": news}));
+    put_up(&cluster, &format!("common_rooms = [\"{news}\"]\n{WALL}"));
+    a_backup_is_whole_beside_observers(&cluster);
+    // To say so, the office's copy catches up.
+    eventually("the room is within reach", || {
+        rita.refusal("RoomService/BranchRoom", json!({"room": news})) == "HOME_REACHABLE"
+    })
+    .await;
+
+    let frozen = Frozen(&cluster);
+    frozen.signal("STOP");
+    for router in [&cluster.ready.routers[0], &door.extra.router] {
+        let says_alone = || get(&router.metrics, "/readyz").is_some_and(|said| said.contains("this office is alone"));
+        eventually("the router says that its office is alone", says_alone).await;
+    }
+    let browsers = door.lets_known_people_in().await;
+    let [branch, sams] = [&rita, &sam].map(|who| {
+        let mut entered = Value::Null;
+        let deadline = Instant::now() + PATIENCE;
+        while !entered["room"]["id"].is_string() {
+            assert!(Instant::now() < deadline, "no branch: {entered}");
+            entered = who.ask("RoomService/BranchRoom", json!({"room": news})).1;
+        }
+        text(&entered["room"]["id"])
+    });
+    assert_eq!(branch, sams, "the branch of a common room is common");
+    let reads = |who: &Caller, room: &str| who.refusal("RoomService/ListMembers", json!({"room": room})).is_empty();
+    assert!(reads(&bot, &at_home));
+    cluster.run("alice", 0, &["operator", "cut", "ada", "--reason", "a stolen laptop"]);
+    assert!(!reads(&bot, &at_home), "a bot reads nothing once its owner is cut off");
+
+    drop(frozen);
+    let cuts = || String::from_utf8(cluster.try_run("alice", 0, &["audit", "cuts"]).stdout).unwrap();
+    eventually("auditors see the cut, and its end", || {
+        cuts().lines().any(|line| line.contains("boston is alone since") && !line.contains("not yet"))
+    })
+    .await;
+    let refused = cluster.try_run("rita", 0, &["audit", "cuts"]);
+    assert!(String::from_utf8_lossy(&refused.stderr).contains("NOT_RECORDS_OFFICER"), "{refused:?}");
+    for browser in &browsers {
+        eventually("a session of the cut goes on", || browser.token(&door.site).is_ok()).await;
+    }
+    eventually("the line is back", || olga.refusal("AccountService/ListActs", json!({})).is_empty()).await;
+    put_up(&cluster, WALL);
+    let writes = |who: &&Caller| {
+        who.refusal("MessageService/SendMessage", json!({"room": branch, "text": "still here?"})).is_empty()
+    };
+    eventually("the wall parts them in the branch too", || [&rita, &sam].into_iter().filter(writes).count() == 1).await;
+}

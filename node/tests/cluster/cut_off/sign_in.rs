@@ -1,0 +1,44 @@
+//! A browser signs in and out at an office that is alone.
+
+use hansard_domain::{
+    CredentialId, ShardId,
+    meta::accounts::{AccountAction, Attribute, Attributes, CredentialKind, id_of_hash},
+};
+use hansard_proto::{
+    cluster::v1::{self as wire, node_call::Call},
+    rpc::Status,
+    status,
+};
+use hansard_runtime::Clock;
+
+use super::{Company, LEASE_S, until};
+use crate::router::{draw, principal};
+
+impl Company {
+    /// Asks the leader of the office's shard, until it answers in `meta`'s place.
+    async fn change_in_office(&self, action: AccountAction) -> Result<(), Status> {
+        let (request_id, kind) = (draw().to_vec().into(), action.kind().number().into());
+        let call = Call::ChangeMeta(wire::ChangeMeta { request_id, kind, content: action.content() });
+        until("the office answers for meta", async || {
+            let link = self.router.link(&self.router.leader(self.shard).await?.address).await?;
+            match link.call(ShardId::META, 0, principal(self.officer), call.clone()).await {
+                Err(why) if why.message.contains("too long to let anybody sign in") => Some(Err(why)),
+                Err(why) if status::is_unknown_outcome(&why) => None,
+                answer => Some(answer.map(drop)),
+            }
+        })
+        .await
+    }
+
+    pub(super) async fn sign_in(&self) -> Result<CredentialId, Status> {
+        let hash: [u8; 32] = [draw(), draw()].concat().try_into().unwrap();
+        let (id, mut attributes) = (id_of_hash(&hash), Attributes::default().with(Attribute::SecretHash, hash));
+        attributes.set_number(Attribute::ExpiresS, Some(self.clock.now_us() / 1_000_000 + 2 * LEASE_S));
+        let (kind, person, data) = (CredentialKind::Browser, self.officer, Default::default());
+        self.change_in_office(AccountAction::MakeCredential { id, kind, person, attributes, data }).await.map(|()| id)
+    }
+
+    pub(super) async fn sign_out(&self, session: CredentialId) {
+        self.change_in_office(AccountAction::EndCredential(session)).await.expect("that works for the whole lease");
+    }
+}
