@@ -159,7 +159,8 @@ impl Person {
                 Ok(ack) => return ack,
                 Err(refusal) => {
                     let status = refusal.status.expect("a status");
-                    assert!(status::is_unknown_outcome(&status), "refused: {status:?}");
+                    let passes = status::is_unknown_outcome(&status) || status::has_reason(&status, "RESCUE_UNDER_WAY");
+                    assert!(passes, "refused: {status:?}");
                     tokio::time::sleep(Duration::from_millis(50)).await;
                 }
             }

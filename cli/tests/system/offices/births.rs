@@ -36,3 +36,16 @@ pub fn colleagues_begin_rooms_in_the_cut(cluster: &Cluster) {
     assert_eq!(direct.1, "bangalore");
     assert_eq!(made(cluster, "dave", BANGALORE, &["dm", "carol"]), direct);
 }
+
+/// Two colleagues' direct room, which lies in their office's shard.
+pub fn direct_room(cluster: &Cluster, person: &str, peer: &str) -> String {
+    made(cluster, person, BOSTON, &["dm", peer]).0
+}
+
+// Promise rescue-gives-up-little.
+pub fn a_rescued_shard_keeps_its_ids_and_gives_new_rooms_others(cluster: &Cluster, kept: &str) {
+    assert_eq!(direct_room(cluster, "dave", "carol"), kept);
+    let new = direct_room(cluster, "carol", "trent");
+    assert!(new.parse::<hansard_domain::RoomId>().unwrap().is_after_rescues(1), "{new}");
+    assert_eq!(direct_room(cluster, "carol", "trent"), new);
+}

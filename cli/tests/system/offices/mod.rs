@@ -31,6 +31,8 @@ async fn offices_talk_on_through_a_cut_and_outlive_a_fire() {
     branches::the_origin_links_to_its_branch(&cluster, &branch).await;
 
     let witnesses = rescue::somebody_follows_bangalore(&cluster).await;
+    let direct = births::direct_room(&cluster, "carol", "dave");
     demonstration::a_fire_leaves_nothing(&cluster);
     rescue::two_operators_bring_its_rooms_back(&cluster, witnesses).await;
+    births::a_rescued_shard_keeps_its_ids_and_gives_new_rooms_others(&cluster, &direct);
 }
