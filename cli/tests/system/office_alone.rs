@@ -195,7 +195,7 @@ async fn an_office_that_is_alone_lets_known_people_in_and_keeps_its_walls() {
         text(&entered["room"]["id"])
     });
     assert_eq!(branch, sams, "the branch of a common room is common");
-    let reads = |who: &Caller, room: &str| who.refusal("RoomService/ListMembers", json!({"room": room})).is_empty();
+    let reads = |who: &Caller, room: &str| who.refusal("MessageService/ListPins", json!({"room": room})).is_empty();
     assert!(reads(&bot, &at_home));
     cluster.run("alice", 0, &["operator", "cut", "ada", "--reason", "a stolen laptop"]);
     assert!(!reads(&bot, &at_home), "a bot reads nothing once its owner is cut off");
