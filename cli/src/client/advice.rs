@@ -9,6 +9,10 @@ pub(crate) fn advice(error: &anyhow::Error) -> Option<&'static str> {
     let error = error.downcast_ref::<ClientError>()?;
     Some(match error {
         ClientError::Unreachable(_) => "check --router (or HANSARD_ROUTER), and that the router runs",
+        ClientError::Unknown { request_id: Some(_), detail } if detail.reason == reason::OFFICE_ALONE => {
+            "your office is cut off: repeat the command with --request-id and this id once the line is back, or talk on \
+             here by `hansard room branch ROOM`"
+        }
         ClientError::Unknown { request_id: Some(_), .. } => {
             "repeat the command with --request-id and this id: it has one effect, however often it is repeated"
         }

@@ -139,12 +139,7 @@ pub(crate) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow:
     if status.for_load_tests {
         print::line("FOUNDED FOR LOAD TESTS: it takes simulated people, and is no place for a company's record")?;
     }
-    if status.unconfirmed {
-        print::line(
-            "UNCONFIRMED: no leader of meta answers; this is what one node has heard, and may be of an earlier time",
-        )?;
-    }
-    status.cut_off.iter().try_for_each(|office| print::line(&super::cut_off::line(office)))?;
+    super::cut_off::lines(status).iter().try_for_each(|line| print::line(line))?;
     let since = status.level_since.as_ref().map_or_else(String::new, |since| format!(" since {since}"));
     print::line(&format!("feature level {}{since}", status.level))?;
     if !status.upgrade_waits_for.is_empty() {

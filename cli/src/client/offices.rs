@@ -7,7 +7,7 @@ use hansard_client::Client;
 use hansard_client::v1::{GetClusterStatusResponse, HomeForm, Office, Shard};
 use hansard_proto::convert::duration;
 
-use super::operator;
+use super::{cut_off, operator};
 use crate::connect::ConnectArgs;
 use crate::output::{Output, render};
 
@@ -58,7 +58,11 @@ enum FormName {
 
 pub(super) async fn run(client: &Client, options: &ConnectArgs, command: OfficeCommand) -> anyhow::Result<()> {
     let OfficeCommand::Set(args) = command;
-    let known = client.cluster_status().await?.offices.into_iter().find(|office| office.site == args.site);
+    let status = client.cluster_status().await?;
+    if let Some(warning) = cut_off::warning(&status, &args.site) {
+        eprintln!("warning: {warning}");
+    }
+    let known = status.offices.into_iter().find(|office| office.site == args.site);
     let act = client.set_office(changed(known.unwrap_or_default(), args)).await?.act;
     operator::show(client, options, act.as_slice()).await
 }
@@ -84,6 +88,9 @@ fn changed(before: Office, args: SetArgs) -> Office {
 
 /// Prints the offices.
 pub(super) fn show(output: Output, status: &GetClusterStatusResponse) -> anyhow::Result<()> {
+    for line in cut_off::lines(status) {
+        eprintln!("{line}");
+    }
     if output == Output::Json {
         return status.offices.iter().try_for_each(render::message);
     }
