@@ -13,8 +13,10 @@ const CROSSING: Duration = Duration::from_secs(10);
 
 pub(super) fn check(case: &Case<'_>) -> Vec<String> {
     let mut wrong: Vec<String> = case.notes.glimpses.iter().map(|what| format!("the stranger could {what}")).collect();
+    let direct = case.notes.direct_rooms.get(&STRANGER).map_or(&[][..], Vec::as_slice);
     for (id, room) in case.evidence.rooms.iter().chain(&case.in_office.rooms) {
-        if room.sight.contains_key(&case.history.people[&STRANGER]) {
+        let is_own = direct.iter().any(|(_, own)| own == id);
+        if !is_own && room.sight.contains_key(&case.history.people[&STRANGER]) {
             wrong.push(format!("the stranger is a member of {id}"));
         }
     }
