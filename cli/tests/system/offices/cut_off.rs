@@ -149,15 +149,16 @@ pub async fn the_rejoin_settles_both_sides(cluster: &Cluster, visitors: &Visitor
     eventually("all is passed on", || {
         export(cluster, folder.path(), &[]);
         record = lines(folder.path()).concat();
+        // Mallory spoke too, and may be noted first.
+        let is_noted = record.iter().any(|line| line["kind"] == "revoked_spoke" && line["person"] == *trent);
         // Two sign-ins, a sign-out and the cut.
-        count(&record, "passed_on") == 4 && count(&record, "revoked_spoke") > 0
+        count(&record, "passed_on") == 4 && is_noted
     })
     .await;
     let mut of_cut: Vec<_> =
         record.iter().filter(|line| line["request_id"] == *cut_by).map(|line| &line["kind"]).collect();
     of_cut.sort_by_key(|kind| kind.as_str());
     assert_eq!(of_cut, ["account_changed", "deferred"]);
-    assert!(record.iter().any(|line| line["kind"] == "revoked_spoke" && line["person"] == *trent));
     is_locked_out(cluster, BOSTON, "mallory").await;
     let token = visitors.browser.token(&cluster.ready.routers[BANGALORE].url).expect("the browser is signed in still");
     session(cluster, BOSTON, token).await;
