@@ -252,6 +252,7 @@ mod tests {
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
+        let _turn = ports::TEST_TURN.lock();
         let plan = Plan::make(&layout, 4, 2).unwrap();
         let sites: Vec<&str> = plan.servers().map(|server| server.site).collect();
         assert_eq!(sites, ["boston", "denver", "bangalore", "boston", "boston", "denver"]);

@@ -73,12 +73,17 @@ fn reserve(port: u16) -> Option<Reservation> {
     Some(Reservation { _socket: socket })
 }
 
+/// Tests of one process begin at the same port, so they take turns: else one takes what another has just let go of.
+#[cfg(test)]
+pub(super) static TEST_TURN: std::sync::Mutex<()> = std::sync::Mutex::new(());
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn ports_are_kept_unless_taken() {
+        let _turn = TEST_TURN.lock();
         let directory = tempfile::tempdir().unwrap();
         let layout = Layout::new(directory.path());
         files::private_directory(&layout.dev()).unwrap();
@@ -97,6 +102,7 @@ mod tests {
 
     #[test]
     fn another_cluster_gets_no_port_at_which_nobody_listens_yet() {
+        let _turn = TEST_TURN.lock();
         let wanted: [(String, &'static [&'static str]); 1] = [("node1".to_owned(), &["rpc", "metrics"])];
         // Both begin at the same port, as two processes do whose ids are 500 apart.
         let [(first, _kept), (second, _also_kept)] = [(); 2].map(|()| {
