@@ -14,6 +14,8 @@ sources! {
     "proto" / "hansard/v1/event.proto",
     "proto" / "hansard/v1/room.proto",
     "proto" / "hansard/v1/message.proto",
+    "proto" / "hansard/v1/schedule.proto",
+    "proto" / "hansard/v1/acknowledgement.proto",
     "proto" / "hansard/v1/person.proto",
     "proto" / "hansard/v1/office.proto",
     "proto" / "hansard/v1/account.proto",
