@@ -17,7 +17,8 @@ const policy =
 function nameOf({ facadeModuleId }: { facadeModuleId?: string | null }): string {
   if (!facadeModuleId) return 'assets/common-[hash].js';
   const kind =
-    /(\w+)\/words\//.exec(facadeModuleId)?.[1]?.replace('src', 'words') ?? /src\/(emoji)\//.exec(facadeModuleId)?.[1];
+    /([\w-]+)\/words\//.exec(facadeModuleId)?.[1]?.replace('src', 'words') ??
+    /src\/(emoji)\//.exec(facadeModuleId)?.[1];
   return kind ? `assets/${kind}-[name]-[hash].js` : 'assets/[name]-[hash].js';
 }
 

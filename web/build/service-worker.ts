@@ -4,9 +4,8 @@ import { readFileSync } from 'node:fs';
 import type { Plugin } from 'vite';
 
 const SOURCE = 'src/shell/service-worker.js';
-const SHARED = /common-/;
-/** Read when somebody wants them, and not before. */
-const LATER = /busiest-|emoji-|more-|offices-|operate-|record-|rules-|waiting-|\.txt$|\.html$/;
+/** What it takes to read and write without a network, with all that it imports. The rest is read when somebody wants it. */
+const FIRST = /^assets\/(index|opening|worker|words|files)-/;
 
 export function serviceWorker(): Plugin {
   return {
@@ -15,16 +14,23 @@ export function serviceWorker(): Plugin {
     generateBundle(_options, bundle) {
       const hash = createHash('sha256');
       for (const file of Object.values(bundle)) hash.update(file.type === 'chunk' ? file.code : file.source);
-      // What several parts share is read with the first of them.
-      const names = new Set(Object.keys(bundle).filter(name => !LATER.test(name) && !SHARED.test(name)));
+      const names = new Set(Object.keys(bundle).filter(name => FIRST.test(name)));
       for (const name of names) {
         const file = bundle[name];
         if (file?.type === 'chunk') for (const shared of file.imports) names.add(shared);
       }
-      const files = ['/', '/icon.svg', ...[...names].map(name => `/${name}`).sort()];
+      const files = ['/', '/icon.svg'];
+      const words: Record<string, string[]> = {};
+      for (const name of [...names].sort()) {
+        const file = bundle[name];
+        const language = file?.type === 'chunk' && /([\w-]+)\.ftl/.exec(file.facadeModuleId ?? '')?.[1];
+        if (language) words[language] = [...(words[language] ?? []), `/${name}`];
+        else files.push(`/${name}`);
+      }
       const source = readFileSync(SOURCE, 'utf8')
         .replace("'VERSION'", JSON.stringify(hash.digest('hex').slice(0, 12)))
-        .replace("['FILES']", JSON.stringify(files));
+        .replace("['FILES']", JSON.stringify(files))
+        .replace("['WORDS']", JSON.stringify(words));
       this.emitFile({ type: 'asset', fileName: 'sw.js', source });
     },
   };

@@ -57,13 +57,15 @@ await holds('the built files are those of this source', async () => {
 });
 
 await holds('the first visit takes less than 100 kB on the wire', () => {
-  // All that the service worker keeps, in both languages: more than anybody's browser reads before the first room is there.
-  const [, list] = /FILES = (\[.*?\]);/.exec(readFileSync('dist/sw.js', 'utf8'));
+  // All that the service worker keeps, in the language with the longest words: more than anybody's browser reads before the first room is there.
+  const kept = name => JSON.parse(new RegExp(`${name} = (.*);`).exec(readFileSync('dist/sw.js', 'utf8'))[1]);
   const beside = ['/sw.js', '/again.js', '/manifest.webmanifest'];
-  const bytes = [...JSON.parse(list), ...beside].reduce((sum, path) => {
-    const file = `dist${path === '/' ? '/index.html' : path}`;
-    return sum + HEADERS + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
-  }, 0);
+  const bytesWith = words =>
+    [...kept('FILES'), ...words, ...beside].reduce((sum, path) => {
+      const file = `dist${path === '/' ? '/index.html' : path}`;
+      return sum + HEADERS + statSync(existsSync(`${file}.br`) ? `${file}.br` : file).size;
+    }, 0);
+  const bytes = Math.max(...Object.values(kept('WORDS')).map(bytesWith));
   console.log(`ℹ ${bytes} bytes`);
   return bytes < FIRST_VISIT ? '' : 'load more of it only when it is needed: see src/page/more.ts';
 });

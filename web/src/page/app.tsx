@@ -16,7 +16,7 @@ import { link, me, office, question, roomOf, rooms, roomsKnown, unsent } from '.
 import { shortcuts } from './shortcuts.ts';
 import { Sidebar } from './sidebar.tsx';
 import { SignIn } from './sign-in.tsx';
-import { AbsenceDialog } from './status-menu.tsx';
+import { choosing } from './status-menu.tsx';
 import { Icon } from './ui/icon.tsx';
 import { commandKey, hasCommand, isMac, isNarrow, isTouch, letterOf } from './ui/keys.ts';
 import { lazy } from './ui/lazy.tsx';
@@ -31,6 +31,7 @@ const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
 const Cluster = lazy(async () => (await import('./operate/operate.tsx')).Cluster);
 const Contacts = lazy(async () => (await import('./operate/operate.tsx')).Contacts);
+const AbsenceDialog = lazy(async () => (await import('./more.ts')).AbsenceDialog, true);
 const NewRoom = lazy(async () => (await import('./more.ts')).NewRoom, true);
 const PartedDialog = lazy(async () => (await import('./more.ts')).PartedDialog, true);
 const QuestionDialog = lazy(async () => (await import('./more.ts')).QuestionDialog, true);
@@ -60,7 +61,7 @@ export function App(): VNode {
       <div class="content">{me.value ? <Content /> : <Loading />}</div>
       <Palette />
       {creating.value && <NewRoom />}
-      <AbsenceDialog />
+      {choosing.value && <AbsenceDialog />}
       {parted.value && <PartedDialog />}
       {question.value && <QuestionDialog />}
       {reminding.value && <RemindDialog place={reminding.value} />}

@@ -9,13 +9,11 @@ import { begin } from './session.ts';
 import './sync.ts';
 import { serviceWorker } from './trusted.ts';
 import { followLongPresses } from './ui/long-press.ts';
-import { choose, load } from './words.ts';
+import { choose, language, load } from './words.ts';
 
 const wanted = preferences.peek().language;
 const chosen = choose(wanted ? [wanted] : navigator.languages);
-const regional = navigator.languages.find(language => language.startsWith(chosen)) ?? chosen;
-if (chosen !== 'en') await load('en', 'en');
-await load(chosen, regional);
+await load(chosen);
 
 // A token for this tab alone, where something else than the page signs people in.
 begin(sessionStorage.getItem('hansard.token') ?? undefined);
@@ -24,4 +22,4 @@ followClock();
 followLongPresses();
 render(<App />, document.body);
 // Browsers allow it on https and on this machine; without it the page needs a network to open.
-if (import.meta.env.PROD) navigator.serviceWorker?.register(serviceWorker).catch(() => undefined);
+if (import.meta.env.PROD) navigator.serviceWorker?.register(serviceWorker(language())).catch(() => undefined);

@@ -1,12 +1,18 @@
 // Pages that are loaded when somebody first goes to one of them.
+import { learnWords } from './words.ts';
+
+export { AbsenceDialog } from './absence-dialog.tsx';
 export { Browse } from './browse.tsx';
 export { PartedDialog } from './contacts/parted-dialog.tsx';
 export { Join } from './join.tsx';
 export { Mentions } from './mentions.tsx';
 export { NewRoom } from './new-room.tsx';
 export { Notice } from './notice.tsx';
+export { Details } from './panel/details.tsx';
 export { QuestionDialog } from './question-dialog.tsx';
 export { RemindDialog, SavedPage } from './saved-page.tsx';
 export { Search } from './search/search.tsx';
 export { Settings } from './settings/settings.tsx';
 export { ShortcutsDialog } from './shortcuts-dialog.tsx';
+
+await learnWords(import.meta.glob<string>('./more/words/*.ftl', { query: '?raw', import: 'default' }));

@@ -10,6 +10,8 @@ import { call, callOnce, learnPeople, link, me } from './session.ts';
 export const isOperator = signal(false);
 /** Threads, mentions and pins: a cluster that is not wholly upgraded refuses them. */
 export const canTalk = signal(false);
+/** Group talks, the inbox, scheduled messages and all else of feature level 3, likewise. */
+export const hasLevel3 = signal(false);
 /** There is a search, though it may be silent now. */
 export const canSearch = signal(false);
 /** How large a file may be, bytes; 0: there is no place for files. */
@@ -33,6 +35,14 @@ effect(() => {
     },
     () => {
       canTalk.value = false;
+    },
+  );
+  call('MessageService/ListInbox', { pageSize: 1 }).then(
+    () => {
+      hasLevel3.value = true;
+    },
+    () => {
+      hasLevel3.value = false;
     },
   );
   fetch('/v1/files', { method: 'OPTIONS' }).then(

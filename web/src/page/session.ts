@@ -77,8 +77,10 @@ export const erased = signal<readonly EventJson[]>([]);
 export const isErased = (room = '', seq = ''): boolean =>
   erased.value.some(event => event.room === room && event.goneSeqs?.includes(seq));
 
-/** These ascend whenever the saved messages, or the account's settings, are to be read anew. */
+/** These ascend whenever one of the person's own lists, or the account's settings, are to be read anew. */
 export const savedChanges = signal(0);
+export const scheduledChanges = signal(0);
+export const unacknowledgedChanges = signal(0);
 export const settingsChanges = signal(0);
 
 /** Who types, by room. */
@@ -217,6 +219,8 @@ function hearNews(news: News): void {
     for (const id of news.gone ?? []) roomOf(id).value = undefined;
     if (news.gone) roomList.value++;
     if (news.savedChanged) savedChanges.value++;
+    if (news.scheduledChanged) scheduledChanges.value++;
+    if (news.unacknowledgedChanged) unacknowledgedChanges.value++;
     if (news.settingsChanged) settingsChanges.value++;
     if (news.unsent) kept.value = news.unsent;
     if (news.taken) written.value = written.value.filter(({ id }) => !news.taken?.includes(id));

@@ -1,7 +1,10 @@
 // The addresses that may run as scripts: the page's own workers. The browser refuses all others (Trusted Types).
 import worker from '../session/worker.ts?worker&url';
+import { languages } from './words.ts';
 
-const OWN = new Set([worker, '/sw.js']);
+/** The service worker keeps the words of the language that its address names. */
+const keeping = (language: string): string => `/sw.js?${language}`;
+const OWN = new Set([worker, ...languages.map(keeping)]);
 
 interface Policy {
   createScriptURL(address: string): string;
@@ -17,4 +20,4 @@ const rules: Policy = {
 const policy = factory?.createPolicy('hansard', rules) ?? rules;
 
 export const sessionWorker = policy.createScriptURL(worker);
-export const serviceWorker = policy.createScriptURL('/sw.js');
+export const serviceWorker = (language: string): string => policy.createScriptURL(keeping(language));

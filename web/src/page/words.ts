@@ -5,7 +5,7 @@ import { speak } from '../model/time.ts';
 type Files = Record<string, () => Promise<string>>;
 
 const files: Files = import.meta.glob<string>('../words/*.ftl', { query: '?raw', import: 'default' });
-const bundles: FluentBundle[] = [];
+let bundle = new FluentBundle('en');
 let chosen = 'en';
 
 /** The language that the page speaks. */
@@ -23,38 +23,34 @@ export function choose(wanted: readonly string[]): string {
   return 'en';
 }
 
-export async function load(language: string, regional: string): Promise<void> {
-  const bundle = new FluentBundle(regional, { useIsolating: false });
-  await add(bundle, files, language);
-  bundles.unshift(bundle);
-  chosen = language;
-  document.documentElement.lang = language;
+/** Without a network the browser may only have the words of the language that was chosen before. */
+export async function load(wanted: string, others = languages.filter(other => other !== wanted)): Promise<void> {
+  const regional = navigator.languages.find(language => language.startsWith(wanted)) ?? wanted;
+  bundle = new FluentBundle(regional, { useIsolating: false });
+  chosen = document.documentElement.lang = wanted;
   speak(regional);
+  try {
+    await learnWords(files);
+  } catch (error) {
+    if (!others[0]) throw error;
+    await load(others[0], others.slice(1));
+  }
 }
 
-/** Adds the words of a part of the page that few people load. */
+/** Adds the words of a part of the page. A part that is not translated speaks English. */
 export async function learnWords(files: Files): Promise<void> {
-  await Promise.all(bundles.map(bundle => add(bundle, files, languageOf(bundle))));
-}
-
-const languageOf = (bundle: FluentBundle): string => choose(bundle.locales);
-
-async function add(bundle: FluentBundle, files: Files, language: string): Promise<void> {
-  const path = Object.keys(files).find(path => path.endsWith(`/${language}.ftl`));
-  const text = await files[path ?? '']?.();
+  const pathOf = (language: string) => Object.keys(files).find(path => path.endsWith(`/${language}.ftl`));
+  const text = await files[pathOf(chosen) ?? pathOf('en') ?? '']?.();
   if (text) bundle.addResource(new FluentResource(text));
 }
 
 /** What the page itself says of a refusal; empty where the server's own words do. */
 export function ownWords(reason: string): string {
   const id = `refused-${reason.toLowerCase().replaceAll('_', '-')}`;
-  return bundles.some(bundle => bundle.hasMessage(id)) ? t(id) : '';
+  return bundle.hasMessage(id) ? t(id) : '';
 }
 
 export function t(id: string, words?: Record<string, string | number>): string {
-  for (const bundle of bundles) {
-    const message = bundle.getMessage(id);
-    if (message?.value) return bundle.formatPattern(message.value, words);
-  }
-  return id;
+  const pattern = bundle.getMessage(id)?.value;
+  return pattern ? bundle.formatPattern(pattern, words) : id;
 }

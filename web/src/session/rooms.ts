@@ -23,6 +23,9 @@ const OF_MESSAGES = new Set([
   'file_released',
   'erased',
   'expired',
+  'acknowledgement_asked',
+  'acknowledged',
+  'acknowledgement_reminded',
 ]);
 
 interface Known {
@@ -141,9 +144,12 @@ export class Rooms {
       visibility: json.visibility ?? 'VISIBILITY_PRIVATE',
       role: json.role ?? 'ROLE_UNSPECIFIED',
       peer: json.peer ?? '',
+      peers: json.groupTalk ? (json.peers ?? []) : undefined,
       members: Number(json.members ?? 0),
       created: Date.parse(json.created ?? '') || 0,
-      closed: json.closed ?? false,
+      closed: Boolean(json.closed || json.archived),
+      archived: json.archived,
+      historyShared: json.historyShared,
       outside: json.outside ?? false,
       home: json.home ?? '',
       origin: json.origin ?? '',

@@ -1,7 +1,7 @@
 // The person's one session, for all pages that share this worker.
 import type { ConnectResponseJson, SetPresenceJson, WelcomeJson } from '../gen/hansard/v1/session_pb.ts';
 import { forgetFiles } from '../shared/files.ts';
-import { merge, type News, type ToPage, type ToWorker } from '../shared/news.ts';
+import { type EventJson, merge, type News, type ToPage, type ToWorker } from '../shared/news.ts';
 import { forgetMessages, forgetOthers, forgetPerson, keepLast, readLast } from '../shared/store.ts';
 import { Calls } from './calls.ts';
 import { type Fault, Refused, UNAUTHENTICATED } from './fault.ts';
@@ -23,6 +23,8 @@ const GONE_MS = 300_000;
 /** So soon a page that lives says that it will notify. */
 const ANSWER_MS = 2000;
 const NOBODY: Fault = { code: UNAUTHENTICATED, reason: 'TOKEN_MISSING', message: '' };
+/** The person's own lists, which pages read anew whenever a change may have gone by. */
+const LISTS: News = { savedChanged: true, scheduledChanged: true, unacknowledgedChanged: true };
 
 export interface Port {
   post(message: ToPage): void;
@@ -89,6 +91,7 @@ export class Session {
             if (page.watched.has(room) || event?.goneSeqs?.length)
               this.tellPage(page, { events: [event ? { room, event } : { room, gap }] });
           }
+          if (event && this.changesUnacknowledged(event)) this.tell({ unacknowledgedChanged: true });
           if (event && this.isNews(event)) void this.notify(event);
         },
         reset: room => this.tell({ reset: [room] }),
@@ -190,7 +193,7 @@ export class Session {
       office: this.office,
       rooms: this.rooms.list(),
       listed: this.listed,
-      savedChanged: true,
+      ...LISTS,
       unsent: this.outbox.list(),
       presence: [...this.presence] as News['presence'] & object,
     });
@@ -218,6 +221,7 @@ export class Session {
       }
       // Routers tell the person's other sessions only, and all tabs share this one.
       if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
+      if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });
     } catch (error) {
       if (!(error instanceof Refused)) throw error;
       page.port.post({ answer: id, fault: error.fault });
@@ -255,7 +259,7 @@ export class Session {
     await this.outbox.load(person);
     this.become('up');
     // Pages are not told of a short break, in which a change may have gone by.
-    this.tell({ savedChanged: true });
+    this.tell(LISTS);
   }
 
   /** Somebody else is here now, or nobody: what waits is not theirs to say. */
@@ -317,6 +321,8 @@ export class Session {
       this.tell({ presence: [[person, told]] });
     } else if (frame.ownChange?.state === 'OWN_STATE_SAVED') {
       this.tell({ savedChanged: true });
+    } else if (frame.ownChange?.state === 'OWN_STATE_SCHEDULED') {
+      this.tell({ scheduledChanged: true });
     } else if (frame.ownChange?.state === 'OWN_STATE_SETTINGS') {
       this.tell({ settingsChanged: true });
     } else {
@@ -324,14 +330,18 @@ export class Session {
     }
   }
 
+  private changesUnacknowledged({ kind, sender }: EventJson): boolean {
+    return kind === 'acknowledgement_asked' || (kind === 'acknowledged' && sender === this.me);
+  }
+
   /** Whether somebody else has just said it, and not while we were away. */
-  private isNews(event: NonNullable<ConnectResponseJson['event']>): boolean {
+  private isNews(event: EventJson): boolean {
     const head = this.rooms.get(event.room ?? '')?.head ?? 0;
     return event.kind === 'message' && event.sender !== this.me && Number(event.seq) > head;
   }
 
   /** One page notifies, best one that can be seen, unless somebody has the room before their eyes in any. */
-  private async notify(event: NonNullable<ConnectResponseJson['event']>): Promise<void> {
+  private async notify(event: EventJson): Promise<void> {
     const pages = [...this.pages.values()];
     const isSeen = (page: Page): boolean => page.visible && performance.now() - page.heard < SEEN_MS;
     if (pages.some(page => isSeen(page) && page.sees === event.room)) return;

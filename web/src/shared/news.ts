@@ -19,9 +19,15 @@ export interface Room {
   role: RoleJson;
   /** The other one of a direct room. */
   peer: string;
+  /** The others of a group talk, and absent from every other room. */
+  peers?: string[] | undefined;
   members: number;
   created: number;
+  /** It takes nothing more, which is also so while it is archived. */
   closed: boolean;
+  archived?: boolean | undefined;
+  /** New members of a private room read what was said before they came. */
+  historyShared?: boolean | undefined;
   /** Somebody of another company is in it. */
   outside: boolean;
   /** The office that it is at home in; empty if it is the whole company's. */
@@ -38,6 +44,10 @@ export interface Room {
   unread: number;
   /** Those of them that mention the person. */
   mentions: number;
+  /** The seqs of those others of them that reply in a thread of the person's. */
+  replies?: number[] | undefined;
+  /** The message from which on the person has marked it as unread. */
+  marked?: number | undefined;
   notify: RoomNotifyJson;
   /** When something was last said while we listened, milliseconds; 0 if unknown. */
   active: number;
@@ -75,6 +85,9 @@ export interface Presence {
   availability: AvailabilityJson;
   until: number;
 }
+
+/** Whether it is a direct talk or a group talk, which are known by their people. */
+export const isTalk = ({ peer, peers }: Room): boolean => Boolean(peer || peers);
 
 /** Whether somebody else has put the person into it, and they have never looked at it. Who makes a room owns it. */
 export const isNewTo = ({ read, role, peer, closed }: Room): boolean =>
@@ -119,6 +132,10 @@ export interface News {
   savedChanged?: true;
   /** The account's settings are, as another device has changed them. */
   settingsChanged?: true;
+  /** The scheduled messages are. */
+  scheduledChanged?: true;
+  /** The messages that the person has yet to confirm are. */
+  unacknowledgedChanged?: true;
 }
 
 export type ToWorker =

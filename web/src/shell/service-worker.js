@@ -1,11 +1,14 @@
 // Opens the page without a network, and brings back to it whoever clicks on a notification. The build puts in the version and the files.
 const CACHE = 'hansard-' + 'VERSION';
 const FILES = ['FILES'];
+/** By language. Pages of earlier releases name none, and get all. */
+const WORDS = ['WORDS'];
+const KEPT = [...FILES, ...(WORDS[location.search.slice(1)] ?? Object.values(WORDS).flat())];
 /** A network that is slower than this counts as none. */
 const PATIENCE_MS = 4000;
 const ANY = { ignoreVary: true };
 
-addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(FILES))));
+addEventListener('install', event => event.waitUntil(caches.open(CACHE).then(cache => cache.addAll(KEPT))));
 
 addEventListener('activate', event => {
   const drop = async () => {

@@ -47,9 +47,6 @@ your-rooms = Ihre Räume
 other-rooms = Räume zum Beitreten
 people = Personen
 pages = Mehr
-filter-rooms = Nach Name oder Thema filtern
-invited-back = Sie sind wieder eingeladen
-no-public-rooms = Es gibt noch keine öffentlichen Räume.
 welcome = Willkommen
 welcome-text = In Räumen sprechen alle miteinander, die zu einem Team oder einer Sache gehören, und zu zweit direkt. Sie sind noch in keinem Raum: Finden Sie einen, oder schreiben Sie jemandem.
 welcome-keys = { $jump } springt zu jedem Raum und jeder Person. { $keys } zeigt alle Tasten.
@@ -58,15 +55,7 @@ no-room-text = Es gibt ihn nicht, oder er steht Ihnen nicht offen.
 past-room = Sie sind nicht mehr in diesem Raum. Was Sie gelesen hatten, bleibt hier.
 to-rooms = Zu Ihren Räumen
 cannot-show = Das lässt sich nicht anzeigen
-
-room-name = Name
 topic = Thema
-topic-hint = Worum es geht
-who-may-join = Wer beitreten darf
-public = Alle
-public-text = Alle in der Firma finden den Raum und lesen alles darin.
-private = Auf Einladung
-private-text = Nur Mitglieder kennen ihn. Sie sehen, was ab dann gesagt wird.
 
 ## In einem Raum
 about = Über diesen Raum
@@ -82,18 +71,11 @@ invite = Einladen
 leave = Raum verlassen
 find-person = Jemanden beim Namen finden
 more-people = Mehr anzeigen
-change-role = Ändern, was { $name } darf
 role = { $role ->
         [ROLE_OWNER] Leitung
         [ROLE_GUEST] Gast
        *[other] Mitglied
     }
-make = { $role ->
-        [ROLE_OWNER] Leitung geben
-        [ROLE_GUEST] Zum Gast machen
-       *[other] Zum Mitglied machen
-    }
-remove = Aus dem Raum entfernen
 to-newest = Zum Neuesten
 new-messages = Neu
 came-new = { $messages } neue Nachrichten
@@ -127,13 +109,6 @@ list = Liste
 quote = Zitat
 keys = Tastatur
 ctrl = Strg
-key-rooms = Zum Raum darüber oder darunter
-key-unread = Zum nächsten Raum mit Ungelesenem
-key-line = Neue Zeile
-key-edit = Im leeren Feld: die eigene neueste Nachricht ändern
-key-messages = Vom Text zu den Nachrichten; ↑ und ↓ gehen durch sie
-key-parts = In einer Nachricht: ihre Links, Dateien, Reaktionen und Antworten
-key-complete = Namen und Emoji
 write-to = Nachricht an { $room }
 send = Senden
 emoji = Emoji
@@ -162,8 +137,6 @@ held = Jemand sieht sich das an, bevor es gesendet wird. Es erscheint hier, soba
 held-hide = Ausblenden
 confirm-why = Die Regeln Ihres Unternehmens bitten Sie um einen zweiten Blick.
 confirm = Trotzdem senden?
-go-on-title = Trotzdem weiter?
-go-on = Weiter
 send-all-the-same = Senden
 change = Ändern
 discard = Verwerfen
@@ -190,8 +163,6 @@ replies = { $replies ->
        *[other] { $replies } Antworten
     }
 mentions = Erwähnungen
-no-mentions = Noch hat Sie niemand erwähnt
-no-mentions-text = Was jemand in einem Raum an @Sie richtet, steht hier.
 completions = Vorschläge
 everybody-here = Alle in diesem Raum
 pins = Angeheftete Nachrichten
@@ -201,12 +172,6 @@ no-pins = Nichts ist angeheftet
 no-pins-text = Was alle im Raum wiederfinden sollen, lässt sich im Menü einer Nachricht anheften.
 show-in-room = Im Raum zeigen
 older = Ältere
-notify-of = Benachrichtigen über
-notify-choice = { $notify ->
-        [ROOM_NOTIFY_ALL] Jede Nachricht
-        [ROOM_NOTIFY_NOTHING] Nichts
-       *[other] Erwähnungen
-    }
 event-pinned = { $who } hat eine Nachricht angeheftet
 event-unpinned = { $who } hat eine Nachricht abgelöst
 
@@ -216,18 +181,10 @@ save-for-later = Merken
 saved-for-later = Nachricht gemerkt
 unsave = Nicht mehr merken
 unsaved = Nicht mehr gemerkt
-no-saved = Nichts ist gemerkt
-no-saved-text = Wählen Sie im Menü einer Nachricht „Merken“ oder „Erinnern …“, dann steht sie hier. Nur Sie sehen diese Liste.
-saved-gone = Diese Nachricht ist nicht mehr verfügbar.
-saved-unread = Ihre gemerkten Nachrichten ließen sich nicht laden
-remind = Erinnern
 remind-me = Erinnern …
 reminder = Erinnerung
 reminder-at = Erinnerung: { $time }
-change-reminder = Erinnerung ändern
-clear-reminder = Erinnerung löschen
 due = fällig
-due-since = Fällig: { $time }
 reminders-due = { $due ->
         [one] Eine Erinnerung ist fällig. Sie finden sie unter „Gemerkt“.
        *[other] { $due } Erinnerungen sind fällig. Sie finden sie unter „Gemerkt“.
@@ -238,62 +195,28 @@ tomorrow = Morgen
 next-monday = Nächsten Montag
 other-time = Oder wählen Sie Datum und Uhrzeit
 times-in-zone = Zeitzone: { $zone }.
-reminder-mail = Sie erhalten auch eine E-Mail an { $email }, wenn Ihr Unternehmen E-Mails versendet.
-reminder-no-mail = Sie erhalten keine E-Mail.
 time-missing = Geben Sie Datum und Uhrzeit an.
 time-past = Dieser Zeitpunkt ist vorbei. Wählen Sie einen in der Zukunft.
 
 ## Suche
 search = Suche
-search-label = Nachrichten durchsuchen
 search-here = In diesem Raum suchen
 search-for = Nachrichten mit „{ $words }“ suchen
 messages = Nachrichten
 found = Was gefunden wurde
-so-many-found = { $hits ->
-        [one] Eine Nachricht gefunden.
-       *[other] { $hits } Nachrichten gefunden.
-    }
 more-found = Mehr zeigen
-nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
 searched-until = Durchsucht ist alles, was bis { $time } gesagt wurde.
-searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
-search-silent = Die Suche antwortet nicht
-search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.
-cannot-search = Danach lässt sich nicht suchen
 back-to-found = Zurück zu den Treffern
-said-by = Von
-said-in = In
-said-when = Wann
-mentions-me = Erwähnt mich
 me = mir
 from-person = Von { $name }
-in-room = In { $name }
 span = { $open ->
         [end] Seit { $since }
         [begin] Bis { $until }
        *[no] { $since } – { $until }
     }
-last-days = { $days ->
-        [one] Heute
-       *[other] Letzte { $days } Tage
-    }
-take-filter = Diesen Filter entfernen
 find-room = Raum nach Namen finden
 order = Reihenfolge
-newest-first = Neueste zuerst
-best-first = Beste Treffer zuerst
 direct-talk = Direktnachricht
-direct-with = Direktnachricht an { $name }
-search-help = Was Sie außer Wörtern schreiben können
-search-sign = { $at ->
-        [0] diese Wörter, eines nach dem anderen
-        [1] Wörter, die so beginnen
-        [2] gesagt von Ann, oder von Ihnen: from:me
-        [3] gesagt in diesem Raum
-        [4] ab diesem Tag; auch before: und on:
-       *[5] was Sie erwähnt
-    }
 
 ## Was geschah
 system = Jemand
@@ -339,7 +262,6 @@ own-menu = { $name }: Status und Einstellungen
 sign-out = Abmelden
 
 ## Anmelden
-user-name-to-be = Name oder E-Mail, womit Sie sich anmelden werden
 password-forgotten = Passwort vergessen? Fragen Sie, wer Hansard in Ihrer Firma betreibt.
 sign-in-to = Bei { $company } anmelden
 sign-in = Anmelden
@@ -362,31 +284,16 @@ contacts-wait = { $asks ->
 outside = In diesem Raum sind Personen eines anderen Unternehmens.
 outsider = Extern
 contacts = Kontakte
-kept-apart = Mit { $name } können Sie nicht sprechen
-apart-in-room = { $name } kann nicht in diesen Raum
-apart-in-room-why = Sie beide dürfen miteinander sprechen. Aber die Regeln Ihres Unternehmens trennen { $name } von jemandem in diesem Raum oder verlangen zuerst eine Genehmigung.
-contact-needed = Um ein Gespräch mit { $name } bitten
-whom-to-ask = Wenn Sie es müssen, fragen Sie { $names }.
 whom-to-ask-now = Wen fragen?
-who-approves = Genehmigen kann es { $names }.
 contact-reason = Warum
 ask-contact = Fragen
-contact-asked = Angefragt. Die Antwort steht hier.
 refused-kept-apart = Die Regeln Ihres Unternehmens trennen Sie.
 refused-contact-needed = Die Regeln Ihres Unternehmens verlangen einen genehmigten Kontakt.
 
 ## Der Hinweis
-notice-title = Was Sie hier schreiben, wird aufgezeichnet
-notice-since = Fassung { $version } vom { $day }
-notice-accept = Ich habe das gelesen und bin einverstanden
 record = Aufzeichnungen
 
 ## Konten
-minutes = { $minutes } Minuten
-hours = { $hours ->
-        [one] Eine Stunde
-       *[other] { $hours } Stunden
-    }
 profile = Profil
 profile-name = Name
 profile-title = Funktion
@@ -401,48 +308,14 @@ write = Schreiben
 save = Speichern
 saved = Gespeichert
 until = { $word } bis { $time }
-back-at = Zurück um
-absence-note = Eine Zeile für alle, die Ihnen schreiben wollen
-absence-note-hint = Vor Ort, am Telefon erreichbar
-absence-answer = Automatische Antwort
-absence-answer-hint = Geht einmal an alle, die Ihnen direkt schreiben.
-credentials = Angemeldet
-credential = { $kind ->
-        [CREDENTIAL_KIND_BROWSER] Browser
-        [CREDENTIAL_KIND_PASSWORD] Passwort
-        [CREDENTIAL_KIND_PASSKEY] Passkey
-        [CREDENTIAL_KIND_INVITATION] Einladung
-       *[other] Token
-    }
-last-used = zuletzt benutzt: { $day }
 until-day = endet: { $day }
 end-credential = Beenden
-sign-out-everywhere = Überall abmelden
-change-password = Passwort ändern
-password-now = Bisheriges Passwort
-password-new = Neues Passwort
-add-passkey = Passkey hinzufügen
 by-passkey = Mit einem Passkey anmelden
-passkey-instead = Statt des Passworts einen Passkey benutzen
-password-instead = Doch ein Passwort wählen
-passkey-text = Ein Passkey meldet Sie mit Finger, Gesicht oder PIN an. Er bleibt auf diesem Gerät oder in Ihrer Passwortverwaltung.
-passkey-label = Wie Sie ihn nennen
-passkey-label-hint = Mein Laptop
-passkey-added = Ab jetzt können Sie sich damit anmelden.
 passkey-there = Auf diesem Gerät gibt es schon einen Passkey für Sie.
 no-passkey = Es wurde kein Passkey benutzt. Versuchen Sie es noch einmal, oder wählen Sie einen anderen Weg.
-new-token = Neues Token
-token-label = Wofür es ist
-token-life = Wie lange es gilt
-token-once = Kopieren Sie das Token jetzt. Es wird nicht aufbewahrt und lässt sich nicht noch einmal zeigen.
 days = { $days } Tage
 copy = Kopieren
 copied = Kopiert
-bots = Bots
-bots-text = Programme, die in Räumen von selbst schreiben. Für Ihre stehen Sie ein.
-bot-name = Name eines neuen Bots
-create-bot = Anlegen
-licences = Lizenzen der Bibliotheken in dieser Seite
 
 ## Personen, für die Verwaltung
 act-asked = Beantragt. Es wartet auf eine zweite Person.
@@ -450,25 +323,12 @@ acts-wait = { $acts ->
         [one] Ein Vorgang wartet auf eine zweite Zustimmung
        *[other] { $acts } Vorgänge warten auf eine zweite Zustimmung
     }
-invitation-over = Diese Einladung gilt nicht
-join-company = Zu { $company } kommen
-password-hint = Mindestens { $characters } Zeichen.
 
 ## Einstellungen
 settings = Einstellungen
 look = Aussehen
-theme = Farben
-theme-auto = System
-theme-light = Hell
-theme-dark = Dunkel
-language = Sprache
-language-auto = Wie der Browser
 notifications = Benachrichtigungen
 notify = Neue Nachrichten melden
-notify-text = Durch Ihren Browser, solange Hansard in einem Tab offen ist.
-emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
-notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
-quiet-hours = Nicht zu diesen Zeiten
 from = Von
 to = bis
 

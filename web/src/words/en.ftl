@@ -47,9 +47,6 @@ your-rooms = Your rooms
 other-rooms = Rooms to join
 people = People
 pages = More
-filter-rooms = Filter by name or topic
-invited-back = You are invited to come back
-no-public-rooms = There are no public rooms yet.
 welcome = Welcome
 welcome-text = People talk in rooms, each for a team or a matter, and directly with each other. You are in no room yet: find one, or write to somebody.
 welcome-keys = { $jump } jumps to any room or person. { $keys } shows all keys.
@@ -58,15 +55,7 @@ no-room-text = It does not exist, or it is not open to you.
 past-room = You are not in this room any more. What you had read stays here.
 to-rooms = To your rooms
 cannot-show = This can't be shown
-
-room-name = Name
 topic = Topic
-topic-hint = What it is about
-who-may-join = Who may join
-public = Everybody
-public-text = Anybody in the company can find it and read all of it.
-private = By invitation
-private-text = Only members know of it. They see what is said from then on.
 
 ## In a room
 about = About this room
@@ -82,18 +71,11 @@ invite = Invite
 leave = Leave this room
 find-person = Find somebody by name
 more-people = Show more
-change-role = Change what { $name } may do
 role = { $role ->
         [ROLE_OWNER] Owner
         [ROLE_GUEST] Guest
        *[other] Member
     }
-make = { $role ->
-        [ROLE_OWNER] Make an owner
-        [ROLE_GUEST] Make a guest
-       *[other] Make a member
-    }
-remove = Remove from this room
 to-newest = To the newest
 new-messages = New
 came-new = { $messages } new messages
@@ -127,13 +109,6 @@ list = List
 quote = Quote
 keys = Keyboard
 ctrl = Ctrl
-key-rooms = The room above or below
-key-unread = The next room with something unread
-key-line = A new line
-key-edit = In an empty field: edit your newest message
-key-messages = From the text to the messages; ↑ and ↓ walk them
-key-parts = Within a message: its links, files, reactions and replies
-key-complete = Names and emoji
 write-to = Write to { $room }
 send = Send
 emoji = Emoji
@@ -162,8 +137,6 @@ held = Somebody looks at this before it is sent. It appears here once they let i
 held-hide = Hide
 confirm-why = Your company's rules ask you to look at this again.
 confirm = Send it all the same?
-go-on-title = Go on all the same?
-go-on = Go on
 send-all-the-same = Send it
 change = Change
 discard = Discard
@@ -190,8 +163,6 @@ replies = { $replies ->
        *[other] { $replies } replies
     }
 mentions = Mentions
-no-mentions = Nobody has mentioned you yet
-no-mentions-text = What somebody says to @you in a room is listed here.
 completions = Suggestions
 everybody-here = Everybody in this room
 pins = Pinned messages
@@ -201,12 +172,6 @@ no-pins = Nothing is pinned
 no-pins-text = What everybody in this room should find again can be pinned, from a message's menu.
 show-in-room = Show in its room
 older = Older
-notify-of = Notify me of
-notify-choice = { $notify ->
-        [ROOM_NOTIFY_ALL] Every message
-        [ROOM_NOTIFY_NOTHING] Nothing
-       *[other] Mentions
-    }
 event-pinned = { $who } pinned a message
 event-unpinned = { $who } unpinned a message
 
@@ -216,18 +181,10 @@ save-for-later = Save for later
 saved-for-later = Saved for later
 unsave = Remove from saved
 unsaved = Removed from saved
-no-saved = Nothing is saved
-no-saved-text = Choose “Save for later” or “Remind me…” in a message's menu, and it is listed here. Only you see this list.
-saved-gone = This message is no longer available.
-saved-unread = Your saved messages could not be loaded
-remind = Remind me
 remind-me = Remind me…
 reminder = Reminder
 reminder-at = Reminder: { $time }
-change-reminder = Change reminder
-clear-reminder = Clear reminder
 due = due
-due-since = Due: { $time }
 reminders-due = { $due ->
         [one] A reminder is due. You find it under “Saved”.
        *[other] { $due } reminders are due. You find them under “Saved”.
@@ -238,62 +195,28 @@ tomorrow = Tomorrow
 next-monday = Next Monday
 other-time = Or choose a date and time
 times-in-zone = Time zone: { $zone }.
-reminder-mail = An e-mail goes to { $email } too, if your company sends e-mails.
-reminder-no-mail = No e-mail will come.
 time-missing = Enter a date and a time.
 time-past = That time has passed. Choose one in the future.
 
 ## Search
 search = Search
-search-label = Search messages
 search-here = Search in this room
 search-for = Search messages for “{ $words }”
 messages = Messages
 found = What was found
-so-many-found = { $hits ->
-        [one] One message found.
-       *[other] { $hits } messages found.
-    }
 more-found = Show more
-nothing-found-text = Try fewer words, or remove a filter.
 searched-until = Searched all that was said until { $time }.
-searched-behind = Searched until { $time }. What is newer may be missing for a while.
-search-silent = Search does not answer
-search-silent-text = It is tried again until it does. Your rooms work all the while.
-cannot-search = This can't be searched for
 back-to-found = Back to what was found
-said-by = From
-said-in = In
-said-when = When
-mentions-me = Mentions me
 me = me
 from-person = From { $name }
-in-room = In { $name }
 span = { $open ->
         [end] Since { $since }
         [begin] Until { $until }
        *[no] { $since } – { $until }
     }
-last-days = { $days ->
-        [one] Today
-       *[other] Last { $days } days
-    }
-take-filter = Remove this filter
 find-room = Find a room by name
 order = Order
-newest-first = Newest first
-best-first = Best match first
 direct-talk = Direct message
-direct-with = Direct message to { $name }
-search-help = What you can type besides words
-search-sign = { $at ->
-        [0] these words, one after the other
-        [1] words that begin so
-        [2] said by Ann, or by yourself: from:me
-        [3] said in this room
-        [4] from this day on; also before: and on:
-       *[5] what mentions you
-    }
 
 ## What happened
 system = Somebody
@@ -339,7 +262,6 @@ own-menu = { $name }: status and settings
 sign-out = Sign out
 
 ## Signing in
-user-name-to-be = Name or e-mail that you will sign in with
 password-forgotten = Password forgotten? Ask whoever runs Hansard in your company.
 sign-in-to = Sign in to { $company }
 sign-in = Sign in
@@ -362,33 +284,18 @@ contacts-wait = { $asks ->
 outside = People of another company are in this room.
 outsider = External
 contacts = Contacts
-kept-apart = You can't talk to { $name }
-apart-in-room = { $name } can't be in this room
-apart-in-room-why = You two may talk. But your company's rules keep { $name } apart from somebody who is in this room, or ask for an approval first.
-contact-needed = Ask to talk to { $name }
-whom-to-ask = If you need to, ask { $names }.
 whom-to-ask-now = Whom to ask
-who-approves = { $names } can approve it.
 contact-reason = Why
 ask-contact = Ask
-contact-asked = Asked for. You hear of it here.
 refused-kept-apart = Your company's rules keep you apart.
 refused-contact-needed = Your company's rules ask for an approved contact.
 refused-content-refused = Your company's rules don't let this through.
 refused-file-barred = Your company's rules don't let this file into this room.
 
 ## The notice
-notice-title = What you write here is recorded
-notice-since = Version { $version }, of { $day }
-notice-accept = I have read this, and agree
 record = Records
 
 ## Accounts
-minutes = { $minutes } minutes
-hours = { $hours ->
-        [one] One hour
-       *[other] { $hours } hours
-    }
 profile = Profile
 profile-name = Name
 profile-title = What you do
@@ -403,48 +310,14 @@ write = Write
 save = Save
 saved = Saved
 until = { $word } until { $time }
-back-at = Back at
-absence-note = A line for whoever is about to write
-absence-note-hint = On site, reach me by phone
-absence-answer = Automatic answer
-absence-answer-hint = Sent once to whoever writes to you directly.
-credentials = Signed in
-credential = { $kind ->
-        [CREDENTIAL_KIND_BROWSER] Browser
-        [CREDENTIAL_KIND_PASSWORD] Password
-        [CREDENTIAL_KIND_PASSKEY] Passkey
-        [CREDENTIAL_KIND_INVITATION] Invitation
-       *[other] Token
-    }
-last-used = last used { $day }
 until-day = ends { $day }
 end-credential = End
-sign-out-everywhere = Sign out everywhere
-change-password = Change password
-password-now = Password until now
-password-new = New password
-add-passkey = Add a passkey
 by-passkey = Sign in with a passkey
-passkey-instead = Use a passkey instead of a password
-password-instead = Choose a password instead
-passkey-text = A passkey signs you in by your finger, your face or a PIN. It stays on this device, or in your password manager.
-passkey-label = What you call it
-passkey-label-hint = My laptop
-passkey-added = From now on you can sign in with it.
 passkey-there = There is a passkey for you on this device already.
 no-passkey = No passkey was used. Try again, or choose another way.
-new-token = New token
-token-label = What it is for
-token-life = How long it lasts
-token-once = Copy the token now. It is not kept, and can't be shown again.
 days = { $days } days
 copy = Copy
 copied = Copied
-bots = Bots
-bots-text = Programs that talk in rooms by themselves. You answer for yours.
-bot-name = Name of a new bot
-create-bot = Create
-licences = Licences of the libraries in this page
 
 ## People, for operators
 act-asked = Asked for. It waits for a second person.
@@ -452,25 +325,12 @@ acts-wait = { $acts ->
         [one] One act waits for a second yes
        *[other] { $acts } acts wait for a second yes
     }
-invitation-over = This invitation can't be used
-join-company = Join { $company }
-password-hint = At least { $characters } characters.
 
 ## Settings
 settings = Settings
 look = Look
-theme = Theme
-theme-auto = System
-theme-light = Light
-theme-dark = Dark
-language = Language
-language-auto = Like the browser
 notifications = Notifications
 notify = Tell me of new messages
-notify-text = By your browser, while Hansard is open in some tab.
-emails-on = E-mails: reminders, and what waits while I am away
-notify-refused = Your browser refuses notifications from here. Allow them in its settings first.
-quiet-hours = Not at these times
 from = From
 to = to
 

@@ -31,6 +31,8 @@ import { webkit } from './webkit.ts';
 let cluster: Cluster;
 let people: People;
 const world = () => ({ cluster, people });
+/** Tests that need no particular place in the order. Each file exports one function, which declares them. */
+const features = import.meta.glob<Record<string, (given: typeof world) => void>>('./features/*.ts', { eager: true });
 
 describe('in the browser', () => {
   before(async () => {
@@ -62,6 +64,7 @@ describe('in the browser', () => {
       accounts(world);
       signIn(world);
       access(world);
+      for (const declare of Object.values(features).flatMap(Object.values)) declare(world);
       load(world);
     });
   });

@@ -4,10 +4,9 @@ import { test } from 'node:test';
 import { FluentBundle, FluentResource } from '@fluent/bundle';
 
 /** The page's own, and those of parts that few people load. */
-const FOLDERS = [
-  'src/words',
-  ...['busiest', 'files', 'offices', 'operate', 'record', 'rules'].map(part => `src/page/${part}/words`),
-];
+const FOLDERS = readdirSync('src', { recursive: true, encoding: 'utf8' })
+  .map(path => `src/${path}`)
+  .filter(path => path.endsWith('/words'));
 /** The server says them itself, in English. */
 const IN_ENGLISH = /^refused-/;
 const filesIn = (folder: string) =>

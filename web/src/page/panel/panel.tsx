@@ -6,13 +6,15 @@ import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
 import { closeOnBack } from '../route.ts';
 import { Icon } from '../ui/icon.tsx';
+import { lazy } from '../ui/lazy.tsx';
 import { t } from '../words.ts';
-import { Details } from './details.tsx';
 import { coversRoom, type Panel as Open, panel } from './open.ts';
 import { PersonCard } from './person.tsx';
 import { Pins } from './pins.tsx';
 import { Thread } from './thread.tsx';
 import { Versions } from './versions.tsx';
+
+const Details = lazy(async () => (await import('../more.ts')).Details);
 
 export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): VNode {
   const close = (): void => {

@@ -1,0 +1,77 @@
+import type { VNode } from 'preact';
+import { useRef } from 'preact/hooks';
+import { clusterNow } from '../shared/clock.ts';
+import { me, personOf } from './session.ts';
+import { become, choosing, localValue } from './status-menu.tsx';
+import { Dialog } from './ui/dialog.tsx';
+import { t } from './words.ts';
+
+/** Until when, and what whoever writes should know. */
+export function AbsenceDialog(): VNode | null {
+  const back = useRef<HTMLInputElement>(null);
+  const availability = choosing.value;
+  if (!availability) return null;
+  const { until, note, answer } = personOf(me.value).value?.absence ?? {};
+  const close = (): void => {
+    choosing.value = undefined;
+  };
+  const submit = (event: SubmitEvent): void => {
+    event.preventDefault();
+    const form = new FormData(event.currentTarget as HTMLFormElement);
+    const back = String(form.get('until'));
+    const said = (field: string): string => String(form.get(field)).trim();
+    const more = { note: said('note'), answer: said('answer') };
+    become(availability, { ...more, ...(back ? { until: new Date(back).toISOString() } : {}) });
+    close();
+  };
+  const setBack = (time: Date): void => {
+    if (back.current) back.current.value = localValue(time.toISOString());
+  };
+  const isAway = availability === 'AVAILABILITY_AWAY';
+  return (
+    <Dialog title={t(isAway ? 'away' : 'busy')} onClose={close}>
+      <form class="fields" onSubmit={submit}>
+        <label>
+          {t('back-at')}
+          <input ref={back} type="datetime-local" name="until" defaultValue={until ? localValue(until) : ''} />
+        </label>
+        <div class="beside">
+          {soon().map(([label, time]) => (
+            <button key={label} type="button" class="button" onClick={() => setBack(time)}>
+              {label}
+            </button>
+          ))}
+        </div>
+        <label>
+          {t('absence-note')}
+          <input name="note" defaultValue={note} maxlength={256} placeholder={t('absence-note-hint')} />
+        </label>
+        <label>
+          {t('absence-answer')}
+          <input name="answer" defaultValue={answer} maxlength={1024} />
+          <small>{t('absence-answer-hint')}</small>
+        </label>
+        <footer>
+          <button type="button" class="button" onClick={close}>
+            {t('cancel')}
+          </button>
+          <button type="submit" class="button primary">
+            {t('save')}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  );
+}
+
+/** What people mostly mean: half an hour, an hour, the rest of the day. */
+function soon(): [label: string, time: Date][] {
+  const after = (minutes: number): Date => new Date(clusterNow() + minutes * 60_000);
+  const midnight = new Date(clusterNow());
+  midnight.setHours(23, 59, 0, 0);
+  return [
+    [t('minutes', { minutes: 30 }), after(30)],
+    [t('hours', { hours: 1 }), after(60)],
+    [t('last-days', { days: 1 }), midnight],
+  ];
+}

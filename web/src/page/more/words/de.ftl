@@ -1,0 +1,162 @@
+## Räume
+filter-rooms = Nach Name oder Thema filtern
+invited-back = Sie sind wieder eingeladen
+no-public-rooms = Es gibt noch keine öffentlichen Räume.
+room-name = Name
+topic-hint = Worum es geht
+who-may-join = Wer beitreten darf
+public = Alle
+public-text = Alle in der Firma finden den Raum und lesen alles darin.
+private = Auf Einladung
+private-text = Nur Mitglieder kennen ihn. Sie sehen, was ab dann gesagt wird.
+
+## In einem Raum
+change-role = Ändern, was { $name } darf
+make = { $role ->
+        [ROLE_OWNER] Leitung geben
+        [ROLE_GUEST] Zum Gast machen
+       *[other] Zum Mitglied machen
+    }
+remove = Aus dem Raum entfernen
+
+## Nachrichten
+key-rooms = Zum Raum darüber oder darunter
+key-unread = Zum nächsten Raum mit Ungelesenem
+key-line = Neue Zeile
+key-edit = Im leeren Feld: die eigene neueste Nachricht ändern
+key-messages = Vom Text zu den Nachrichten; ↑ und ↓ gehen durch sie
+key-parts = In einer Nachricht: ihre Links, Dateien, Reaktionen und Antworten
+key-complete = Namen und Emoji
+go-on-title = Trotzdem weiter?
+go-on = Weiter
+
+## Threads, Erwähnungen und Angeheftetes
+no-mentions = Noch hat Sie niemand erwähnt
+no-mentions-text = Was jemand in einem Raum an @Sie richtet, steht hier.
+notify-of = Benachrichtigen über
+notify-choice = { $notify ->
+        [ROOM_NOTIFY_ALL] Jede Nachricht
+        [ROOM_NOTIFY_NOTHING] Nichts
+       *[other] Erwähnungen
+    }
+
+## Gemerktes
+no-saved = Nichts ist gemerkt
+no-saved-text = Wählen Sie im Menü einer Nachricht „Merken“ oder „Erinnern …“, dann steht sie hier. Nur Sie sehen diese Liste.
+saved-gone = Diese Nachricht ist nicht mehr verfügbar.
+saved-unread = Ihre gemerkten Nachrichten ließen sich nicht laden
+remind = Erinnern
+change-reminder = Erinnerung ändern
+clear-reminder = Erinnerung löschen
+due-since = Fällig: { $time }
+reminder-mail = Sie erhalten auch eine E-Mail an { $email }, wenn Ihr Unternehmen E-Mails versendet.
+reminder-no-mail = Sie erhalten keine E-Mail.
+
+## Suche
+search-label = Nachrichten durchsuchen
+so-many-found = { $hits ->
+        [one] Eine Nachricht gefunden.
+       *[other] { $hits } Nachrichten gefunden.
+    }
+nothing-found-text = Versuchen Sie es mit weniger Wörtern, oder entfernen Sie einen Filter.
+searched-behind = Durchsucht ist alles bis { $time }. Neueres fehlt vielleicht noch eine Weile.
+search-silent = Die Suche antwortet nicht
+search-silent-text = Sie wird so lange neu versucht, bis sie es tut. Ihre Räume gehen inzwischen weiter.
+cannot-search = Danach lässt sich nicht suchen
+said-by = Von
+said-in = In
+said-when = Wann
+mentions-me = Erwähnt mich
+in-room = In { $name }
+last-days = { $days ->
+        [one] Heute
+       *[other] Letzte { $days } Tage
+    }
+take-filter = Diesen Filter entfernen
+newest-first = Neueste zuerst
+best-first = Beste Treffer zuerst
+direct-with = Direktnachricht an { $name }
+search-help = Was Sie außer Wörtern schreiben können
+search-sign = { $at ->
+        [0] diese Wörter, eines nach dem anderen
+        [1] Wörter, die so beginnen
+        [2] gesagt von Ann, oder von Ihnen: from:me
+        [3] gesagt in diesem Raum
+        [4] ab diesem Tag; auch before: und on:
+       *[5] was Sie erwähnt
+    }
+
+## Anmelden
+user-name-to-be = Name oder E-Mail, womit Sie sich anmelden werden
+
+## Wer mit wem sprechen darf
+kept-apart = Mit { $name } können Sie nicht sprechen
+apart-in-room = { $name } kann nicht in diesen Raum
+apart-in-room-why = Sie beide dürfen miteinander sprechen. Aber die Regeln Ihres Unternehmens trennen { $name } von jemandem in diesem Raum oder verlangen zuerst eine Genehmigung.
+contact-needed = Um ein Gespräch mit { $name } bitten
+whom-to-ask = Wenn Sie es müssen, fragen Sie { $names }.
+who-approves = Genehmigen kann es { $names }.
+contact-asked = Angefragt. Die Antwort steht hier.
+
+## Der Hinweis
+notice-title = Was Sie hier schreiben, wird aufgezeichnet
+notice-since = Fassung { $version } vom { $day }
+notice-accept = Ich habe das gelesen und bin einverstanden
+
+## Konten
+minutes = { $minutes } Minuten
+hours = { $hours ->
+        [one] Eine Stunde
+       *[other] { $hours } Stunden
+    }
+back-at = Zurück um
+absence-note = Eine Zeile für alle, die Ihnen schreiben wollen
+absence-note-hint = Vor Ort, am Telefon erreichbar
+absence-answer = Automatische Antwort
+absence-answer-hint = Geht einmal an alle, die Ihnen direkt schreiben.
+credentials = Angemeldet
+credential = { $kind ->
+        [CREDENTIAL_KIND_BROWSER] Browser
+        [CREDENTIAL_KIND_PASSWORD] Passwort
+        [CREDENTIAL_KIND_PASSKEY] Passkey
+        [CREDENTIAL_KIND_INVITATION] Einladung
+       *[other] Token
+    }
+last-used = zuletzt benutzt: { $day }
+sign-out-everywhere = Überall abmelden
+change-password = Passwort ändern
+password-now = Bisheriges Passwort
+password-new = Neues Passwort
+add-passkey = Passkey hinzufügen
+passkey-instead = Statt des Passworts einen Passkey benutzen
+password-instead = Doch ein Passwort wählen
+passkey-text = Ein Passkey meldet Sie mit Finger, Gesicht oder PIN an. Er bleibt auf diesem Gerät oder in Ihrer Passwortverwaltung.
+passkey-label = Wie Sie ihn nennen
+passkey-label-hint = Mein Laptop
+passkey-added = Ab jetzt können Sie sich damit anmelden.
+new-token = Neues Token
+token-label = Wofür es ist
+token-life = Wie lange es gilt
+token-once = Kopieren Sie das Token jetzt. Es wird nicht aufbewahrt und lässt sich nicht noch einmal zeigen.
+bots = Bots
+bots-text = Programme, die in Räumen von selbst schreiben. Für Ihre stehen Sie ein.
+bot-name = Name eines neuen Bots
+create-bot = Anlegen
+licences = Lizenzen der Bibliotheken in dieser Seite
+
+## Personen, für die Verwaltung
+invitation-over = Diese Einladung gilt nicht
+join-company = Zu { $company } kommen
+password-hint = Mindestens { $characters } Zeichen.
+
+## Einstellungen
+theme = Farben
+theme-auto = System
+theme-light = Hell
+theme-dark = Dunkel
+language = Sprache
+language-auto = Wie der Browser
+notify-text = Durch Ihren Browser, solange Hansard in einem Tab offen ist.
+emails-on = E-Mails: Erinnerungen und was in meiner Abwesenheit wartet
+notify-refused = Ihr Browser lehnt Benachrichtigungen von hier ab. Erlauben Sie sie zuerst in seinen Einstellungen.
+quiet-hours = Nicht zu diesen Zeiten
