@@ -1,8 +1,9 @@
 // Finding people by their names, and public rooms by theirs.
 import { useEffect, useState } from 'preact/hooks';
-import type { FindPeopleResponseJson, ListPeopleResponseJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
+import type { FindPeopleResponseJson, PersonJson } from '../gen/hansard/v1/person_pb.ts';
 import type { ListRoomsResponseJson, RoomFilterJson, RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
+import { readAll } from './colleagues/lists.ts';
 import { remembered } from './remembered.ts';
 import { hasAccounts } from './server.ts';
 import { call, learnPeople } from './session.ts';
@@ -12,14 +13,7 @@ const PAGE = 1000;
 const MOST_PAGES = 20;
 
 export async function readEverybody(): Promise<PersonJson[]> {
-  const all: PersonJson[] = [];
-  let pageToken = '';
-  for (let page = 0; page < MOST_PAGES; page++) {
-    const answer = await call<ListPeopleResponseJson>('PersonService/ListPeople', { pageSize: PAGE, pageToken });
-    all.push(...(answer.people ?? []));
-    pageToken = answer.nextPageToken ?? '';
-    if (!pageToken) break;
-  }
+  const all = await readAll<PersonJson>('ListPeople', 'people');
   learnPeople(all);
   return all.sort(byName);
 }

@@ -2,8 +2,10 @@ import { MessageSquare } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { dayAndTimeOf } from '../../model/time.ts';
+import { OwnFace, RemoveFace } from '../colleagues/lazy.ts';
 import { openDirect } from '../palette.tsx';
 import { reachOf, useLocalTime } from '../people.tsx';
+import { hasLevel3, isOperator } from '../server.ts';
 import { me, personOf, presenceOf, rereadPerson } from '../session.ts';
 import { Avatar, Outsider } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
@@ -24,7 +26,7 @@ export function PersonCard({ id }: { id: string }): VNode {
   ];
   return (
     <div class="person-card">
-      <Avatar id={id} size="l" />
+      {id === me.value && hasLevel3.value ? <OwnFace /> : <Avatar id={id} size="l" />}
       <h3>
         {nameOf(person)} <Outsider id={id} />
       </h3>
@@ -50,6 +52,7 @@ export function PersonCard({ id }: { id: string }): VNode {
           <Icon of={MessageSquare} size={16} /> {t('write')}
         </button>
       )}
+      {id !== me.value && isOperator.value && person?.face && <RemoveFace id={id} />}
     </div>
   );
 }

@@ -1,7 +1,9 @@
 // What one says of oneself.
 import type { VNode } from 'preact';
 import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { OwnFace } from '../colleagues/lazy.ts';
 import { tell } from '../room/actions.ts';
+import { hasLevel3 } from '../server.ts';
 import { learnPeople, me, personOf, request } from '../session.ts';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
@@ -42,6 +44,7 @@ export function Profile(): VNode {
   return (
     <section key={person?.id}>
       <h2>{t('profile')}</h2>
+      {hasLevel3.value && <OwnFace />}
       <form class="fields" onSubmit={save}>
         {FIELDS.map(field => (
           <label key={field}>

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact';
+import { pictureOf } from '../colleagues/pictures.ts';
 import { reachOf } from '../people.tsx';
 import { personOf, presenceOf } from '../session.ts';
 import { t } from '../words.ts';
@@ -26,9 +27,11 @@ function initials(name: string): string {
 
 export function Avatar({ id, size, presence }: { id: string; size?: 's' | 'l'; presence?: boolean }): VNode {
   const hue = Number.parseInt(id.slice(0, 4) || '0', 16) % HUES;
+  const person = personOf(id).value;
+  const face = person?.face && pictureOf('people', id, person.face);
   return (
     <span class={`avatar hue-${hue} ${size ?? ''}`} aria-hidden="true">
-      {initials(nameOf(personOf(id).value))}
+      {face ? <img src={face} alt="" /> : initials(nameOf(person))}
       {presence && <PresenceDot id={id} />}
     </span>
   );

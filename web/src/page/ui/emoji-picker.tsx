@@ -2,7 +2,11 @@
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { type Emoji, findEmoji } from '../../model/emoji.ts';
+import { readCustomEmoji } from '../colleagues/lists.ts';
+import { hasLevel3 } from '../server.ts';
+import { me, personOf } from '../session.ts';
 import { language, t } from '../words.ts';
+import { EmojiOf } from './custom-emoji.tsx';
 import { isComposing } from './keys.ts';
 
 /** A group's emoji. */
@@ -10,10 +14,22 @@ export type EmojiGroup = { icon: string; emoji: Emoji[] };
 
 const files = import.meta.glob<EmojiGroup[]>('../../emoji/*.json', { import: 'default' });
 const SHOWN = 120;
+/** Only custom emoji can be more, each with a picture to fetch. The rest is found by name. */
+const MOST_OF_GROUP = 500;
+/** Without a network the others don't wait longer for custom emoji. */
+const PATIENCE_MS = 1000;
 
 export async function readEmoji(): Promise<EmojiGroup[]> {
   const file = files[`../../emoji/${language()}.json`] ?? files['../../emoji/en.json'];
-  return (await file?.()) ?? [];
+  const [groups = [], emoji] = await Promise.all([file?.(), readCustom()]);
+  return emoji[0] ? [...groups, { icon: emoji[0][0], emoji }] : groups;
+}
+
+async function readCustom(): Promise<Emoji[]> {
+  if (!hasLevel3.peek()) return [];
+  const late = new Promise<[]>(resolve => setTimeout(resolve, PATIENCE_MS, []));
+  const found = await Promise.race([readCustomEmoji().catch(() => []), late]);
+  return found.map(({ name = '' }) => [`:${name}:`, name, '']);
 }
 
 export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VNode {
@@ -26,7 +42,7 @@ export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VN
 
   const word = wanted.trim().toLowerCase();
   const all = groups.flatMap(({ emoji }) => emoji);
-  const found = word ? findEmoji(all, word, SHOWN) : (groups[group]?.emoji ?? []);
+  const found = word ? findEmoji(all, word, SHOWN) : (groups[group]?.emoji.slice(0, MOST_OF_GROUP) ?? []);
 
   return (
     <div class="emoji-picker">
@@ -56,18 +72,21 @@ export function EmojiPicker({ onPick }: { onPick: (emoji: string) => void }): VN
               setGroup(at);
             }}
           >
-            {icon}
+            <EmojiOf text={icon} />
           </button>
         ))}
       </div>
       <div class="emoji-grid">
         {found.map(([emoji, name]) => (
           <button key={emoji} type="button" title={name} aria-label={name} onClick={() => onPick(emoji)}>
-            {emoji}
+            <EmojiOf text={emoji} />
           </button>
         ))}
       </div>
       {word && !found.length && <p class="quiet">{t('nothing-found')}</p>}
+      {hasLevel3.value && personOf(me.value).value?.zone !== 'ZONE_OUTSIDE' && (
+        <a href="/directory?tab=emoji">{t('add-emoji')}</a>
+      )}
     </div>
   );
 }

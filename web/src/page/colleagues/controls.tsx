@@ -1,0 +1,111 @@
+// What the tabs of the directory have in common.
+import type { ComponentChildren, VNode } from 'preact';
+import { useEffect, useRef, useState } from 'preact/hooks';
+import { tell } from '../room/actions.ts';
+import { isOperator } from '../server.ts';
+import { me } from '../session.ts';
+import { refused } from '../ui/form-dialog.tsx';
+import { t } from '../words.ts';
+
+/** Rows that are shown at first, and with each *Show more*. */
+export const PAGE = 48;
+
+export const manages = (creator: string | undefined): boolean =>
+  Boolean(creator) && (creator === me.value || isOperator.value);
+
+/** A list as it is now, and what reads it anew. */
+export function useList<Item>(read: (anew: boolean) => Promise<Item[]>): [Item[] | undefined, () => void] {
+  const [items, setItems] = useState<Item[]>();
+  const reread = (): void => {
+    read(true).then(setItems, error => {
+      setItems(known => known ?? []);
+      tell(error);
+    });
+  };
+  useEffect(reread, []);
+  return [items, reread];
+}
+
+export function SearchBar({
+  label,
+  onWords,
+  children,
+}: {
+  label: string;
+  onWords: (words: string) => void;
+  children?: ComponentChildren;
+}): VNode {
+  return (
+    <div class="directory-bar">
+      <input
+        type="search"
+        aria-label={label}
+        placeholder={label}
+        maxlength={40}
+        onInput={event => onWords(event.currentTarget.value)}
+      />
+      {children}
+    </div>
+  );
+}
+
+export function ShowMore({ onClick }: { onClick: () => void }): VNode {
+  return (
+    <button type="button" class="button" onClick={onClick}>
+      {t('directory-more')}
+    </button>
+  );
+}
+
+/** The field `name` of a form, for a custom group or emoji. */
+export function NameField({ name = '' }: { name?: string }): VNode {
+  const field = useRef<HTMLInputElement>(null);
+  useEffect(() => field.current?.focus(), []);
+  return (
+    <label>
+      {t('handle')}
+      <input
+        ref={field}
+        name="name"
+        defaultValue={name}
+        required
+        minlength={2}
+        maxlength={32}
+        autocomplete="off"
+        autocapitalize="none"
+      />
+      <small>{t('handle-hint')}</small>
+    </label>
+  );
+}
+
+/** What was typed there, as the server takes it: `@Café Team` is `cafe-team`. */
+export function nameIn(form: FormData): string {
+  const name = String(form.get('name'))
+    .toLowerCase()
+    .normalize('NFD')
+    .replace(/[\p{M}@:]/gu, '')
+    .replaceAll('ß', 'ss')
+    .trim()
+    .replace(/\s+/g, '-');
+  if (!/^(?=.*[a-z])[\w-]{2,32}$/.test(name)) throw refused('handle-wrong');
+  return name;
+}
+
+export function PictureButton({ onFile }: { onFile: (file: File) => void }): VNode {
+  const input = useRef<HTMLInputElement>(null);
+  const take = (field: HTMLInputElement): void => {
+    const file = field.files?.[0];
+    // The same file can be chosen again.
+    field.value = '';
+    if (file) onFile(file);
+  };
+  return (
+    <>
+      <button type="button" class="button" onClick={() => input.current?.click()}>
+        {t('choose-picture')}
+      </button>
+      <input ref={input} type="file" accept="image/*" hidden onChange={event => take(event.currentTarget)} />
+    </>
+  );
+}

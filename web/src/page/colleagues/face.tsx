@@ -1,0 +1,49 @@
+// Setting and removing the picture of a person.
+import type { VNode } from 'preact';
+import type { PersonJson } from '../../gen/hansard/v1/person_pb.ts';
+import { tell } from '../room/actions.ts';
+import { learnPeople, me, personOf, request } from '../session.ts';
+import { Avatar } from '../ui/avatar.tsx';
+import { FormDialog } from '../ui/form-dialog.tsx';
+import { nameOf } from '../ui/name.ts';
+import { say } from '../ui/toast.tsx';
+import { t } from '../words.ts';
+import { PictureButton } from './controls.tsx';
+import { base64Of, shrink } from './shrink.ts';
+
+async function change(method: 'SetFace' | 'RemoveFace', body: object): Promise<void> {
+  learnPeople([(await request<{ person: PersonJson }>(`PersonService/${method}`, body)).person]);
+}
+
+export function OwnFace(): VNode {
+  const set = async (file: File): Promise<void> => {
+    await change('SetFace', { picture: base64Of(await shrink(file, 'face')) });
+    say(t('saved'));
+  };
+  return (
+    <div class="picture-choice">
+      <Avatar id={me.value} size="l" />
+      <PictureButton onFile={file => set(file).catch(tell)} />
+      {personOf(me.value).value?.face && (
+        <button type="button" class="link" onClick={() => change('RemoveFace', {}).catch(tell)}>
+          {t('remove-face')}
+        </button>
+      )}
+    </div>
+  );
+}
+
+/** For operators. */
+export function RemoveFace({ id }: { id: string }): VNode {
+  return (
+    <FormDialog
+      isLink
+      title={t('remove-face')}
+      action={t('directory-remove')}
+      submit={() => change('RemoveFace', { person: id })}
+      onDone={() => say(t('saved'))}
+    >
+      <p>{t('remove-face-text', { name: nameOf(personOf(id).value) })}</p>
+    </FormDialog>
+  );
+}

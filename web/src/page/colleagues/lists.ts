@@ -1,0 +1,35 @@
+// Lists of `PersonService` that are read as a whole.
+import type { CustomEmojiJson } from '../../gen/hansard/v1/person_pb.ts';
+import { remembered } from '../remembered.ts';
+import { call } from '../session.ts';
+
+const PAGE = 1000;
+const MOST_PAGES = 20;
+
+/** The items in a field of all pages. */
+export async function readAll<Item>(method: string, field: string, body = {}): Promise<Item[]> {
+  type Page = Record<string, Item[]> & { nextPageToken?: string };
+  const all: Item[] = [];
+  let pageToken = '';
+  for (let page = 0; page < MOST_PAGES; page++) {
+    const answer = await call<Page>(`PersonService/${method}`, { ...body, pageSize: PAGE, pageToken });
+    all.push(...(answer[field] ?? []));
+    pageToken = answer.nextPageToken ?? '';
+    if (!pageToken) break;
+  }
+  return all;
+}
+
+/** A remembered list of things with names, in their order, which can be read anew after a change. */
+export function namedList<Item extends { name?: string }>(
+  read: () => Promise<Item[]>,
+): (anew?: boolean) => Promise<Item[]> {
+  const sorted = async () => (await read()).sort(({ name: a = '' }, { name: b = '' }) => a.localeCompare(b));
+  let list = remembered(sorted);
+  return anew => {
+    if (anew) list = remembered(sorted);
+    return list();
+  };
+}
+
+export const readCustomEmoji = namedList(() => readAll<CustomEmojiJson>('ListEmoji', 'emoji'));

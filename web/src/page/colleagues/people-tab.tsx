@@ -1,0 +1,102 @@
+// Everybody whom the reader may find, by name. The server searches and sorts, as there may be many thousands.
+import { MessageSquare } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { ListDirectoryResponseJson as Found } from '../../gen/hansard/v1/person_pb.ts';
+import { findPeople } from '../directory.ts';
+import { openDirect } from '../palette.tsx';
+import { PersonCard } from '../panel/person.tsx';
+import { useLocalTime } from '../people.tsx';
+import { tell } from '../room/actions.ts';
+import { hasLevel3 } from '../server.ts';
+import { call, learnPeople, me, personOf } from '../session.ts';
+import { Avatar, Outsider } from '../ui/avatar.tsx';
+import { Dialog } from '../ui/dialog.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { byName, nameOf } from '../ui/name.ts';
+import { Empty, Loading } from '../ui/states.tsx';
+import { t } from '../words.ts';
+import { PAGE, SearchBar, ShowMore } from './controls.tsx';
+
+/** A search waits for a pause in typing. */
+const PAUSE_MS = 200;
+
+async function read(query: string, pageToken: string): Promise<Found> {
+  try {
+    return await call<Found>('PersonService/ListDirectory', { query, pageSize: PAGE, pageToken });
+  } catch (error) {
+    if (hasLevel3.peek() || pageToken) throw error;
+    // Servers of earlier releases have no such list.
+    const found = await findPeople(query, PAGE);
+    return {
+      people: found.filter(({ inactive, bot }) => !inactive && !bot).sort(byName),
+      incomplete: found.length === PAGE,
+    };
+  }
+}
+
+export function PeopleTab(): VNode {
+  const [wanted, setWanted] = useState({ words: '', pageToken: '' });
+  const [found, setFound] = useState<Found & { words: string }>();
+  const [opened, setOpened] = useState('');
+  useEffect(() => {
+    const { words, pageToken } = wanted;
+    let isWanted = true;
+    const show = ({ people = [], ...rest }: Found): void => {
+      learnPeople(people);
+      if (isWanted)
+        setFound(before => ({ ...rest, words, people: pageToken ? [...(before?.people ?? []), ...people] : people }));
+    };
+    const timer = setTimeout(() => read(words, pageToken).then(show, tell), words && !pageToken ? PAUSE_MS : 0);
+    return () => {
+      isWanted = false;
+      clearTimeout(timer);
+    };
+  }, [wanted]);
+  const pageToken = found?.words === wanted.words && found.nextPageToken;
+  return (
+    <>
+      <SearchBar label={t('find-colleagues')} onWords={words => setWanted({ words: words.trim(), pageToken: '' })} />
+      {!found && <Loading />}
+      {found?.incomplete && <p class="quiet">{t('directory-incomplete')}</p>}
+      {found?.people?.length === 0 && <Empty title={t('nothing-found')} />}
+      <ul class="tiles">
+        {found?.people?.map(({ id = '' }) => (
+          <Colleague key={id} id={id} onOpen={() => setOpened(id)} />
+        ))}
+      </ul>
+      {pageToken && <ShowMore onClick={() => setWanted({ ...wanted, pageToken })} />}
+      {opened && (
+        <Dialog title={t('profile')} onClose={() => setOpened('')}>
+          <PersonCard id={opened} />
+        </Dialog>
+      )}
+    </>
+  );
+}
+
+function Colleague({ id, onOpen }: { id: string; onOpen: () => void }): VNode {
+  const person = personOf(id).value;
+  const time = useLocalTime(person?.timeZone ?? '');
+  const write = t('write-colleague', { name: nameOf(person) });
+  return (
+    <li>
+      <button type="button" class="tile" onClick={onOpen}>
+        <Avatar id={id} size="l" presence />
+        <span>
+          <strong>
+            {nameOf(person)}
+            <Outsider id={id} />
+          </strong>
+          <small>{[person?.title, person?.department].filter(Boolean).join(' · ')}</small>
+          <small>{[person?.office, time && t('local-time', { time })].filter(Boolean).join(' · ')}</small>
+        </span>
+      </button>
+      {id !== me.value && (
+        <button type="button" class="icon-button" aria-label={write} title={write} onClick={() => openDirect(id)}>
+          <Icon of={MessageSquare} />
+        </button>
+      )}
+    </li>
+  );
+}

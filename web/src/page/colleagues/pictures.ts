@@ -1,0 +1,55 @@
+// Faces and custom emoji as addresses for `img`. Those that are drawn together are fetched together.
+import './pictures.css';
+import { type Signal, signal } from '@preact/signals';
+import type { GetPicturesResponseJson } from '../../gen/hansard/v1/person_pb.ts';
+import { call } from '../session.ts';
+
+/** The server gives no more in one answer. */
+const AT_ONCE = 50;
+const MOST_KEPT = 3000;
+/** What was missing is asked for again when it is drawn after so long: somebody may have added it. */
+const MISSING_MS = 10_000;
+/** Likewise for what was there: an emoji may have been removed. */
+const FRESH_MS = 600_000;
+
+interface Picture {
+  kind: 'people' | 'emoji';
+  of: string;
+  digest: string;
+  asked: number;
+  address: Signal<string>;
+}
+
+const pictures = new Map<string, Picture>();
+const waiting: Record<Picture['kind'], Picture[]> = { people: [], emoji: [] };
+
+/** Empty until the picture is there, and if there is none. Who knows its digest gets a changed one at once. */
+export function pictureOf(kind: Picture['kind'], of: string, digest = ''): string {
+  const picture = pictures.get(kind + of) ?? { kind, of, digest, asked: 0, address: signal('') };
+  const isOld = Date.now() - picture.asked > (picture.address.peek() ? FRESH_MS : MISSING_MS);
+  if (isOld || (digest && digest !== picture.digest)) {
+    if (!picture.asked && pictures.size >= MOST_KEPT) {
+      // What was asked for just now stays, or a page with more pictures than are kept would fetch them for ever.
+      for (const [key, { asked }] of pictures) if (Date.now() - asked > MISSING_MS) pictures.delete(key);
+      if (pictures.size >= MOST_KEPT) return '';
+    }
+    pictures.set(kind + of, Object.assign(picture, { digest, asked: Date.now() }));
+    if (waiting[kind].push(picture) === 1) setTimeout(read, 0, kind);
+  }
+  return picture.address.value;
+}
+
+export const forgetEmoji = (name: string): boolean => pictures.delete(`emoji${name}`);
+
+async function read(kind: Picture['kind']): Promise<void> {
+  while (waiting[kind].length) {
+    const wanted = waiting[kind].slice(0, AT_ONCE);
+    const body = { [kind]: wanted.map(({ of }) => of) };
+    const answer = await call<GetPicturesResponseJson>('PersonService/GetPictures', body).catch(() => undefined);
+    waiting[kind].splice(0, wanted.length);
+    for (const { of, address } of answer ? wanted : []) {
+      const found = answer?.pictures?.find(picture => picture.of === of);
+      address.value = found ? `data:${found.mediaType};base64,${found.data}` : '';
+    }
+  }
+}
