@@ -2,8 +2,10 @@
 import { WifiOff } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { unreadCount } from '../model/sidebar.ts';
 import { creating } from './creating.ts';
 import { OfficeAlone } from './offices/lazy.ts';
+import { organise, organising } from './organise/open.ts';
 import { Palette, palette } from './palette.tsx';
 import { parted } from './parted.ts';
 import { isOutdated } from './release.ts';
@@ -12,9 +14,9 @@ import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
 import { reminding } from './saved.ts';
 import { canSearch } from './server.ts';
-import { link, me, office, question, roomOf, rooms, roomsKnown, unsent } from './session.ts';
+import { link, me, office, question, roomOf, rooms, roomsKnown, sumOverRooms, unsent } from './session.ts';
 import { shortcuts } from './shortcuts.ts';
-import { Sidebar } from './sidebar.tsx';
+import { Sidebar } from './sidebar/sidebar.tsx';
 import { SignIn } from './sign-in.tsx';
 import { choosing } from './status-menu.tsx';
 import { Icon } from './ui/icon.tsx';
@@ -25,7 +27,8 @@ import { Toast } from './ui/toast.tsx';
 import { t } from './words.ts';
 
 const Browse = lazy(async () => (await import('./more.ts')).Browse);
-const Mentions = lazy(async () => (await import('./more.ts')).Mentions);
+const OrganiseDialog = lazy(async () => (await import('./more.ts')).OrganiseDialog, true);
+const Inbox = lazy(async () => (await import('./more.ts')).Inbox);
 const SavedPage = lazy(async () => (await import('./more.ts')).SavedPage);
 const Search = lazy(async () => (await import('./more.ts')).Search);
 const Settings = lazy(async () => (await import('./more.ts')).Settings);
@@ -62,6 +65,7 @@ export function App(): VNode {
       <Palette />
       {creating.value && <NewRoom />}
       {choosing.value && <AbsenceDialog />}
+      {organising.value && <OrganiseDialog what={organising.value} />}
       {parted.value && <PartedDialog />}
       {question.value && <QuestionDialog />}
       {reminding.value && <RemindDialog place={reminding.value} />}
@@ -88,8 +92,9 @@ function Content(): VNode {
       return <RoomPage id={id} at={Number(at)} />;
     case 'browse':
       return <Browse />;
+    case 'inbox':
     case 'mentions':
-      return <Mentions />;
+      return <Inbox />;
     case 'saved':
       return <SavedPage />;
     case 'search':
@@ -117,7 +122,7 @@ function Content(): VNode {
 function Home(): VNode {
   const known = rooms.value;
   const last = localStorage.getItem(LAST);
-  const next = known.find(({ id }) => id === last) ?? known[0];
+  const next = known.find(({ id }) => id === last) ?? known.find(({ archived }) => !archived) ?? known[0];
   useEffect(() => {
     if (next && !isNarrow()) go(`/rooms/${next.id}`, true);
   }, [next]);
@@ -128,7 +133,7 @@ function Home(): VNode {
         <a class="button primary" href="/browse">
           {t('browse')}
         </a>
-        <button type="button" class="button" onClick={() => (palette.value = 'people')}>
+        <button type="button" class="button" onClick={() => organise({ kind: 'new-message' })}>
           {t('write-somebody')}
         </button>
         <button type="button" class="button" onClick={() => (creating.value = true)}>
@@ -165,7 +170,7 @@ function Offline(): VNode {
 function Title(): null {
   const [page, id = ''] = route();
   const room = page === 'rooms' ? roomOf(id).value : undefined;
-  const unread = rooms.value.reduce((sum, { id }) => sum + (roomOf(id).value?.unread ?? 0), 0);
+  const unread = sumOverRooms(unreadCount);
   const title = room ? `${titleOf(room)} · Hansard` : 'Hansard';
   useEffect(() => {
     document.title = unread ? `(${unread}) ${title}` : title;
@@ -178,7 +183,7 @@ function Keys(): null {
     const key = (event: KeyboardEvent): void => {
       if (hasCommand(event) && letterOf(event) === 'k') {
         event.preventDefault();
-        palette.value = palette.value ? undefined : 'all';
+        palette.value = !palette.value;
       } else if (hasCommand(event) && event.key === '/') {
         event.preventDefault();
         shortcuts.value = !shortcuts.value;

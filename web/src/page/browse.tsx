@@ -1,12 +1,13 @@
-// Public rooms that one can find and join.
-import { Hash } from 'lucide';
+// Public rooms that one can find and join, and archived ones.
+import { Archive, Hash } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
 import { invitedRooms, publicRooms } from './directory.ts';
 import { join } from './room/unknown-room.tsx';
-import { roomOf } from './session.ts';
+import { route } from './route.ts';
+import { rooms as ownRooms, roomOf } from './session.ts';
 import { Icon } from './ui/icon.tsx';
 import { Page } from './ui/page.tsx';
 import { Empty, Loading } from './ui/states.tsx';
@@ -20,14 +21,30 @@ export function Browse(): VNode {
     publicRooms().then(setRooms, () => setRooms([]));
     invitedRooms().then(setInvited, () => undefined);
   }, []);
+  const inArchive = route()[1] === 'archived';
+  // The reader's own are known as they stand now, and private ones are among them.
+  const own = ownRooms.value
+    .filter(room => room.archived || room.visibility === 'VISIBILITY_PUBLIC')
+    .map(
+      ({ id, name, topic, members, archived = false }): RoomJson => ({
+        id,
+        name,
+        topic,
+        members: String(members),
+        archived,
+      }),
+    );
   const found = rooms
-    ?.filter(({ name = '', topic = '' }) => matches(name, words) || matches(topic, words))
+    ?.filter(({ id = '' }) => !roomOf(id).peek())
+    .concat(own)
+    .filter(({ archived = false }) => archived === inArchive)
+    .filter(({ name = '', topic = '' }) => matches(name, words) || matches(topic, words))
     .sort((a, b) => Number(b.members) - Number(a.members));
   return (
-    <Page title={t('browse')}>
+    <Page title={t(inArchive ? 'archived-rooms' : 'browse')}>
       {found ? (
         <>
-          {invited.length > 0 && (
+          {!inArchive && invited.length > 0 && (
             <section>
               <h2>{t('invited-back')}</h2>
               <ul class="cards">
@@ -45,6 +62,9 @@ export function Browse(): VNode {
             value={words}
             onInput={event => setWords(event.currentTarget.value)}
           />
+          <p>
+            <a href={inArchive ? '/browse' : '/browse/archived'}>{t(inArchive ? 'browse' : 'archived-rooms')}</a>
+          </p>
           {found.length ? (
             <ul class="cards">
               {found.map(room => (
@@ -52,7 +72,7 @@ export function Browse(): VNode {
               ))}
             </ul>
           ) : (
-            <Empty title={t('nothing-found')} text={words ? '' : t('no-public-rooms')} />
+            <Empty title={t('nothing-found')} text={words || inArchive ? '' : t('no-public-rooms')} />
           )}
         </>
       ) : (
@@ -67,7 +87,7 @@ function Card({ room }: { room: RoomJson }): VNode {
   const isOwn = roomOf(id).value !== undefined;
   return (
     <li>
-      <Icon of={Hash} />
+      <Icon of={room.archived ? Archive : Hash} />
       <div>
         <h2>
           <a href={`/rooms/${id}`}>{room.name}</a>
@@ -75,7 +95,7 @@ function Card({ room }: { room: RoomJson }): VNode {
         {room.topic && <p>{room.topic}</p>}
         <small>{t('members', { members: Number(room.members ?? 0) })}</small>
       </div>
-      {isOwn ? (
+      {isOwn || room.archived ? (
         <a class="button" href={`/rooms/${id}`}>
           {t('open')}
         </a>

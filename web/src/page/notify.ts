@@ -1,16 +1,17 @@
 // Notifications by the browser's own means, one a room, by one of the open tabs.
 
-import type { ListThreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
+import type { ListThreadResponseJson, ListUnreadResponseJson } from '../gen/hansard/v1/message_pb.ts';
 import type { RoomNotifyJson } from '../gen/hansard/v1/room_pb.ts';
 import { isQuiet } from '../model/quiet.ts';
 import { plainText } from '../model/text.ts';
-import type { EventJson, Room } from '../shared/news.ts';
+import { type EventJson, isTalk, type Room } from '../shared/news.ts';
 import { isToReader } from './groups.ts';
 import { reachOf } from './people.tsx';
 import { preferences } from './preferences.ts';
 import { titleOf } from './room/title.tsx';
 import { go, route } from './route.ts';
-import { call, learnPeople, me, notifyBy, personOf, roomOf } from './session.ts';
+import { hasLevel3 } from './server.ts';
+import { call, me, meet, notifyBy, personOf, roomOf } from './session.ts';
 import { nameOf } from './ui/name.ts';
 import { t } from './words.ts';
 
@@ -38,11 +39,11 @@ async function consider(event: EventJson): Promise<void> {
   if ((await isWanted(event)) && !isBeforeTheEyes(event)) await show(event);
 }
 
-/** What is said to one person is news to them; in other rooms it is if it mentions them, unless they have chosen otherwise. */
+/** What is said in a talk is news to its people; in other rooms it is if it mentions them, unless they have chosen otherwise. */
 export function notifyOf(room: Room | undefined): RoomNotifyJson {
-  const { notify = 'ROOM_NOTIFY_UNSPECIFIED', peer } = room ?? {};
+  const { notify = 'ROOM_NOTIFY_UNSPECIFIED' } = room ?? {};
   if (notify !== 'ROOM_NOTIFY_UNSPECIFIED') return notify;
-  return peer ? 'ROOM_NOTIFY_ALL' : 'ROOM_NOTIFY_MENTIONS';
+  return room && isTalk(room) ? 'ROOM_NOTIFY_ALL' : 'ROOM_NOTIFY_MENTIONS';
 }
 
 async function isWanted(event: EventJson): Promise<boolean> {
@@ -54,8 +55,12 @@ async function isWanted(event: EventJson): Promise<boolean> {
 const THREAD_PAGE = 200;
 
 /** Whether it answers the reader, or goes on in a thread in which they have written. */
-async function isOwnThread({ room = '', threadSeq }: EventJson): Promise<boolean> {
+async function isOwnThread({ room = '', seq = '', threadSeq }: EventJson): Promise<boolean> {
   if (!threadSeq) return false;
+  if (hasLevel3.peek()) {
+    const { unread } = await call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [room] });
+    return unread?.[0]?.replySeqs?.includes(seq) ?? false;
+  }
   const wanted = { room, rootSeq: threadSeq, pageSize: THREAD_PAGE };
   const { events = [] } = await call<ListThreadResponseJson>('MessageService/ListThread', wanted);
   return events.some(({ sender }) => sender === me.peek());
@@ -68,11 +73,8 @@ function isBeforeTheEyes(event: EventJson): boolean {
 async function show(event: EventJson): Promise<void> {
   const id = event.room ?? '';
   const sender = event.sender ?? '';
-  if (!personOf(sender).peek()) {
-    const answer = await call<{ people: [] }>('PersonService/GetPeople', { ids: [sender] });
-    learnPeople(answer.people);
-  }
   const room = roomOf(id).peek();
+  await meet([sender, ...(room?.peers ?? [])]);
   const who = nameOf(personOf(sender).peek());
   const title = room && !room.peer ? `${who} · ${titleOf(room)}` : who;
   const options = {
@@ -81,7 +83,7 @@ async function show(event: EventJson): Promise<void> {
     tag: id,
     renotify: true,
     icon: '/icon.svg',
-    data: `/rooms/${id}`,
+    data: event.threadSeq ? `/rooms/${id}/${event.seq}` : `/rooms/${id}`,
   };
   await raise(title, options);
 }

@@ -1,17 +1,39 @@
 // The way to everything by a few letters: rooms, people, public rooms, pages.
 import { signal } from '@preact/signals';
-import { Activity, BookText, Compass, Gavel, Handshake, Hash, Inbox, Plus, Search, Settings, UsersRound } from 'lucide';
+import {
+  Activity,
+  Archive,
+  AtSign,
+  Bookmark,
+  BookText,
+  BookUser,
+  Compass,
+  Gavel,
+  Handshake,
+  Hash,
+  Inbox,
+  Pencil,
+  Plus,
+  Search,
+  Settings,
+  SlidersHorizontal,
+  SquarePen,
+  UsersRound,
+} from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoomJson } from '../gen/hansard/v1/room_pb.ts';
 import { matches } from '../model/find.ts';
+import { hasNews, unreadCount } from '../model/sidebar.ts';
+import type { Room } from '../shared/news.ts';
 import { creating } from './creating.ts';
 import { publicRooms, useFoundPeople } from './directory.ts';
+import { organise } from './organise/open.ts';
 import { tellOf } from './parted.ts';
 import { RoomIcon, titleOf } from './room/title.tsx';
 import { go } from './route.ts';
-import { canSearch, hasContacts, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
-import { me, personOf, refresh, request, rooms } from './session.ts';
+import { canSearch, canTalk, hasContacts, hasRecord, isOfficer, isOperator, readRoles } from './server.ts';
+import { me, personOf, refresh, request, roomOf, rooms } from './session.ts';
 import { Avatar } from './ui/avatar.tsx';
 import { Choice, type ChoiceItem } from './ui/choice.tsx';
 import { Dialog } from './ui/dialog.tsx';
@@ -19,8 +41,8 @@ import { Icon } from './ui/icon.tsx';
 import { nameOf, whatOf } from './ui/name.ts';
 import { t } from './words.ts';
 
-/** Whether it is open, and for what: all, or people alone. */
-export const palette = signal<'all' | 'people' | undefined>(undefined);
+/** Whether it is open. */
+export const palette = signal(false);
 
 const MOST_ROOMS = 12;
 const MOST_PEOPLE = 8;
@@ -46,7 +68,7 @@ function Open(): VNode {
   }, []);
 
   const close = (): void => {
-    palette.value = undefined;
+    palette.value = false;
   };
   const then = (act: () => void) => () => {
     close();
@@ -54,25 +76,30 @@ function Open(): VNode {
   };
 
   const own = new Set(rooms.value.map(({ id }) => id));
-  const isForPeople = palette.value === 'people';
-  const title = t(isForPeople ? 'write-somebody' : 'jump');
-  const named = rooms.value.filter(room => matches(titleOf(room), words) && (!isForPeople || room.peer));
+  const title = t('jump');
+  const named = rooms.value
+    .map(room => roomOf(room.id).peek() ?? room)
+    .filter(room => matches(titleOf(room), words) && (words || !room.archived));
+  // Who types a name means the person before any group talk with them.
+  const isSecond = (room: Room): boolean => Boolean(room.archived || (words && room.peers));
+  named.sort((a, b) => Number(hasNews(b)) - Number(hasNews(a)) || b.active - a.active || b.created - a.created);
+  const itemOf = (room: Room, group: string): ChoiceItem => ({
+    key: room.id,
+    group: t(group),
+    pick: then(() => go(`/rooms/${room.id}`)),
+    content: (
+      <>
+        <RoomIcon room={room} /> <span class="name">{titleOf(room)}</span>
+        {room.peer && <small>{whatOf(personOf(room.peer).value)}</small>}
+        {unreadCount(room) > 0 && <span class="badge">{unreadCount(room)}</span>}
+      </>
+    ),
+  });
   const items: ChoiceItem[] = [
     ...named
-      .sort((a, b) => Number(b.unread > 0) - Number(a.unread > 0) || b.active - a.active || b.created - a.created)
+      .filter(room => !isSecond(room))
       .slice(0, MOST_ROOMS)
-      .map(room => ({
-        key: room.id,
-        group: t(isForPeople ? 'direct' : 'your-rooms'),
-        pick: then(() => go(`/rooms/${room.id}`)),
-        content: (
-          <>
-            <RoomIcon room={room} /> <span class="name">{titleOf(room)}</span>
-            {room.peer && <small>{whatOf(personOf(room.peer).value)}</small>}
-            {room.unread > 0 && <span class="badge">{room.unread}</span>}
-          </>
-        ),
-      })),
+      .map(room => itemOf(room, 'your-rooms')),
     ...people
       .filter(({ id }) => id !== me.value && !named.some(room => room.peer === id))
       .slice(0, MOST_PEOPLE)
@@ -87,8 +114,16 @@ function Open(): VNode {
           </>
         ),
       })),
+    ...named
+      .filter(room => words && room.peers)
+      .slice(0, MOST_ROOMS)
+      .map(room => itemOf(room, 'group-talks')),
+    ...named
+      .filter(room => room.archived)
+      .slice(0, MOST_ROOMS)
+      .map(room => itemOf(room, 'archived-rooms')),
     ...others
-      .filter(({ id, name }) => !own.has(id as string) && words && matches(name ?? '', words))
+      .filter(({ id, name, archived }) => !archived && !own.has(id as string) && words && matches(name ?? '', words))
       .slice(0, MOST_PEOPLE)
       .map(({ id, name }) => ({
         key: id as string,
@@ -97,6 +132,18 @@ function Open(): VNode {
         content: (
           <>
             <Icon of={Hash} /> <span class="name">{name}</span>
+          </>
+        ),
+      })),
+    ...pages()
+      .filter(({ title }) => matches(title, words))
+      .map(({ title, icon, act }) => ({
+        key: title,
+        group: t('pages'),
+        pick: then(act),
+        content: (
+          <>
+            <Icon of={icon} /> <span class="name">{title}</span>
           </>
         ),
       })),
@@ -114,27 +161,10 @@ function Open(): VNode {
           },
         ]
       : []),
-    ...pages()
-      .filter(({ title }) => matches(title, words))
-      .map(({ title, icon, act }) => ({
-        key: title,
-        group: t('pages'),
-        pick: then(act),
-        content: (
-          <>
-            <Icon of={icon} /> <span class="name">{title}</span>
-          </>
-        ),
-      })),
   ];
   return (
     <Dialog title={title} bare class="palette" onClose={close}>
-      <Choice
-        label={title}
-        words={words}
-        onWords={setWords}
-        items={isForPeople ? items.filter(({ group }) => group === t('direct') || group === t('people')) : items}
-      />
+      <Choice label={title} words={words} onWords={setWords} items={items} />
     </Dialog>
   );
 }
@@ -142,8 +172,19 @@ function Open(): VNode {
 function pages(): { title: string; icon: typeof Hash; act: () => void }[] {
   return [
     ...(canSearch.value ? [{ title: t('search'), icon: Search, act: () => go('/search') }] : []),
+    { title: t('new-message'), icon: SquarePen, act: () => organise({ kind: 'new-message' }) },
+    ...(canTalk.value
+      ? [
+          { title: t('inbox'), icon: AtSign, act: () => go('/mentions') },
+          { title: t('saved-messages'), icon: Bookmark, act: () => go('/saved') },
+        ]
+      : []),
+    { title: t('drafts-link'), icon: Pencil, act: () => go('/drafts') },
+    { title: t('directory-link'), icon: BookUser, act: () => go('/directory') },
     { title: t('browse'), icon: Compass, act: () => go('/browse') },
     { title: t('create-room'), icon: Plus, act: () => (creating.value = true) },
+    { title: t('archived-rooms'), icon: Archive, act: () => go('/browse/archived') },
+    { title: t('organise'), icon: SlidersHorizontal, act: () => organise({ kind: 'sidebar' }) },
     { title: t('settings'), icon: Settings, act: () => go('/settings') },
     ...(hasContacts.value ? [{ title: t('contacts'), icon: Handshake, act: () => go('/contacts') }] : []),
     ...(hasRecord.value ? [{ title: t('record'), icon: Gavel, act: () => go('/record') }] : []),

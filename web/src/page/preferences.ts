@@ -1,19 +1,16 @@
 // What one has chosen for this browser.
 import { effect, signal } from '@preact/signals';
+import type { Layout } from '../model/sidebar.ts';
 
 export type Theme = 'auto' | 'light' | 'dark';
 
-interface Preferences {
+interface Preferences extends Layout {
   theme: Theme;
   /** Empty: the browser's. */
   language: string;
   notify: boolean;
   /** Whether this browser has asked about that. */
   askedToNotify: boolean;
-  /** Rooms that stand first. */
-  favourites: readonly string[];
-  /** Parts of the list of rooms of which only what is unread is shown. */
-  folded: readonly string[];
   /** No notifications between these times of day, such as `19:00` and `08:00`; empty: always. */
   quietFrom: string;
   quietTo: string;
@@ -30,7 +27,9 @@ const DEFAULTS: Preferences = {
   notify: false,
   askedToNotify: false,
   favourites: [],
+  sections: [],
   folded: [],
+  unreadFirst: false,
   quietFrom: '',
   quietTo: '',
   guestsAt: '',
@@ -47,10 +46,19 @@ function read(): Preferences {
 
 export const preferences = signal(read());
 
+/** What was chosen in this tab, and the account does not have yet. */
+export const unsynced = signal<Partial<Preferences> | undefined>(undefined);
+
 export function prefer(change: Partial<Preferences>): void {
-  preferences.value = { ...preferences.value, ...change };
+  adopt(change);
+  if (Object.keys(shared(change)).length) unsynced.value = { ...unsynced.peek(), ...shared(change) };
+}
+
+/** Takes over what was not chosen here. */
+export function adopt(change: Partial<Preferences>): void {
+  preferences.value = { ...preferences.peek(), ...change };
   try {
-    localStorage.setItem(KEY, JSON.stringify(preferences.value));
+    localStorage.setItem(KEY, JSON.stringify(preferences.peek()));
   } catch {
     // On a full disk it holds until the page is closed.
   }
@@ -66,13 +74,14 @@ export function toggle(list: 'favourites' | 'folded', one: string): void {
 export function preferAs(person: string): void {
   const { person: before, language } = preferences.peek();
   if (person === before) return;
-  prefer({ ...(before ? DEFAULTS : {}), person });
+  unsynced.value = undefined;
+  adopt({ ...(before ? DEFAULTS : {}), person });
   if (before && language) location.reload();
 }
 
 /** What goes along to other devices: each browser asks for itself whether it may notify. */
-export function shared(): Omit<Preferences, 'notify' | 'askedToNotify' | 'person'> {
-  const { notify: _, askedToNotify: __, person: ___, ...others } = preferences.value;
+export function shared(all: Partial<Preferences>): Partial<Preferences> {
+  const { notify: _, askedToNotify: __, person: ___, ...others } = all;
   return others;
 }
 

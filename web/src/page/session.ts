@@ -1,6 +1,7 @@
 // The page's side of the session: what the worker tells becomes signals, and what people do goes to the worker.
 import { batch, computed, effect, type ReadonlySignal, type Signal, signal } from '@preact/signals';
 import type { PersonJson } from '../gen/hansard/v1/person_pb.ts';
+import { hasNews, inboxCount, isForReader, standsFirst } from '../model/sidebar.ts';
 import type { Fault } from '../session/fault.ts';
 import { CONFIRM, Refused } from '../session/fault.ts';
 import { drawId } from '../shared/id.ts';
@@ -16,7 +17,6 @@ import type {
   ToWorker,
   Unsent,
 } from '../shared/news.ts';
-import { isNewTo } from '../shared/news.ts';
 import { keepPeople, keepUnsent, readPeople as readKeptPeople } from '../shared/store.ts';
 import { route } from './route.ts';
 import { sessionWorker } from './trusted.ts';
@@ -34,7 +34,7 @@ const written = signal<Unsent[]>([]);
 export const unsent = computed(() => [...kept.value, ...written.value]);
 
 const roomSignals = new Map<string, Signal<Room | undefined>>();
-/** Ascends whenever a room comes, goes or is renamed. */
+/** Ascends whenever a room comes, goes or is listed otherwise. */
 const roomList = signal(0);
 export const rooms: ReadonlySignal<Room[]> = computed(() => {
   roomList.value;
@@ -52,13 +52,11 @@ export function roomOf(id: string): Signal<Room | undefined> {
   return found;
 }
 
-/** Whether the list of rooms marks it: for what was said there, or as a whole. */
-export const hasNews = (room: Room | undefined): boolean => room !== undefined && (room.unread > 0 || isNewTo(room));
+/** Adds up a number over all rooms as they stand now. */
+export const sumOverRooms = (count: (room: Room) => number): number =>
+  rooms.value.reduce((sum, room) => sum + count(roomOf(room.id).value ?? room), 0);
 
-/** How many unread messages mention the reader. */
-export function unreadMentions(): number {
-  return rooms.value.reduce((sum, { id }) => sum + (roomOf(id).value?.mentions ?? 0), 0);
-}
+export const unreadInInbox = (): number => sumOverRooms(inboxCount);
 
 const presences = new Map<string, Signal<Presence | undefined>>();
 export function presenceOf(person: string): Signal<Presence | undefined> {
@@ -247,12 +245,16 @@ function hearNews(news: News): void {
   onNotify(news.notify);
 }
 
+/** All that decides where and how lists show a room. They are not drawn anew for every message. */
+const listingOf = (room: Room): string =>
+  [room.name, room.peers, room.visibility, room.closed, hasNews(room), isForReader(room), standsFirst(room)].join();
+
 function hearRooms(changed: Room[]): void {
   let isOther = false;
   for (const room of changed) {
     const known = roomOf(room.id);
     const before = known.peek();
-    isOther ||= before?.name !== room.name || before.closed !== room.closed || hasNews(before) !== hasNews(room);
+    isOther ||= !before || listingOf(before) !== listingOf(room);
     known.value = room;
     if (before?.unread && !room.unread) onRead(room.id);
   }

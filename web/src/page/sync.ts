@@ -1,13 +1,15 @@
 // Preferences are the same on all devices: the account keeps them, beside what other clients keep there.
 import { effect, untracked } from '@preact/signals';
-import { prefer, preferAs, preferences, shared } from './preferences.ts';
+import { adopt, preferAs, preferences, shared, unsynced } from './preferences.ts';
+import { tell } from './room/actions.ts';
 import { account, hasAccounts, readAccount } from './server.ts';
 import { me, request, settingsChanges } from './session.ts';
+import { say } from './ui/toast.tsx';
+import { t } from './words.ts';
 
 const KEY = 'web';
-
-/** What the account has, as we know it. */
-let kept = '';
+/** As much as an account keeps. */
+const MOST_BYTES = 8192;
 
 function parse(settings = '{}'): Record<string, object | undefined> {
   try {
@@ -16,6 +18,9 @@ function parse(settings = '{}'): Record<string, object | undefined> {
     return {};
   }
 }
+
+/** In another tab somebody else may have come: what they choose is not for the account that this page knows. */
+const isOwn = (): boolean => preferences.peek().person === me.peek();
 
 effect(() => {
   const person = me.value;
@@ -28,26 +33,35 @@ effect(() => {
 
 effect(() => {
   const there = parse(account.value.settings)[KEY];
-  if (!there) return;
-  untracked(() => {
-    if (JSON.stringify(there) !== JSON.stringify(shared())) prefer(there);
-    // In this page's own spelling: else two releases that order the fields differently would answer each other for ever.
-    kept = JSON.stringify(shared());
-  });
+  if (there && isOwn()) adopt({ ...there, ...unsynced.peek() });
 });
+
+let isSaving = false;
 
 effect(() => {
-  const own = shared();
-  // In another tab somebody else may have come: what they choose is not for the account that this page knows.
-  if (preferences.peek().person !== me.value) return;
-  const { settings, settingsRevision = '0' } = account.peek();
-  if (!hasAccounts.value || JSON.stringify(own) === kept || (!kept && isDefault(own))) return;
-  kept = JSON.stringify(own);
-  const all = JSON.stringify({ ...parse(settings), [KEY]: own });
-  // Another device was first: what it chose is read, and holds.
-  request('AccountService/SetSettings', { settings: all, revision: settingsRevision }).then(readAccount, readAccount);
+  if (unsynced.value && hasAccounts.value && !isSaving) void save();
 });
 
-function isDefault({ theme, language, quietFrom, quietTo, favourites, folded }: ReturnType<typeof shared>): boolean {
-  return theme === 'auto' && !language && !quietFrom && !quietTo && !favourites.length && !folded.length;
+/** One change is saved after the other, as each needs the revision that the last one has made. */
+async function save(): Promise<void> {
+  isSaving = true;
+  while (unsynced.peek() && hasAccounts.peek() && isOwn()) {
+    const change = unsynced.peek();
+    const { settings: before, settingsRevision: revision } = account.peek();
+    const settings = JSON.stringify({ ...parse(before), [KEY]: shared(preferences.peek()) });
+    if (new Blob([settings]).size > MOST_BYTES) {
+      say(t('sidebar-full'));
+      break;
+    }
+    const fault = await request('AccountService/SetSettings', { settings, revision }).then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+    await readAccount();
+    // Where another device was first, this change is made again on top of what that chose.
+    if (fault && account.peek().settingsRevision !== revision) continue;
+    if (fault) tell(fault);
+    if (unsynced.peek() === change) unsynced.value = undefined;
+  }
+  isSaving = false;
 }

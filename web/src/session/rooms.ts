@@ -48,6 +48,13 @@ export interface RoomsEvents {
   erased(room: string, seqs?: readonly string[]): void;
 }
 
+const countsOf = (count: UnreadJson = {}): Pick<Room, 'unread' | 'mentions' | 'replies' | 'inThreads'> => ({
+  unread: Number(count.messages ?? 0),
+  mentions: Number(count.mentions ?? 0),
+  replies: (count.replySeqs ?? []).map(Number),
+  inThreads: Number(count.threadMessages ?? 0),
+});
+
 export class Rooms {
   private readonly known = new Map<string, Known>();
   private readonly recounts = new Map<string, ReturnType<typeof setTimeout>>();
@@ -157,10 +164,13 @@ export class Rooms {
       asOf: json.asOf ? Math.max(0, last?.asOf ?? 0) || Date.parse(json.asOf) : 0,
       head,
       read: Math.max(Number(counted?.readSeq ?? 0), before?.room.read ?? 0),
-      unread: counted ? Number(counted.messages ?? 0) : (before?.room.unread ?? 0),
-      mentions: counted ? Number(counted.mentions ?? 0) : (before?.room.mentions ?? 0),
+      ...(counted || !last
+        ? countsOf(counted)
+        : { unread: last.unread, mentions: last.mentions, replies: last.replies, inThreads: last.inThreads }),
+      marked: count ? Number(count.markedSeq ?? 0) : last?.marked,
       notify: json.notify ?? 'ROOM_NOTIFY_UNSPECIFIED',
-      active: before?.room.active ?? 0,
+      // What was said unheard was said by now at the latest.
+      active: (last ? head > last.head : Number(counted?.messages)) ? Date.now() : (last?.active ?? 0),
     };
     const known = before ?? { room, cursor: 0, followed: false };
     known.room = room;
@@ -202,6 +212,7 @@ export class Rooms {
     else if (frame.gap) this.hearGap(frame.gap);
     else if (frame.readMark) void this.hearMark(frame.readMark.room ?? '', Number(frame.readMark.seq));
     else if (frame.ownChange?.state === 'OWN_STATE_ROOM_NOTIFY') void this.reread(frame.ownChange.room ?? '');
+    else if (frame.ownChange?.state === 'OWN_STATE_UNREAD_MARK') this.recount(frame.ownChange.room ?? '');
     else if (frame.unfollowed?.status) void this.refresh();
   }
 
@@ -216,16 +227,18 @@ export class Rooms {
     const isMessage = event.kind === 'message';
     const counts = isMessage && event.sender !== this.me && seq > known.room.read;
     const isMentioned = counts && (event.mentionAll || event.mentions?.includes(this.me));
+    const isReply = counts && Number(event.threadSeq) > 0;
     this.change(known, {
       head: seq,
+      inThreads: (known.room.inThreads ?? 0) + (isReply ? 1 : 0),
       unread: known.room.unread + (counts ? 1 : 0),
       mentions: known.room.mentions + (isMentioned ? 1 : 0),
       active: isMessage ? Date.parse(event.time ?? '') : known.room.active,
     });
-    // Only the record knows who is in a group, and what a deleted message was.
+    // Only the record knows who is in a group or a thread, and what a deleted message was.
     const isUnclear =
       event.kind === 'redaction' || event.kind === 'edit' || event.mentionGroups?.length || event.goneSeqs?.length;
-    if (isUnclear && known.room.unread) this.recount(known.room.id);
+    if ((isUnclear || (isReply && !isMentioned)) && known.room.unread) this.recount(known.room.id);
     if (!OF_MESSAGES.has(event.kind ?? '')) void this.reread(known.room.id);
   }
 
@@ -273,8 +286,17 @@ export class Rooms {
     const known = this.known.get(id);
     if (!known || seq <= known.room.read) return;
     const isAll = seq >= known.room.head;
-    this.change(known, isAll ? { read: seq, unread: 0, mentions: 0 } : { read: seq });
+    this.change(known, isAll ? { read: seq, ...countsOf() } : { read: seq });
     if (!isAll) this.recount(id);
+  }
+
+  /** The person has set or cleared their mark in this browser. */
+  markUnread(id: string, marked: number): void {
+    const known = this.known.get(id);
+    if (!known) return;
+    this.change(known, { marked });
+    // A count that is under way may still bring the mark as it was before.
+    this.recount(id);
   }
 
   private recount(id: string): void {
@@ -284,10 +306,12 @@ export class Rooms {
       const { unread } = await this.calls.call<ListUnreadResponseJson>('MessageService/ListUnread', { rooms: [id] });
       const known = this.known.get(id);
       const found = unread?.[0];
+      const marked = Number(found?.markedSeq ?? 0);
+      if (known && found && marked !== known.room.marked) this.change(known, { marked });
       // What was read since the answer was made is read, and what came since is counted by its event.
       if (!known || !found || known.room.asOf || Number(found.readSeq ?? 0) < known.room.read) return;
       if (Number(found.headSeq) === known.room.head) {
-        this.change(known, { unread: Number(found.messages ?? 0), mentions: Number(found.mentions ?? 0) });
+        this.change(known, countsOf(found));
       } else {
         this.recount(id);
       }

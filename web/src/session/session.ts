@@ -215,10 +215,9 @@ export class Session {
     const { id, method, body, once } = said;
     try {
       page.port.post({ answer: id, body: await this.calls.call(method, body, once) });
-      if (method === 'MessageService/MarkRead') {
-        const { room, seq } = body as { room: string; seq: string };
-        this.rooms.readUpTo(room, Number(seq));
-      }
+      const { room, seq } = body as { room: string; seq: string };
+      if (method === 'MessageService/MarkRead') this.rooms.readUpTo(room, Number(seq));
+      if (method === 'MessageService/MarkUnread') this.rooms.markUnread(room, Number(seq));
       // Routers tell the person's other sessions only, and all tabs share this one.
       if (method === 'MessageService/SaveMessage') this.tell({ savedChanged: true });
       if (/\/(ScheduleMessage|CancelScheduled)$/.test(method)) this.tell({ scheduledChanged: true });

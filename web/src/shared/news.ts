@@ -46,10 +46,12 @@ export interface Room {
   mentions: number;
   /** The seqs of those others of them that reply in a thread of the person's. */
   replies?: number[] | undefined;
+  /** How many of the unread messages are replies, in anybody's thread. */
+  inThreads?: number | undefined;
   /** The message from which on the person has marked it as unread. */
   marked?: number | undefined;
   notify: RoomNotifyJson;
-  /** When something was last said while we listened, milliseconds; 0 if unknown. */
+  /** When something was last said, as far as this browser has noticed, milliseconds; 0 if unknown. */
   active: number;
 }
 

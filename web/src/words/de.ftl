@@ -26,8 +26,34 @@ offline =
 ## Räume
 favourites = Favoriten
 favourite = Favorit: steht in Ihrer Liste vorn
-more-unread = Mehr Ungelesenes
-ask-notify = Soll Ihr Browser neue Nachrichten melden?
+more-unread = { $own ->
+        [0] Noch { $rooms } ungelesen
+       *[other] Noch { $rooms } ungelesen, { $own } für Sie
+    }
+ask-notify = Soll Ihr Browser melden, wenn Ihnen jemand antwortet oder schreibt?
+ask-notify-yes = Ja, melden
+ask-notify-no = Nein, danke
+new-message = Neue Nachricht
+group-talks = Gruppengespräche
+only-you = Nur Sie
+about-talk = Über dieses Gespräch
+more-talks = { $hidden ->
+        [0] Weniger anzeigen
+       *[other] { $hidden } mehr anzeigen
+    }
+unread-rooms = Ungelesen
+room-marked = Als ungelesen markiert
+organise = Seitenleiste ordnen
+edit-section = „{ $name }“ bearbeiten
+sidebar-full = Das ist mehr, als Ihr Konto speichern kann. Entfernen Sie Favoriten oder einen Abschnitt.
+inbox = Eingang
+drafts-link = Entwürfe
+directory-link = Verzeichnis
+archived-rooms = Archivierte Räume
+archived-note = Dieser Raum ist archiviert. Er lässt sich weiter lesen und durchsuchen.
+archived-no-join = Dieser Raum ist archiviert und nimmt niemanden mehr auf.
+archived-ask = Seine Leitung kann ihn zurückholen.
+unarchive-room = Aus dem Archiv holen
 alone = Hier ist noch niemand sonst.
 invite-people = Leute einladen
 invited = { $name } ist jetzt in diesem Raum
@@ -162,7 +188,6 @@ replies = { $replies ->
         [one] Eine Antwort
        *[other] { $replies } Antworten
     }
-mentions = Erwähnungen
 completions = Vorschläge
 everybody-here = Alle in diesem Raum
 pins = Angeheftete Nachrichten
@@ -239,6 +264,12 @@ event-topic = { $named ->
         [no] { $who } hat das Thema entfernt
        *[yes] { $who } hat das Thema gesetzt: { $topic }
     }
+event-renamed = { $who } hat diesen Raum { $name } genannt
+event-archived = { $who } hat diesen Raum archiviert
+event-unarchived = { $who } hat diesen Raum aus dem Archiv geholt
+event-made-private = { $who } hat diesen Raum privat gemacht
+event-history-shared = { $who } lässt neue Mitglieder frühere Nachrichten lesen
+event-history-unshared = { $who } lässt neue Mitglieder frühere Nachrichten nicht mehr lesen
 event-closed = Die Verwaltung hat diesen Raum geschlossen
 event-erased = { $gone ->
         [one] { $who } hat eine Nachricht auf Verlangen endgültig gelöscht: { $why }
@@ -342,6 +373,16 @@ refused-room-unknown = Diesen Raum gibt es nicht, oder er steht Ihnen nicht offe
 refused-not-member = Sie sind nicht in diesem Raum. Treten Sie zuerst bei.
 refused-not-allowed = Ihre Rolle in diesem Raum erlaubt das nicht.
 refused-room-closed = Der Raum ist geschlossen.
+refused-room-archived = Der Raum ist archiviert. Seine Leitung kann ihn zurückholen.
+refused-group-talk-full = Ein Gespräch hat höchstens sieben Personen. Geben Sie ihm einen Namen, dann wird es ein Raum.
+refused-nothing-to-change = Das ist schon so.
+refused-not-scheduled = Diese Nachricht ist nicht mehr geplant. Sie wurde gesendet oder zurückgenommen.
+refused-too-many-scheduled = Sie haben in diesem Raum schon 50 Nachrichten geplant. Nehmen Sie zuerst eine zurück.
+refused-not-asked = Diese Nachricht bittet Sie nicht um eine Bestätigung.
+refused-has-acknowledged = Sie haben diese Nachricht schon bestätigt.
+refused-text-fixed = Diese Nachricht bittet um Bestätigung und lässt sich nicht mehr ändern. Schreiben Sie eine neue.
+refused-schedule-erased = Der Text wurde vor dem Senden endgültig gelöscht. Schreiben Sie die Nachricht neu.
+refused-schedule-revoked = Ihre Anmeldungen wurden inzwischen beendet. Planen Sie die Nachricht noch einmal.
 refused-closed-for-good = Der Raum ist endgültig geschlossen. Er nimmt nichts mehr an.
 refused-removed = Sie wurden aus diesem Raum entfernt. Wem er gehört, kann Sie wieder einladen.
 refused-already-member = Diese Person ist schon dabei.

@@ -26,8 +26,34 @@ offline =
 ## Rooms
 favourites = Favourites
 favourite = Favourite: stands first in your list
-more-unread = More unread
-ask-notify = Shall your browser tell you of new messages?
+more-unread = { $own ->
+        [0] { $rooms } more unread
+       *[other] { $rooms } more unread, { $own } for you
+    }
+ask-notify = Shall your browser tell you when somebody answers you or writes to you?
+ask-notify-yes = Notify me
+ask-notify-no = No, thanks
+new-message = New message
+group-talks = Group conversations
+only-you = Only you
+about-talk = About this conversation
+more-talks = { $hidden ->
+        [0] Show fewer
+       *[other] Show { $hidden } more
+    }
+unread-rooms = Unread
+room-marked = Marked as unread
+organise = Organise the sidebar
+edit-section = Edit “{ $name }”
+sidebar-full = This is more than your account can keep. Remove some favourites or a section.
+inbox = Inbox
+drafts-link = Drafts
+directory-link = Directory
+archived-rooms = Archived rooms
+archived-note = This room is archived. It can still be read and searched.
+archived-no-join = This room is archived, and takes no new members.
+archived-ask = An owner can bring it back.
+unarchive-room = Unarchive
 alone = Nobody else is here yet.
 invite-people = Invite people
 invited = { $name } is in this room now
@@ -162,7 +188,6 @@ replies = { $replies ->
         [one] One reply
        *[other] { $replies } replies
     }
-mentions = Mentions
 completions = Suggestions
 everybody-here = Everybody in this room
 pins = Pinned messages
@@ -239,6 +264,12 @@ event-topic = { $named ->
         [no] { $who } removed the topic
        *[yes] { $who } set the topic: { $topic }
     }
+event-renamed = { $who } named this room { $name }
+event-archived = { $who } archived this room
+event-unarchived = { $who } brought this room back from the archive
+event-made-private = { $who } made this room private
+event-history-shared = { $who } let new members read earlier messages
+event-history-unshared = { $who } stopped showing earlier messages to new members
 event-closed = An operator closed this room
 event-erased = { $gone ->
         [one] { $who } erased a message on request: { $why }

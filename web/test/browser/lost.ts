@@ -48,7 +48,7 @@ export function lost(world: () => { cluster: Cluster; people: People }): void {
     assert.equal(await field(ida).inputValue(), '');
 
     await ida.route('**/assets/*.js', route => route.fulfill({ status: 404 }));
-    await ida.getByRole('link', { name: 'Mentions' }).click();
+    await ida.getByRole('link', { name: 'Inbox' }).click();
     await ida.getByRole('button', { name: 'Load again' }).waitFor();
     await ida.context().close();
   });

@@ -158,8 +158,8 @@ export function erasure(world: () => { cluster: Cluster; people: People }): void
     const bob = await people.sit('bob', { path: `/rooms/${room}` });
     await hears(bob, 'My diagnosis');
     // What is shown is kept for a time without a network when one looks away.
-    await bob.getByRole('link', { name: 'Mentions' }).click();
-    await bob.getByRole('heading', { name: 'Mentions' }).waitFor();
+    await bob.getByRole('link', { name: 'Inbox' }).click();
+    await bob.getByRole('heading', { name: 'Inbox' }).waitFor();
     assert.match(await keptMessages(bob), /My diagnosis/);
     const ground = 'GDPR 17(1)(b)';
     await cluster.call('alice', 'AuditService/EraseMessages', { room, seqs: [String(seq)], ground });

@@ -57,14 +57,16 @@ describe('in a lived-in company', () => {
     });
     const isInList = (selector: string): Promise<unknown> =>
       carol.waitForFunction(selector => {
-        const [link, list] = [selector, 'nav'].map(one => document.querySelector(one)?.getBoundingClientRect());
+        const [link, list] = [selector, '.room-lists nav'].map(one =>
+          document.querySelector(one)?.getBoundingClientRect(),
+        );
         return link && list && link.top >= list.top && link.bottom <= list.bottom;
       }, selector);
     await isInList('.room-link[aria-current]');
     await carol.locator('.out-of-sight.below').click();
     await carol.locator('.out-of-sight.above').waitFor();
     await carol.getByRole('button', { name: 'Favourite' }).click();
-    await carol.locator('nav > ul').first().getByText(company.busiest.room, { exact: true }).waitFor();
+    await carol.getByRole('region', { name: 'Favourites' }).getByText(company.busiest.room, { exact: true }).waitFor();
     await carol.getByRole('button', { name: 'Favourite' }).click();
     await carol.keyboard.press('Control+k');
     await carol.getByRole('combobox').fill('Bangalore');

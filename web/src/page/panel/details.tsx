@@ -4,16 +4,19 @@ import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { RoleJson } from '../../gen/hansard/v1/event_pb.ts';
 import type { ListMembersResponseJson, MemberJson, RoomNotifyJson } from '../../gen/hansard/v1/room_pb.ts';
-import { mayInvite } from '../../shared/news.ts';
+import { mayInvite, type Room } from '../../shared/news.ts';
 import { notifyOf } from '../notify.ts';
 import { Home } from '../offices/lazy.ts';
+import { MOST_PEERS } from '../organise/new-message.tsx';
+import { organise } from '../organise/open.ts';
+import { SectionChoice } from '../organise/place.tsx';
 import { tellOf } from '../parted.ts';
-import { preferences, toggle } from '../preferences.ts';
 import { tell } from '../room/actions.ts';
 import { go } from '../route.ts';
-import { canTalk } from '../server.ts';
+import { canTalk, hasLevel3 } from '../server.ts';
 import { call, me, office, personOf, refresh, request, roomOf } from '../session.ts';
 import { Avatar, Outsider, PersonName } from '../ui/avatar.tsx';
+import { FormDialog } from '../ui/form-dialog.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, whatOf } from '../ui/name.ts';
 import { PersonPicker } from '../ui/person-picker.tsx';
@@ -21,6 +24,7 @@ import { MenuItem, Popup } from '../ui/popup.tsx';
 import { say } from '../ui/toast.tsx';
 import { t } from '../words.ts';
 import { panel } from './open.ts';
+import { RoomChanges } from './room-changes.tsx';
 
 const PAGE = 200;
 const ROLES: RoleJson[] = ['ROLE_OWNER', 'ROLE_MEMBER', 'ROLE_GUEST'];
@@ -29,13 +33,9 @@ export function Details({ id }: { id: string }): VNode | null {
   const room = roomOf(id).value;
   const [isInviting, setInviting] = useState((roomOf(id).peek()?.members ?? 0) < 2);
   if (!room) return null;
-  const isOwner = room.role === 'ROLE_OWNER' && !room.closed;
-  const leave = (): void => {
-    request('RoomService/LeaveRoom', { room: id }).then(() => {
-      refresh();
-      go('/');
-    }, tell);
-  };
+  const isOwner = room.role === 'ROLE_OWNER' && !room.closed && !room.peer;
+  const isFull = (room.peers?.length ?? 0) >= MOST_PEERS;
+  const mayAdd = mayInvite(room) && !room.peer && !isFull;
   return (
     <>
       <Topic id={id} mayChange={isOwner} />
@@ -43,27 +43,53 @@ export function Details({ id }: { id: string }): VNode | null {
       <section>
         <header class="section-head">
           <h3>{t('members', { members: room.members })}</h3>
-          {mayInvite(room) && (
+          {room.peer && hasLevel3.value && (
+            <button type="button" class="link" onClick={() => organise({ kind: 'new-message', people: [room.peer] })}>
+              <Icon of={UserPlus} size={16} /> {t('add-people')}
+            </button>
+          )}
+          {mayAdd && (
             <button type="button" class="link" aria-expanded={isInviting} onClick={() => setInviting(!isInviting)}>
-              <Icon of={UserPlus} size={16} /> {t('invite')}
+              <Icon of={UserPlus} size={16} /> {t(room.peers ? 'add-people' : 'invite')}
             </button>
           )}
         </header>
-        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting && mayInvite(room)} />
+        {!room.peer && !room.closed && !room.origin && <small>{t(isFull ? 'talk-full' : accessOf(room))}</small>}
+        <Members id={id} count={room.members} isOwner={isOwner} isInviting={isInviting && mayAdd} />
       </section>
       {canTalk.value && <Notify id={id} />}
-      <label class="choice-line">
-        <input
-          type="checkbox"
-          checked={preferences.value.favourites.includes(id)}
-          onChange={() => toggle('favourites', id)}
-        />
-        <span>{t('favourite')}</span>
-      </label>
-      <button type="button" class="button leave" onClick={leave}>
-        <Icon of={LogOut} size={16} /> {t('leave')}
-      </button>
+      {!room.archived && <SectionChoice room={room} />}
+      {hasLevel3.value && <RoomChanges room={room} />}
+      {!room.peer && <Leave room={room} />}
     </>
+  );
+}
+
+/** The words for what somebody reads who comes in now. */
+function accessOf({ visibility, historyShared }: Room): string {
+  return visibility === 'VISIBILITY_PUBLIC'
+    ? 'public-text'
+    : historyShared
+      ? 'history-is-shared'
+      : 'history-not-shared';
+}
+
+function Leave({ room }: { room: Room }): VNode {
+  const leave = () => request('RoomService/LeaveRoom', { room: room.id });
+  const goHome = (): void => {
+    refresh();
+    go('/');
+  };
+  return room.peers ? (
+    <div>
+      <FormDialog title={t('leave-talk')} action={t('leave-talk')} submit={leave} onDone={goHome}>
+        <p>{t('leave-talk-text')}</p>
+      </FormDialog>
+    </div>
+  ) : (
+    <button type="button" class="button leave" onClick={() => void leave().then(goHome, tell)}>
+      <Icon of={LogOut} size={16} /> {t('leave')}
+    </button>
   );
 }
 

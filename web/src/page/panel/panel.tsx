@@ -2,9 +2,11 @@
 import { X } from 'lucide';
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { isTalk } from '../../shared/news.ts';
 import type { OpenRoom } from '../room/open-room.ts';
 import { RoomTitle } from '../room/title.tsx';
 import { closeOnBack } from '../route.ts';
+import { roomOf } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { lazy } from '../ui/lazy.tsx';
 import { t } from '../words.ts';
@@ -63,8 +65,10 @@ export function Panel({ open, panel: what }: { open: OpenRoom; panel: Open }): V
 
 function contentOf(what: Open, open: OpenRoom): [string, ComponentChildren] {
   switch (what.kind) {
-    case 'details':
-      return [t('about'), <Details id={open.id} />];
+    case 'details': {
+      const room = roomOf(open.id).value;
+      return [t(room && isTalk(room) ? 'about-talk' : 'about'), <Details id={open.id} />];
+    }
     case 'versions':
       return [t('versions'), <Versions key={what.seq} open={open} seq={what.seq} />];
     case 'pins':

@@ -2,7 +2,7 @@
 import { ArrowLeft, Building2, Pin, Search, Star, UserPlus, Users } from 'lucide';
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import { mayInvite } from '../../shared/news.ts';
+import { mayInvite, type Room } from '../../shared/news.ts';
 import { cameFrom } from '../came-from.ts';
 import { DropPlace } from '../files/attach.tsx';
 import { Reach } from '../offices/lazy.ts';
@@ -12,11 +12,12 @@ import { Absent, PersonSummary } from '../people.tsx';
 import { preferences, toggle as toggleList } from '../preferences.ts';
 import { revisits } from '../route.ts';
 import { canSearch, canTalk } from '../server.ts';
-import { link, personOf, roomOf, roomsKnown, typing } from '../session.ts';
+import { link, personOf, request, roomOf, roomsKnown, typing } from '../session.ts';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf } from '../ui/name.ts';
 import { Empty, Loading } from '../ui/states.tsx';
 import { t } from '../words.ts';
+import { tell } from './actions.ts';
 import { Composer } from './composer.tsx';
 import { MessageList } from './message-list.tsx';
 import { News } from './news.tsx';
@@ -72,7 +73,7 @@ function Known({ id, at }: { id: string; at: number }): VNode {
         {room && Boolean(room.asOf || room.origin) && <Reach room={room} />}
         <footer class="room-foot">
           <Typing id={id} />
-          <Composer open={open} />
+          {room?.archived ? <Archived room={room} /> : <Composer open={open} />}
         </footer>
         <News open={open} />
       </DropPlace>
@@ -119,7 +120,7 @@ function Head({ id }: { id: string }): VNode | null {
       </div>
       <button
         type="button"
-        class={room.peer ? 'icon-button star' : 'icon-button star also-in-details'}
+        class="icon-button star also-in-details"
         aria-label={t('favourite')}
         title={t('favourite')}
         aria-pressed={preferences.value.favourites.includes(id)}
@@ -144,24 +145,39 @@ function Head({ id }: { id: string }): VNode | null {
           <Icon of={Pin} />
         </button>
       )}
-      {!room.peer && (
-        <button
-          type="button"
-          class="icon-button wide"
-          aria-label={t('details', { members: room.members })}
-          title={t('details', { members: room.members })}
-          aria-expanded={panel.value?.kind === 'details'}
-          onClick={() => toggle('details')}
-        >
-          <Icon of={Users} /> {room.members}
-        </button>
-      )}
+      <button
+        type="button"
+        class="icon-button wide"
+        aria-label={t('details', { members: room.members })}
+        title={t('details', { members: room.members })}
+        aria-expanded={panel.value?.kind === 'details'}
+        onClick={() => toggle('details')}
+      >
+        <Icon of={Users} /> {room.members}
+      </button>
     </header>
   );
 }
 
 function toggle(kind: 'details' | 'pins'): void {
   panel.value = panel.value?.kind === kind ? undefined : { kind };
+}
+
+function Archived({ room }: { room: Room }): VNode {
+  const isOwner = room.role === 'ROLE_OWNER';
+  const unarchive = (): void => void request('RoomService/ArchiveRoom', { room: room.id, unarchive: true }).catch(tell);
+  return (
+    <p class="closed-note">
+      {t('archived-note')}{' '}
+      {isOwner ? (
+        <button type="button" class="link" onClick={unarchive}>
+          {t('unarchive-room')}
+        </button>
+      ) : (
+        t('archived-ask')
+      )}
+    </p>
+  );
 }
 
 /** Whoever has just made a room looks for how to bring others into it. */

@@ -18,6 +18,12 @@ const KNOWN = new Set([
   'topic',
   'owner_named',
   'closed',
+  'renamed',
+  'archived',
+  'unarchived',
+  'made_private',
+  'history_shared',
+  'history_unshared',
   'pinned',
   'unpinned',
   'erased',
@@ -50,7 +56,7 @@ export function SystemLine({ entry, isActive, goesOn }: Props): VNode {
     kind,
     gap: entry.gap?.reason ?? '',
     gone: event.goneSeqs?.length ?? 0,
-    direct: event.visibility === 'VISIBILITY_DIRECT' ? 'yes' : 'no',
+    direct: event.visibility === 'VISIBILITY_DIRECT' || !event.name ? 'yes' : 'no',
   };
   return (
     <p class={goesOn ? 'system goes-on' : 'system'} tabIndex={isActive ? 0 : -1} data-seq={entry.seq}>

@@ -1,11 +1,14 @@
-// What a room is called: its name, or the other person's.
-import { Hash, Lock } from 'lucide';
+// What a room is called: its name, or those of the other people.
+
+import { computed } from '@preact/signals';
+import { Archive, Hash, Lock, Users } from 'lucide';
 import type { VNode } from 'preact';
 import type { Room } from '../../shared/news.ts';
-import { personOf, roomOf } from '../session.ts';
+import { personOf, roomOf, rooms } from '../session.ts';
 import { Avatar } from '../ui/avatar.tsx';
 import { Icon } from '../ui/icon.tsx';
 import { nameOf, seen } from '../ui/name.ts';
+import { language, t } from '../words.ts';
 
 export function RoomTitle({ id }: { id: string }): VNode {
   return <>{RoomTitle.text(id)}</>;
@@ -16,11 +19,32 @@ RoomTitle.text = (id: string): string => {
   return room ? titleOf(room) : '';
 };
 
+export const namesOf = (people: readonly string[]): string =>
+  people
+    .map(id => nameOf(personOf(id).value))
+    .sort((a, b) => a.localeCompare(b))
+    .join(', ');
+
 export function titleOf(room: Room): string {
+  if (room.peers) return namesOf(room.peers) || t('only-you');
   return room.peer ? nameOf(personOf(room.peer).value) : seen(room.name);
 }
 
-export function RoomIcon({ room, size = 18 }: { room: Pick<Room, 'peer' | 'visibility'>; size?: number }): VNode {
+/** Sorting takes a while where there are hundreds. */
+export const roomsByTitle = computed(() => {
+  const { compare } = new Intl.Collator(language(), { numeric: true });
+  const titles = new Map(rooms.value.map(room => [room, titleOf(room)]));
+  return [...titles].sort(([, a], [, b]) => compare(a, b)).map(([room]) => room);
+});
+
+export function RoomIcon({
+  room,
+  size = 18,
+}: {
+  room: Pick<Room, 'peer' | 'peers' | 'archived' | 'visibility'>;
+  size?: number;
+}): VNode {
   if (room.peer) return <Avatar id={room.peer} size="s" presence />;
+  if (room.peers || room.archived) return <Icon of={room.peers ? Users : Archive} size={size} />;
   return <Icon of={room.visibility === 'VISIBILITY_PUBLIC' ? Hash : Lock} size={size} />;
 }

@@ -36,9 +36,15 @@ function Way({ id }: { id: string }): VNode {
   return (
     <Empty title={`# ${room.name ?? ''}`} text={room.topic ?? ''}>
       {Number(room.members) > 0 && <p class="quiet">{t('members', { members: Number(room.members) })}</p>}
-      <button type="button" class="button primary" onClick={() => join(id)}>
-        {t('join')}
-      </button>
+      {room.archived ? (
+        <p>
+          {t('archived-no-join')} {t('archived-ask')}
+        </p>
+      ) : (
+        <button type="button" class="button primary" onClick={() => join(id)}>
+          {t('join')}
+        </button>
+      )}
     </Empty>
   );
 }

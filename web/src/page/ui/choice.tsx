@@ -23,6 +23,11 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
   const id = useId();
   const [at, setAt] = useState(0);
   const chosen = Math.min(at, items.length - 1);
+  // What was picked leaves the list, and Enter must not take whatever moves into its place.
+  const take = (item: ChoiceItem | undefined): void => {
+    setAt(0);
+    item?.pick();
+  };
   const field = useRef<HTMLInputElement>(null);
   useEffect(() => field.current?.focus(), []);
   useEffect(() => {
@@ -36,7 +41,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
       setAt((to + items.length) % items.length);
     } else if (event.key === 'Enter') {
       event.preventDefault();
-      items[chosen]?.pick();
+      take(items[chosen]);
     }
   };
   return (
@@ -59,7 +64,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
         onKeyDown={key}
       />
       <div id={id} role="listbox" aria-label={label}>
-        {items.map(({ key, group, content, pick }, index) => (
+        {items.map(({ key, group, content }, index) => (
           <div key={key} role="presentation">
             {group && group !== items[index - 1]?.group && <p class="group">{group}</p>}
             {/* biome-ignore lint/a11y/useKeyWithClickEvents: the field hears the keys */}
@@ -72,7 +77,7 @@ export function Choice({ label, words, onWords, items }: Props): VNode {
               onPointerMove={() => index !== chosen && setAt(index)}
               // The next one is looked for in the same field.
               onMouseDown={event => event.preventDefault()}
-              onClick={pick}
+              onClick={() => take(items[index])}
             >
               {content}
             </div>

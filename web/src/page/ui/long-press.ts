@@ -17,7 +17,10 @@ export function followLongPresses(): void {
   for (const end of ['pointerup', 'pointercancel']) addEventListener(end, () => clearTimeout(pressing));
   // To lift the finger then presses nothing. A busy page may have taken a short tap for a long one.
   const swallow = (event: MouseEvent): void => {
-    if (isAnswered && event.timeStamp - began >= LONG_MS) event.stopPropagation();
+    if (isAnswered && event.timeStamp - began >= LONG_MS) {
+      event.stopPropagation();
+      event.preventDefault();
+    }
     isAnswered = false;
   };
   addEventListener('click', swallow, { capture: true });

@@ -4,7 +4,7 @@ import { useFoundPeople } from '../directory.ts';
 import { me } from '../session.ts';
 import { t } from '../words.ts';
 import { Avatar } from './avatar.tsx';
-import { Choice } from './choice.tsx';
+import { Choice, type ChoiceItem } from './choice.tsx';
 import { nameOf, whatOf } from './name.ts';
 
 const MOST = 8;
@@ -17,10 +17,12 @@ interface Props {
   withReader?: boolean;
   /** Who need not be offered, by their ids. */
   without?: readonly string[];
+  /** Stands above the people while nothing is typed. */
+  first?: ChoiceItem | undefined;
 }
 
 /** A field in which one finds a person by name. */
-export function PersonPicker({ onPick, withReader = false, without = [] }: Props): VNode {
+export function PersonPicker({ onPick, withReader = false, without = [], first }: Props): VNode {
   const [words, setWords] = useState('');
   const found = useFoundPeople(words, MOST_ASKED)
     .filter(({ id = '' }) => (withReader || id !== me.peek()) && !without.includes(id))
@@ -30,19 +32,22 @@ export function PersonPicker({ onPick, withReader = false, without = [] }: Props
       label={t('find-person')}
       words={words}
       onWords={setWords}
-      items={found.map(person => ({
-        key: person.id as string,
-        pick: () => {
-          setWords('');
-          onPick(person.id as string);
-        },
-        content: (
-          <>
-            <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
-            <small>{whatOf(person)}</small>
-          </>
-        ),
-      }))}
+      items={[
+        ...(first && !words ? [first] : []),
+        ...found.map(person => ({
+          key: person.id as string,
+          pick: () => {
+            setWords('');
+            onPick(person.id as string);
+          },
+          content: (
+            <>
+              <Avatar id={person.id as string} size="s" /> <span class="name">{nameOf(person)}</span>
+              <small>{whatOf(person)}</small>
+            </>
+          ),
+        })),
+      ]}
     />
   );
 }

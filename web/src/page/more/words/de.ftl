@@ -1,3 +1,52 @@
+## Gruppengespräche
+new-message-text = Wählen Sie eine Person, oder bis zu { $most } für ein Gruppengespräch.
+add-people = Leute hinzufügen
+add-to-direct-text = Damit beginnt ein Gruppengespräch. Was Sie zu zweit gesagt haben, bleibt unter Ihnen.
+without-person = { $name } entfernen
+too-many-peers = In ein Gespräch passen Sie und { $most } andere. Legen Sie für mehr Personen einen Raum an.
+begin-talk = Schreiben
+left-out-title = Nicht alle ließen sich hinzufügen
+left-out-why = { $reason ->
+        [KEPT_APART] Die Regeln Ihres Unternehmens trennen diese Person von Ihnen oder von jemand anderem hier.
+        [CONTACT_NEEDED] Die Regeln Ihres Unternehmens verlangen einen genehmigten Kontakt mit Ihnen oder jemand anderem hier. Bitten Sie unter „Kontakte“ darum.
+       *[other] { $other }
+    }
+talk-full = Dieses Gespräch ist voll. Mit einem Namen wird es ein Raum für mehr Personen.
+name-talk = Einen Namen geben
+name-talk-text = Das Gespräch wird ein privater Raum unter Ihrer Leitung, mit denselben Personen und Nachrichten. Wie andere Räume meldet er dann nur Erwähnungen und Antworten. Das lässt sich nicht rückgängig machen.
+leave-talk = Gespräch verlassen
+leave-talk-text = Die anderen sprechen ohne Sie weiter. Zurück kommen Sie nur, wenn jemand von ihnen Sie einlädt.
+
+## Die Seitenleiste
+unread-first = Ungelesenes zuerst
+unread-first-text = Räume mit Ungelesenem stehen ganz oben; zuerst das, was an Sie geht.
+your-sections = Ihre Abschnitte
+your-sections-text = Ordnen Sie Ihre Räume in bis zu { $most } Abschnitte. Nur Sie sehen sie, auf all Ihren Geräten.
+new-section = Neuer Abschnitt
+section-up = „{ $name }“ nach oben
+section-down = „{ $name }“ nach unten
+remove-section = Abschnitt entfernen
+remove-section-text = Sie bleiben in seinen Räumen.
+rooms-chosen = Räume: { $rooms } gewählt
+choose-all-rooms = Alle { $rooms } wählen
+sidebar-section = Abschnitt in Ihrer Seitenleiste
+mark-room-read = Als gelesen markieren
+
+## Einen Raum ändern
+rename-room = Umbenennen
+rename-room-text = Alle sehen den neuen Namen sofort. Links auf den Raum gelten weiter.
+archive-room = Archivieren
+archive-room-text = Niemand kann hier mehr schreiben oder beitreten, und der Raum verschwindet bei allen aus der Seitenleiste. Seine Mitglieder können ihn weiter lesen und durchsuchen und finden ihn unter „Archivierte Räume“. Sie können ihn jederzeit zurückholen.
+unarchive-room-text = Der Raum steht wieder in der Seitenleiste aller Mitglieder, und sie können wieder darin schreiben.
+make-private = Privat machen
+make-private-text = Nur seine Mitglieder finden und lesen diesen Raum dann noch; andere brauchen eine Einladung. Wer darin ist, bleibt. Das lässt sich nicht rückgängig machen.
+share-history = Verlauf freigeben
+share-history-text = Wer von jetzt an hinzukommt, kann lesen, was hier vorher gesagt wurde, samt Dateien. Das bleibt so, auch wenn Sie die Freigabe später beenden. Für bisherige Mitglieder ändert sich nichts.
+unshare-history = Freigabe des Verlaufs beenden
+unshare-history-text = Wer von jetzt an hinzukommt, liest nur, was danach gesagt wird. Niemand verliert, was heute lesbar ist.
+history-is-shared = Wer hinzukommt, liest auch frühere Nachrichten.
+history-not-shared = Wer hinzukommt, liest, was von da an gesagt wird.
+
 ## Räume
 filter-rooms = Nach Name oder Thema filtern
 invited-back = Sie sind wieder eingeladen
@@ -31,8 +80,11 @@ go-on-title = Trotzdem weiter?
 go-on = Weiter
 
 ## Threads, Erwähnungen und Angeheftetes
-no-mentions = Noch hat Sie niemand erwähnt
-no-mentions-text = Was jemand in einem Raum an @Sie richtet, steht hier.
+inbox-reply = hat geantwortet · { $room }
+inbox-mention = hat Sie erwähnt · { $room }
+inbox-incomplete = Manche Räume sind gerade nicht erreichbar. Was dort gesagt wurde, fehlt hier.
+no-mentions = Noch keine Erwähnungen oder Antworten
+no-mentions-text = Hier steht, wo jemand Sie mit @ erwähnt, und was dort geantwortet wird, wo Sie gefragt oder mitgeschrieben haben.
 notify-of = Benachrichtigen über
 notify-choice = { $notify ->
         [ROOM_NOTIFY_ALL] Jede Nachricht

@@ -1,3 +1,52 @@
+## Group talks
+new-message-text = Choose one person, or up to { $most } for a group conversation.
+add-people = Add people
+add-to-direct-text = This begins a group conversation. What you two have said stays between you.
+without-person = Remove { $name }
+too-many-peers = A conversation takes you and { $most } others. For more people, create a room.
+begin-talk = Start writing
+left-out-title = Not everybody could be added
+left-out-why = { $reason ->
+        [KEPT_APART] Your company's rules keep this person apart from you, or from somebody else here.
+        [CONTACT_NEEDED] Your company's rules ask for an approved contact with you, or with somebody else here. Ask for it under “Contacts”.
+       *[other] { $other }
+    }
+talk-full = This conversation is full. Give it a name to make it a room for more people.
+name-talk = Give it a name
+name-talk-text = The conversation becomes a private room that you own, with the same people and messages. Like other rooms it then notifies of mentions and replies only. This can't be undone.
+leave-talk = Leave this conversation
+leave-talk-text = The others go on without you. You can come back only if one of them invites you.
+
+## The sidebar
+unread-first = Unread first
+unread-first-text = Rooms with something unread gather at the top, beginning with what is said to you.
+your-sections = Your sections
+your-sections-text = Sort your rooms into up to { $most } sections. Only you see them, on all your devices.
+new-section = New section
+section-up = Move “{ $name }” up
+section-down = Move “{ $name }” down
+remove-section = Remove this section
+remove-section-text = You stay in its rooms.
+rooms-chosen = Rooms: { $rooms } chosen
+choose-all-rooms = Choose all { $rooms }
+sidebar-section = Section in your sidebar
+mark-room-read = Mark as read
+
+## Changing a room
+rename-room = Rename
+rename-room-text = Everybody sees the new name at once. Links to the room go on working.
+archive-room = Archive
+archive-room-text = Nobody can write here or join any more, and the room leaves everybody's sidebar. Its members still read and search it, and find it under “Archived rooms”. You can bring it back at any time.
+unarchive-room-text = The room returns to the sidebar of all its members, who can write in it again.
+make-private = Make private
+make-private-text = Only its members will find and read this room; others need an invitation. Everybody who is in it stays. This can't be undone.
+share-history = Share the history
+share-history-text = Whoever is added from now on can read what was said here before, files included. They keep that even if you stop sharing later. Nothing changes for those who are members already.
+unshare-history = Stop sharing the history
+unshare-history-text = Whoever is added from now on reads only what is said after that. Nobody loses what they can read today.
+history-is-shared = Whoever is added can read earlier messages, too.
+history-not-shared = Whoever is added reads what is said from then on.
+
 ## Rooms
 filter-rooms = Filter by name or topic
 invited-back = You are invited to come back
@@ -31,8 +80,11 @@ go-on-title = Go on all the same?
 go-on = Go on
 
 ## Threads, mentions and pins
-no-mentions = Nobody has mentioned you yet
-no-mentions-text = What somebody says to @you in a room is listed here.
+inbox-reply = replied · { $room }
+inbox-mention = mentioned you · { $room }
+inbox-incomplete = Some rooms can't be reached now. What was said there is missing here.
+no-mentions = No mentions or replies yet
+no-mentions-text = What somebody says to @you is listed here, and so are replies in threads that you have begun or written in.
 notify-of = Notify me of
 notify-choice = { $notify ->
         [ROOM_NOTIFY_ALL] Every message

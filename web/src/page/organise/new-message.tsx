@@ -1,0 +1,139 @@
+// Choosing whom to write to: one person for a direct talk, several for a group talk.
+import { CornerDownLeft, X } from 'lucide';
+import type { VNode } from 'preact';
+import { useMemo, useRef, useState } from 'preact/hooks';
+import type { LeftOutJson, OpenGroupTalkResponseJson } from '../../gen/hansard/v1/room_pb.ts';
+import { drawId } from '../../shared/id.ts';
+import { openDirect } from '../palette.tsx';
+import { messageOf } from '../room/open-room.ts';
+import { namesOf } from '../room/title.tsx';
+import { go } from '../route.ts';
+import { hasLevel3 } from '../server.ts';
+import { refresh, request } from '../session.ts';
+import { Avatar, PersonName } from '../ui/avatar.tsx';
+import { Dialog } from '../ui/dialog.tsx';
+import { Icon } from '../ui/icon.tsx';
+import { PersonPicker } from '../ui/person-picker.tsx';
+import { ownWords, t } from '../words.ts';
+import { closeDialog } from './open.ts';
+
+/** A group talk has at most seven people. */
+export const MOST_PEERS = 6;
+
+/** `first`: the other one of a direct talk to which somebody is to be added. */
+export function NewMessage({ first }: { first: string[] }): VNode {
+  const [people, setPeople] = useState(first);
+  const [leftOut, setLeftOut] = useState<LeftOutJson[]>();
+  const [fault, setFault] = useState('');
+  const form = useRef<HTMLDivElement>(null);
+  // The same wish keeps its id, however often somebody clicks.
+  const requestId = useMemo(drawId, [people]);
+  if (leftOut) return <LeftOut people={leftOut} />;
+
+  const begin = async (chosen = people): Promise<void> => {
+    if (chosen.length === 1) {
+      closeDialog();
+      return openDirect(chosen[0] as string);
+    }
+    try {
+      const opened = await request<OpenGroupTalkResponseJson>('RoomService/OpenGroupTalk', {
+        requestId,
+        people: chosen,
+      });
+      refresh();
+      if (opened.leftOut?.length) setLeftOut(opened.leftOut);
+      else closeDialog();
+      go(`/rooms/${opened.room?.id}`);
+    } catch (error) {
+      setFault(messageOf(error));
+    }
+  };
+  const choose = (chosen: string[]): void => {
+    const isTooMany = chosen.length > MOST_PEERS;
+    setFault(isTooMany ? t('too-many-peers', { most: MOST_PEERS }) : '');
+    if (!isTooMany) setPeople(chosen);
+    form.current?.querySelector('input')?.focus();
+  };
+  const key = ({ key, repeat, target }: KeyboardEvent): void => {
+    if (key === 'Backspace' && !repeat && target instanceof HTMLInputElement && !target.value)
+      choose(people.slice(0, -1));
+  };
+  const done = {
+    key: 'done',
+    pick: () => void begin(),
+    content: (
+      <>
+        <Icon of={CornerDownLeft} /> <span class="name">{t('write-to', { room: namesOf(people) })}</span>
+      </>
+    ),
+  };
+  return (
+    <Dialog title={t(first.length ? 'add-people' : 'new-message')} class="new-message" onClose={closeDialog}>
+      {hasLevel3.value && (
+        <p class="quiet">{t(first.length ? 'add-to-direct-text' : 'new-message-text', { most: MOST_PEERS })}</p>
+      )}
+      {people.length > 0 && (
+        <div class="chips">
+          {people.map(id => (
+            <button
+              key={id}
+              type="button"
+              class="chip chosen"
+              aria-label={t('without-person', { name: namesOf([id]) })}
+              onClick={() => choose(people.filter(other => other !== id))}
+            >
+              <PersonName id={id} /> <Icon of={X} size={14} />
+            </button>
+          ))}
+        </div>
+      )}
+      {/* biome-ignore lint/a11y/noStaticElementInteractions: the keys are those of the field in it */}
+      <div ref={form} onKeyDown={key}>
+        <PersonPicker
+          without={people}
+          first={people.length > first.length ? done : undefined}
+          onPick={id => (hasLevel3.value ? choose([...people, id]) : void begin([id]))}
+        />
+      </div>
+      {fault && (
+        <p class="fault" role="alert">
+          {fault}
+        </p>
+      )}
+      <footer>
+        <button type="button" class="button" onClick={closeDialog}>
+          {t('cancel')}
+        </button>
+        <button type="button" class="button primary" disabled={!people.length} onClick={done.pick}>
+          {t('begin-talk')}
+        </button>
+      </footer>
+    </Dialog>
+  );
+}
+
+/** It has to be answered: whoever overlooked it would write to people who are not there. */
+function LeftOut({ people }: { people: LeftOutJson[] }): VNode {
+  return (
+    <Dialog title={t('left-out-title')} onClose={closeDialog}>
+      <ul class="lines">
+        {people.map(({ person = '', reason = '', message = '' }) => (
+          <li key={person}>
+            <Avatar id={person} />
+            <div>
+              <strong>
+                <PersonName id={person} />
+              </strong>
+              <small>{t('left-out-why', { reason, other: ownWords(reason) || message })}</small>
+            </div>
+          </li>
+        ))}
+      </ul>
+      <footer>
+        <button type="button" class="button primary" autofocus onClick={closeDialog}>
+          {t('go-on')}
+        </button>
+      </footer>
+    </Dialog>
+  );
+}

@@ -1,0 +1,73 @@
+// What changes a room for all its members. Each change says what follows from it before it is made.
+import type { VNode } from 'preact';
+import type { Room } from '../../shared/news.ts';
+import { request } from '../session.ts';
+import { FormDialog } from '../ui/form-dialog.tsx';
+import { t } from '../words.ts';
+
+/** The room's own event brings the change, to whoever made it as to all others. */
+const nothing = (): void => undefined;
+
+export function RoomChanges({ room }: { room: Room }): VNode | null {
+  const { id, peers, archived, historyShared } = room;
+  const isOwner = room.role === 'ROLE_OWNER';
+  if (!(isOwner || peers) || room.peer || room.origin || room.asOf || (room.closed && !archived)) return null;
+  const change = (title: string, text: string, method: string, body = {}): VNode => (
+    <FormDialog
+      key={title}
+      title={t(title)}
+      action={t(title)}
+      isLink
+      submit={() => request(`RoomService/${method}`, { room: id, ...body })}
+      onDone={nothing}
+    >
+      <p>{t(text)}</p>
+    </FormDialog>
+  );
+  const access = (): VNode => {
+    if (room.visibility === 'VISIBILITY_PUBLIC') return change('make-private', 'make-private-text', 'MakeRoomPrivate');
+    if (historyShared) return change('unshare-history', 'unshare-history-text', 'ShareRoomHistory', { stop: true });
+    return change('share-history', 'share-history-text', 'ShareRoomHistory');
+  };
+  return (
+    <div class="room-changes">
+      {archived ? (
+        change('unarchive-room', 'unarchive-room-text', 'ArchiveRoom', { unarchive: true })
+      ) : (
+        <Rename room={room} />
+      )}
+      {!archived && !peers && [access(), change('archive-room', 'archive-room-text', 'ArchiveRoom')]}
+    </div>
+  );
+}
+
+function Rename({ room }: { room: Room }): VNode {
+  const before = room.peers ? '' : room.name;
+  const submit = async (form: FormData): Promise<void> => {
+    const name = String(form.get('name')).trim();
+    if (name !== before) await request('RoomService/RenameRoom', { room: room.id, name });
+  };
+  return (
+    <FormDialog
+      title={t(room.peers ? 'name-talk' : 'rename-room')}
+      action={t('save')}
+      isLink
+      submit={submit}
+      onDone={nothing}
+    >
+      <label>
+        {t('room-name')}
+        <input
+          name="name"
+          defaultValue={before}
+          required
+          pattern=".*\S.*"
+          maxlength={128}
+          autocomplete="off"
+          autofocus
+        />
+      </label>
+      <p>{t(room.peers ? 'name-talk-text' : 'rename-room-text')}</p>
+    </FormDialog>
+  );
+}

@@ -1,0 +1,119 @@
+// The rows of the sidebar: pages and rooms, each with what waits there.
+import { useComputed } from '@preact/signals';
+import { AtSign, Bookmark, BookUser, Pencil } from 'lucide';
+import type { VNode } from 'preact';
+import { hasNews, isForReader, unreadCount } from '../../model/sidebar.ts';
+import { HELD } from '../../session/fault.ts';
+import { drafted, editIn } from '../drafts.ts';
+import { organise } from '../organise/open.ts';
+import { RoomIcon, titleOf } from '../room/title.tsx';
+import { route } from '../route.ts';
+import { due } from '../saved.ts';
+import { canTalk } from '../server.ts';
+import { roomOf, unreadInInbox, unsent } from '../session.ts';
+import { Icon } from '../ui/icon.tsx';
+import { focusNext } from '../ui/keys.ts';
+import { memo } from '../ui/memo.ts';
+import { t } from '../words.ts';
+
+const MOST_SHOWN = 99;
+/** The type under which a drag carries a room's id. */
+export const DRAGGED_ROOM = 'application/x-hansard-room';
+
+export function IconButton({
+  label,
+  icon,
+  onClick,
+}: {
+  label: string;
+  icon: typeof AtSign;
+  onClick: () => void;
+}): VNode {
+  return (
+    <button type="button" class="icon-button" aria-label={label} title={label} onClick={onClick}>
+      <Icon of={icon} size={16} />
+    </button>
+  );
+}
+
+/** They stay in sight however far the rooms are scrolled. */
+export function PageLinks(): VNode {
+  const link = (page: string, title: string, icon: typeof AtSign, count = 0, word = 'unread'): VNode => (
+    <a
+      href={`/${page}`}
+      class={count ? 'room-link unread' : 'room-link'}
+      aria-current={route()[0] === page ? 'page' : undefined}
+    >
+      <Icon of={icon} size={16} />
+      <span class="name">{t(title)}</span>
+      {count > 0 && <Badge count={count} word={word} />}
+    </a>
+  );
+  return (
+    <nav class="page-links" aria-label={t('pages')} onKeyDown={event => focusNext(event, event.currentTarget, 'a')}>
+      {canTalk.value && link('mentions', 'inbox', AtSign, unreadInInbox())}
+      {canTalk.value && link('saved', 'saved-messages', Bookmark, due.value.length, 'due')}
+      {link('drafts', 'drafts-link', Pencil)}
+      {link('directory', 'directory-link', BookUser)}
+    </nav>
+  );
+}
+
+/** `isQuiet`: it was said to nobody in particular. */
+function Badge({ count, isQuiet, word = 'unread' }: { count: number; isQuiet?: boolean; word?: string }): VNode {
+  return (
+    <span class={isQuiet ? 'badge quiet' : 'badge'}>
+      {count > MOST_SHOWN ? `${MOST_SHOWN}+` : count}
+      <span class="unseen"> {t(word)}</span>
+    </span>
+  );
+}
+
+/** Each looks for itself whether anything has changed for it: there may be hundreds. */
+export const RoomLink = memo(({ id, isStop }: { id: string; isStop: boolean }): VNode | null => {
+  const room = roomOf(id).value;
+  const isHere = useComputed(() => route()[1] === id).value;
+  const isDrafted = useComputed(() => drafted.value.has(id) || drafted.value.has(editIn(id))).value;
+  const failed = useComputed(() =>
+    unsent.value.some(unsent => unsent.room === id && unsent.refused && unsent.refused.reason !== HELD),
+  ).value;
+  if (!room) return null;
+  const count = unreadCount(room);
+  const openMenu = (event: Event): void => {
+    event.preventDefault();
+    organise({ kind: 'room', id });
+  };
+  return (
+    <li>
+      <a
+        href={`/rooms/${id}`}
+        class={hasNews(room) ? 'room-link unread' : 'room-link'}
+        aria-current={isHere ? 'page' : undefined}
+        tabIndex={isStop ? 0 : -1}
+        onContextMenu={openMenu}
+        onKeyDown={event => event.key === 'ArrowRight' && !event.altKey && openMenu(event)}
+        onDragStart={event => event.dataTransfer?.setData(DRAGGED_ROOM, id)}
+      >
+        <RoomIcon room={room} size={16} />
+        <span class="name">{titleOf(room)}</span>
+        {failed && <span class="failed" role="img" aria-label={t('something-not-sent')} />}
+        {!isHere && isDrafted && (
+          <span class="drafted" role="img" aria-label={t('draft')}>
+            <Icon of={Pencil} size={13} />
+          </span>
+        )}
+        {count > 0 ? (
+          <Badge count={count} isQuiet={!isForReader(room)} />
+        ) : room.marked ? (
+          <span class="unread-mark" role="img" aria-label={t('room-marked')} title={t('room-marked')} />
+        ) : (
+          hasNews(room) && <span class="badge quiet">{t('new-messages')}</span>
+        )}
+      </a>
+      {/* The link opens the same menu for keys and fingers. */}
+      <button type="button" class="icon-button" tabIndex={-1} aria-hidden="true" title={t('more')} onClick={openMenu}>
+        ⋯
+      </button>
+    </li>
+  );
+});

@@ -1,0 +1,56 @@
+import { ArrowDown, ArrowUp } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
+import type { ListedSection } from '../../model/sidebar.ts';
+import { Icon } from '../ui/icon.tsx';
+import { t } from '../words.ts';
+
+/** A room of which no more than this shows is out of sight. */
+const EDGE_PX = 8;
+
+/** Says how many rooms are unread above and below what can be seen, and leads to the nearest: first to those with something for the reader. */
+export function OutOfSight({
+  nav,
+  sections,
+}: {
+  nav: { current: HTMLElement | null };
+  sections: ListedSection[];
+}): VNode {
+  const [[above, below], setHidden] = useState<[Element[], Element[]]>([[], []]);
+  useEffect(() => {
+    const list = nav.current as HTMLElement;
+    const look = (): void => {
+      const { top, bottom } = list.getBoundingClientRect();
+      const links = [...list.querySelectorAll('.room-link.unread')];
+      setHidden([
+        links.filter(link => link.getBoundingClientRect().bottom < top + EDGE_PX).reverse(),
+        links.filter(link => link.getBoundingClientRect().top > bottom - EDGE_PX),
+      ]);
+    };
+    // It also tells of the size that it finds at first.
+    const resized = new ResizeObserver(look);
+    resized.observe(list);
+    list.addEventListener('scroll', look, { passive: true });
+    return () => {
+      resized.disconnect();
+      list.removeEventListener('scroll', look);
+    };
+  }, [sections]);
+  const button = (links: Element[], place: string, icon: typeof ArrowUp): VNode | undefined => {
+    const own = links.filter(link => link.querySelector('.badge:not(.quiet)'));
+    const next = own[0] ?? links[0];
+    return (
+      next && (
+        <button type="button" class={`out-of-sight ${place}`} onClick={() => next.scrollIntoView({ block: 'center' })}>
+          <Icon of={icon} size={14} /> {t('more-unread', { rooms: links.length, own: own.length })}
+        </button>
+      )
+    );
+  };
+  return (
+    <>
+      {button(above, 'above', ArrowUp)}
+      {button(below, 'below', ArrowDown)}
+    </>
+  );
+}

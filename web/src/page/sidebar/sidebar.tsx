@@ -1,0 +1,73 @@
+// The reader's rooms and talks, what is unread in them, and the way to everything else.
+import { Search, SquarePen } from 'lucide';
+import type { VNode } from 'preact';
+import { useEffect, useMemo, useRef, useState } from 'preact/hooks';
+import { arrange, RECENT_TALKS, standsFirst } from '../../model/sidebar.ts';
+import { organise } from '../organise/open.ts';
+import { palette } from '../palette.tsx';
+import { preferences } from '../preferences.ts';
+import { roomsByTitle } from '../room/title.tsx';
+import { route } from '../route.ts';
+import { canSearch } from '../server.ts';
+import { roomOf } from '../session.ts';
+import { Icon } from '../ui/icon.tsx';
+import { commandKey, focusNext } from '../ui/keys.ts';
+import { t } from '../words.ts';
+import { AskToNotify, Own, Waiting } from './foot.tsx';
+import { IconButton, PageLinks, RoomLink } from './links.tsx';
+import { OutOfSight } from './out-of-sight.tsx';
+import { Section } from './section.tsx';
+
+export function Sidebar(): VNode {
+  const nav = useRef<HTMLElement>(null);
+  const [allTalks, setAllTalks] = useState(false);
+  const layout = preferences.value;
+  const all = roomsByTitle.value.map(room => roomOf(room.id).peek() ?? room);
+  const opened = route()[1];
+  const open = all.find(({ id }) => id === opened);
+  const here = open?.id;
+  const wasUnread = useMemo(() => open !== undefined && standsFirst(open), [here]);
+  const sections = arrange(all, layout, { here, wasUnread, allTalks });
+  const firstStop = here ?? sections.flatMap(({ rooms }) => rooms)[0]?.id;
+  // Whoever jumps to a room sees it in the list, too.
+  useEffect(() => {
+    nav.current?.querySelector('[aria-current]')?.scrollIntoView({ block: 'nearest' });
+  }, [here]);
+  return (
+    <div class="sidebar">
+      <div class="sidebar-head">
+        <button type="button" class="jump" onClick={() => (palette.value = true)}>
+          <Icon of={Search} size={16} />
+          <span>{t(canSearch.value ? 'search-or-jump' : 'jump')}</span>
+          <kbd>{commandKey('K')}</kbd>
+        </button>
+        <IconButton label={t('new-message')} icon={SquarePen} onClick={() => organise({ kind: 'new-message' })} />
+      </div>
+      <PageLinks />
+      <div class="room-lists">
+        <nav ref={nav} aria-label={t('rooms')} onKeyDown={event => focusNext(event, nav.current, 'a')}>
+          {sections.map(({ id, name, rooms, hidden }) => (
+            <Section key={id} id={id} name={name}>
+              <ul>
+                {rooms.map(({ id }) => (
+                  <RoomLink key={id} id={id} isStop={id === firstStop} />
+                ))}
+              </ul>
+              {id === 'direct' &&
+                !layout.folded.includes(id) &&
+                (allTalks ? rooms.length > RECENT_TALKS : hidden > 0) && (
+                  <button type="button" class="link" aria-expanded={allTalks} onClick={() => setAllTalks(!allTalks)}>
+                    {t('more-talks', { hidden })}
+                  </button>
+                )}
+            </Section>
+          ))}
+        </nav>
+        <OutOfSight nav={nav} sections={sections} />
+      </div>
+      <Waiting />
+      <AskToNotify />
+      <Own />
+    </div>
+  );
+}

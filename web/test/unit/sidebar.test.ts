@@ -1,0 +1,67 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { arrange, type Layout, moved, RECENT_TALKS, unreadCount, type View } from '../../src/model/sidebar.ts';
+import type { Room } from '../../src/shared/news.ts';
+
+const room = (id: string, more: Partial<Room> = {}): Room =>
+  ({ id, head: 1, read: 1, unread: 0, mentions: 0, active: 0, ...more }) as Room;
+const PLAIN: Layout = { favourites: [], sections: [], folded: [], unreadFirst: false };
+const listed = (rooms: Room[], layout: Partial<Layout>, view: View = {}): string =>
+  arrange(rooms, { ...PLAIN, ...layout }, view)
+    .map(({ id, rooms }) => `${id}(${rooms.map(({ id }) => id)})`)
+    .join(' ');
+
+test('each room stands in one section, talks above rooms, and an archived one only while it is open', () => {
+  const rooms = [
+    room('a'),
+    room('b'),
+    room('c', { peers: [] }),
+    room('d', { peer: 'p' }),
+    room('e', { archived: true }),
+  ];
+  const layout = { favourites: ['a'], sections: [{ id: 'own', name: 'Own', rooms: ['a', 'b'] }] };
+  assert.equal(listed(rooms, layout), 'favourites(a) direct(c,d) own(b) rooms()');
+  assert.equal(
+    listed(rooms, moved({ ...PLAIN, ...layout }, ['a'], 'rooms'), { here: 'e' }),
+    'direct(c,d) own(b) rooms(a,e)',
+  );
+});
+
+test('what is said to the reader leads the unread, a muted room stays behind, and the open one keeps its place', () => {
+  const rooms = [
+    room('a', { marked: 1 }),
+    room('b', { unread: 1, mentions: 1 }),
+    room('c', { unread: 1, peer: 'p' }),
+    room('d', { unread: 9, notify: 'ROOM_NOTIFY_NOTHING' }),
+    room('e'),
+  ];
+  assert.equal(
+    listed(rooms, { unreadFirst: true }, { here: 'e', wasUnread: true }),
+    'unread-rooms(c,b,a,e) direct() rooms(d)',
+  );
+  assert.equal(listed(rooms, { unreadFirst: true }, { here: 'b' }), 'unread-rooms(c,a) direct() rooms(b,d,e)');
+  assert.equal(listed(rooms, { folded: ['rooms'] }), 'direct(c) rooms(a,b,d)');
+});
+
+test('of many talks the recent and the unread ones are listed', () => {
+  const talks = Array.from({ length: RECENT_TALKS + 3 }, (_, at) =>
+    room(`${at}`, { peer: 'p', active: at, unread: at ? 0 : 1 }),
+  );
+  assert.equal(listed(talks, {}), 'direct(0,3,4,5,6,7,8,9,10) rooms()');
+  assert.deepEqual(
+    [false, true].map(allTalks => arrange(talks, PLAIN, { allTalks })[0]?.hidden),
+    [2, 0],
+  );
+});
+
+test('replies count where they are for the reader', () => {
+  const count = (more: Partial<Room>): number => unreadCount(room('a', { unread: 3, inThreads: 3, ...more }));
+  assert.deepEqual([{}, { replies: [4] }, { mentions: 1 }, { unread: 5 }, { peers: [] }].map(count), [0, 1, 1, 2, 3]);
+});
+
+test('500 rooms in sections fit into the settings of an account', () => {
+  const ids = Array.from({ length: 500 }, (_, at) => `${at}`.padStart(32, '0'));
+  const { sections } = moved({ ...PLAIN, sections: [{ id: 'own', name: 'Own', rooms: [] }] }, ids, 'own');
+  assert.equal(new Set(sections[0]?.rooms).size, 500);
+  assert.ok(JSON.stringify(sections).length < 7000);
+});
